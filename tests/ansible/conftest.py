@@ -13,7 +13,6 @@ import pytest
 import yaml
 
 ROOT = Path(__file__).parents[2]
-PLAYBOOKS_AND_SITE = ["site.yml", *sorted(f"playbooks/{path.name}" for path in (ROOT / "playbooks").glob("*.yml"))]
 PLAYBOOK_COMMAND = str(Path(sys.executable).with_name("ansible-playbook"))
 # What each tool prints for a version that the lab accepts
 FITTING = {"kind": "kind v0.30.0 go1.24 linux/amd64", "helm": "v3.19.5+g1", "kubectl": "Client Version: v1.34.4"}

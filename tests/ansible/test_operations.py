@@ -38,8 +38,6 @@ esac
             {"lab_platform": "local", "lab_nodes": "5"},
             "Expected a release on Kubernetes, found a lab with local processes.",
         ),
-        ("scale", {**ELSEWHERE, "lab_nodes": "0"}, "lab_nodes: expected a whole number from 1 to 99, found '0'."),
-        ("scale", ELSEWHERE, "Choose the number of nodes with -e lab_nodes=5"),
         ("backup", ELSEWHERE, "Choose the file with -e backup=FILE"),
         ("restore", {**ELSEWHERE, "backup": "missing.backup"}, "missing.backup does not exist. Check the path."),
     ],

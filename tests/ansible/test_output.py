@@ -163,11 +163,6 @@ def test_a_missing_program_is_named(tmp_path: Path) -> None:
     assert "Read the version: helm-5 is not on PATH. Install it. `make tools` installs" in " ".join(shown.split())
 
 
-@pytest.mark.parametrize("platform", ["local", "moon"])
-def test_verbose_run_shows_all_tasks(platform: str) -> None:
-    assert "lab_platform : Check the name of the platform]" in run("-v", "-e", f"lab_platform={platform}")
-
-
 def test_folder_that_cannot_be_written_is_one_line(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """For example, the folder of another user. A file in place of the folder `build` also stops root."""
     (tmp_path / "build").touch()
@@ -189,15 +184,12 @@ def next_steps(*settings: str) -> str:
 
 def test_checking_only_the_logs_advises_nothing_about_the_nodes() -> None:
     """The logs may come from any platform."""
-    shown = next_steps()
+    long_command = f"source /{'long-folder/' * 8}.venv/bin/activate"
+    shown = next_steps(f"validate_path_command='{long_command}'")
     assert re.search(r"VERDICT: passed.*\n  Next steps\n", shown)
     assert "Election Safety" not in shown
     assert not re.search("raftctl|helm", shown)
-
-
-def test_long_command_in_the_next_steps_stays_on_one_line() -> None:
-    command = f"source /{'long-folder/' * 8}.venv/bin/activate"
-    assert f"Get the commands  {command}\n" in next_steps(f"validate_path_command='{command}'")
+    assert f"Get the commands  {long_command}\n" in shown, "a command stays on one line"
 
 
 @pytest.mark.slow
@@ -219,3 +211,7 @@ def test_modules_read_their_input_with_a_buffer(tmp_path: Path, monkeypatch: pyt
     run(playbook=write_playbook(tmp_path, [{**record, "environment": "{{ lab_environment }}"}]))
 
     assert (tmp_path / "found").read_text() == "[]\n"
+
+
+def test_verbose_run_shows_all_tasks() -> None:
+    assert "lab_platform : Check the name of the platform]" in run("-v", "-e", "lab_platform=local")

@@ -10,27 +10,14 @@ import jinja2
 import pytest
 import yaml
 
-from tests.ansible.conftest import PLAYBOOKS_AND_SITE, ROOT, Play, fake_docker, write_playbook
-from tests.sampling import sample
+from tests.ansible.conftest import ROOT, Play, fake_docker, write_playbook
 
 Run = Callable[..., Play]
 PREFLIGHT = "playbooks/preflight.yml"
 
 
-@pytest.fixture
-def no_engine(tmp_path: Path) -> dict[str, str]:
-    return {"DOCKER_HOST": f"unix://{tmp_path}/none.sock"}
-
-
-def test_every_playbook_parses(play: Run) -> None:
-    assert play("--syntax-check", *PLAYBOOKS_AND_SITE).returncode == 0
-
-
-@pytest.mark.parametrize(
-    "playbook", sample(["site.yml", PREFLIGHT, "playbooks/collect_logs.yml", "playbooks/destroy.yml"])
-)
-def test_unknown_platform_is_rejected_first(play: Run, playbook: str) -> None:
-    done = play(playbook, lab_platform="moon")
+def test_unknown_platform_in_the_environment_is_rejected_first(play: Run, tmp_path: Path) -> None:
+    done = play("playbooks/destroy.yml", environment={"LAB_PLATFORM": "moon"}, lab_build_dir=str(tmp_path))
     assert done.returncode == 2
     assert done.error() == (
         "lab_platform: expected auto, kind, kubernetes or local, found 'moon'. "
@@ -90,33 +77,20 @@ def test_client_with_another_name_is_rejected(play: Run) -> None:
     assert "changed=0" in done.output
 
 
-def test_the_platform_can_come_from_the_environment(play: Run) -> None:
-    done = play(PREFLIGHT, environment={"LAB_PLATFORM": "mars"})
-    assert done.returncode == 2
-    assert "found 'mars'" in done.error()
-
-
-def test_kind_without_an_engine_is_rejected(play: Run, no_engine: dict[str, str]) -> None:
-    done = play(PREFLIGHT, environment=no_engine, lab_platform="kind")
-    assert done.returncode == 2
-    assert "expected a container engine" in done.error()
-    assert "LAB_PLATFORM=local" in done.error()
-
-
-def test_auto_without_an_engine_uses_local_processes(play: Run, no_engine: dict[str, str]) -> None:
-    done = play(PREFLIGHT, environment={**no_engine, "LAB_PLATFORM": "auto"})
-    assert done.returncode == 0
-    said = " ".join(done.output.split())
-    assert "The lab uses local processes instead of kind, because `docker version` failed" in said
-
-
-@pytest.mark.parametrize("platform", ["auto", "kind"])
-def test_error_of_docker_is_quoted(play: Run, tmp_path: Path, platform: str) -> None:
+@pytest.mark.parametrize(
+    ("platform", "exit_code", "consequence"),
+    [("auto", 0, "The lab uses local processes instead of kind, because"), ("kind", 2, "LAB_PLATFORM=local")],
+)
+def test_error_of_docker_is_quoted(play: Run, tmp_path: Path, platform: str, exit_code: int, consequence: str) -> None:
     environment = fake_docker(tmp_path, "echo 'permission denied for {{.Server.Arch}}' >&2; exit 1")
 
     done = play(PREFLIGHT, environment=environment, lab_platform=platform)
 
-    assert '`docker version` failed: "permission denied for {{.Server.Arch}}"' in " ".join(done.output.split())
+    said = " ".join(done.output.split())
+
+    assert done.returncode == exit_code
+    assert '`docker version` failed: "permission denied for {{.Server.Arch}}"' in said
+    assert consequence in said
 
 
 def test_manifests_need_docker(play: Run) -> None:

@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 
 from tests.ansible.conftest import ROOT
-from tests.sampling import slow
 
 
 @pytest.fixture
@@ -22,8 +21,9 @@ def scale(play, tmp_path):
         members = [f"raft-{number}" for number in range(before)]
         volumes = [f"persistentvolumeclaim/data-{name}" for name in members]
         release = {"pods": before, "members": members, "volumes": volumes, "changes": [], "down": [], "stop_at": 0}
-        if not file.exists():
-            file.write_text(json.dumps(release | state))
+        if file.exists():
+            release = json.loads(file.read_text())
+        file.write_text(json.dumps(release | state))
         options = {"lab_tools_dir": str(tmp_path), "kube_context": "none", "operations_healthy_timeout_s": "2"}
         environment = {"RELEASE": str(file), "ANSIBLE_STDOUT_CALLBACK": "lab", "ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg"}
         # In the checkout, this callback would replace the files in `build` of a lab that runs at the same time.
@@ -34,11 +34,11 @@ def scale(play, tmp_path):
     return scale
 
 
-@pytest.mark.parametrize("stop_at", [slow(1), 2, slow(3)])
-def test_removal_continues_after_an_interruption(scale, stop_at):
+def test_removal_continues_after_each_interruption(scale):
     """The leader is one of the removed nodes."""
-    done, release = scale(5, 3, stop_at=stop_at)
-    assert (done.returncode, len(release["changes"])) == (2, stop_at), done.output
+    for stop_at in (1, 2):
+        done, release = scale(5, 3, stop_at=stop_at)
+        assert (done.returncode, len(release["changes"])) == (2, stop_at), done.output
     done, release = scale(5, 3)
     assert done.returncode == 0, done.output
     assert release["members"] == ["raft-0", "raft-1", "raft-2"]

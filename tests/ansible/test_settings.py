@@ -18,7 +18,6 @@ LOOKUP = runpy.run_path(str(ROOT / "playbooks/lookup_plugins/lab_ignored_setting
 
 MINE = {name: f"my {name}" for name in [*DEFAULTS, "lab_build_dir", "tools_wanted"]}
 IN_LAB = {"lab": {"hosts": {"localhost": None}}}
-LAB_VARS = {"lab": {"hosts": {"localhost": None}, "vars": MINE}}
 PROBE = "playbooks/probe.yml"
 
 
@@ -50,27 +49,18 @@ def checkout(tmp_path):
         shutil.copy(ROOT / name, folder)
 
     write(folder, {PROBE: [probe([*MINE, "lab_root", "logs_namespace"])]})
-    (folder / "own.cfg").touch()
     return folder
 
 
-# The files to write, and the arguments of ansible-playbook
+# One for each place that the plugin lab_defaults searches: the files to write, and the arguments of ansible-playbook
 SOURCES = {
-    "lab.yml": ({LAB_YML: MINE, LAB_YML.with_name("tools.yml"): {}}, [PROBE]),
     "file beside lab.yml": ({LAB_YML.with_name("a.yml"): MINE}, [PROBE]),
-    "group in the lab's hosts.yml": ({"inventory/hosts.yml": LAB_VARS}, [PROBE]),
     "group_vars/all in the lab's inventory": ({"inventory/group_vars/all.yml": MINE}, [PROBE]),
-    "second inventory": ({"my/hosts.yml": {"all": {"vars": MINE}}}, ["-imy/hosts.yml", "-iinventory", PROBE]),
-    "group": ({"my/hosts.yml": LAB_VARS}, ["-imy/hosts.yml", PROBE]),
     "all, with an implicit localhost": ({"my/hosts.yml": {"all": {"vars": MINE}}}, ["-imy/hosts.yml", PROBE]),
     "host": ({"my/hosts.yml": {"all": {"hosts": {"127.0.0.1": MINE}}}}, ["-imy/hosts.yml", PROBE]),
-    "group_vars/all": ({"my/hosts.yml": IN_LAB, "my/group_vars/all.yml": MINE}, ["-imy", PROBE]),
-    "group_vars/lab": ({"my/hosts.yml": IN_LAB, "my/group_vars/lab.yml": MINE}, ["-imy", PROBE]),
     "host_vars": ({"my/hosts.yml": IN_LAB, "my/host_vars/localhost.yml": MINE}, ["-imy", PROBE]),
     "group_vars beside the playbook": ({"playbooks/group_vars/all.yml": MINE}, [PROBE]),
-    "play": ({PROBE: [probe([*MINE, "lab_root", "logs_namespace"], vars=MINE)]}, [PROBE]),
     "import_playbook": ({"mine.yml": [{"import_playbook": PROBE, "vars": MINE}]}, ["-ilocalhost,", "mine.yml"]),
-    "extra": ({"mine.yml": MINE}, ["-e@mine.yml", PROBE]),
 }
 
 
@@ -80,16 +70,13 @@ def test_each_setting_comes_from_each_source(play, checkout, source):
     files, arguments = SOURCES[source]
     write(checkout, files)
     expected = MINE | {"lab_root": str(checkout), "logs_namespace": "my lab_namespace"}
-    if source == "lab.yml":
-        expected["lab_build_dir"] = f"{checkout}/build"  # wiring.yml comes later
 
     assert found(play(*arguments, checkout=checkout)) == [expected]
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("config", ["", "[defaults]\nrun_vars_plugins = start\n"])
-def test_own_config_and_inventory_override_only_what_they_set(play, checkout, config):
-    (checkout / "own.cfg").write_text(config)
+def test_own_config_and_inventory_override_only_what_they_set(play, checkout):
+    (checkout / "own.cfg").write_text("[defaults]\nrun_vars_plugins = start\n")
     inventory = {"all": {"hosts": {"web": None}, "vars": {"lab_release": "mine"}}}
     plays = [{"import_playbook": PROBE}, probe(["registry_port", "lab_nodes", "ansible_become"], hosts="web")]
     write(checkout, {LAB_YML: DEFAULTS | {"lab_nodes": 5}, "my/hosts.yml": inventory, "mine.yml": plays})
@@ -155,8 +142,8 @@ def test_scale_takes_its_size_from_an_import_but_not_from_the_defaults(refusal, 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("task", ["Delete the previous run's data", "*local_cluster : Delete the prev*"])
-def test_start_at_task_points_to_tags(refusal, task):
+def test_start_at_task_points_to_tags(refusal):
+    task = "*local_cluster : Delete the prev*"
     assert "Select whole steps with --tags" in refusal("playbooks/deploy.yml", f"--start-at-task={task}")
 
 

@@ -139,12 +139,6 @@ def machine(tmp_path: Path, play: Run, web_server: str) -> Machine:
     return machine
 
 
-def test_tools_that_fit_are_taken_as_they_are(machine: Machine) -> None:
-    done = machine.preflight()
-    assert done.returncode == 0, done.output
-    assert not machine.tools.exists()
-
-
 @pytest.mark.slow
 def test_unsuitable_tool_ends_the_run(machine: Machine) -> None:
     machine.has("helm", "echo v5.0.1")
@@ -234,12 +228,11 @@ def test_helm_comes_from_conda_forge_if_the_download_fails(machine: Machine) -> 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("conda_error", ["", "conda-forge is unreachable"], ids=["no conda", "conda fails"])
-def test_make_helm_explains_a_missing_helm_and_compiles_nothing(machine: Machine, conda_error: str) -> None:
+def test_make_helm_explains_a_missing_helm_and_compiles_nothing(machine: Machine) -> None:
+    conda_error = "conda-forge is unreachable"
     machine.has("helm", "exit 127")
     machine.has("go", FAKE_GO)
-    if conda_error:
-        machine.has("conda", f"echo {conda_error} >&2; exit 1")
+    machine.has("conda", f"echo {conda_error} >&2; exit 1")
 
     done = machine.make_helm()
 

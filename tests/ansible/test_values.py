@@ -42,19 +42,14 @@ def values(play: Callable[..., Play], tmp_path: Path) -> Values:
     return values
 
 
-def test_text_values_override_the_labs_values(values: Values) -> None:
-    given = {"replicas": 5, "image": {"pullPolicy": "Always"}}
+def test_text_values_override_the_labs_values_but_not_its_client(values: Values) -> None:
+    given = {"replicas": 5, "image": {"pullPolicy": "Always"}, "client": {"enabled": True, "port": 8082}}
     assert values(lab_chart_values=json.dumps(given, separators=(",", ":"))) == {
         "replicas": 5,
         "image": {"registry": "registry:5000", "tag": "src-1", "pullPolicy": "Always"},
         "raft": {"fault_injection": True, "log_level": "debug"},
-        "client": {"enabled": False, "name": "client", "args": ARGUMENTS},
+        "client": {"enabled": False, "name": "client", "args": ARGUMENTS, "port": 8082},
     }
-
-
-def test_values_cannot_replace_the_scenario_client(values: Values) -> None:
-    found = values(lab_chart_values='{"client":{"enabled":true,"port":8082}}')
-    assert found["client"] == {"enabled": False, "name": "client", "args": ARGUMENTS, "port": 8082}
 
 
 def test_values_can_be_in_a_file(values: Values, tmp_path: Path) -> None:
