@@ -117,14 +117,17 @@ def test_a_pending_bootstrap_ends():
     assert not server.sent_to("n2", VoteRequest)
 
 
-@pytest.mark.parametrize(
-    ("server", "reason"),
-    [(Server(), "already_formed"), (Server(entries=log(1)), "already_formed"), (new_server(node_id="n4"), "invalid")],
-    ids=["member", "member with a log", "not an initial member"],
-)
-def test_bootstrap_is_rejected(server, reason):
+@pytest.mark.parametrize("entries", [(), log(1)])
+def test_a_member_rejects_a_bootstrap(entries):
+    server = Server(entries=entries)
     bootstrap(server)
-    assert reasons(server) == [reason]
+    assert reasons(server) == ["already_formed"]
+
+
+def test_only_an_initial_member_can_bootstrap():
+    server = new_server(node_id="n4")
+    bootstrap(server)
+    assert reasons(server) == ["invalid"]
 
 
 def test_bootstrap_ends_when_another_cluster_exists():
