@@ -28,6 +28,8 @@ SEEDS ?= 200
 FIRST_SEED ?=
 BENCH ?=
 FUZZ_SECONDS ?= 60
+PACKAGE ?= raft_zmq/core
+MUTANTS ?=
 REGISTRY ?=
 # A command that `make test-kind` runs before it needs Docker, for CI that starts Docker in the background
 WAIT_FOR_DOCKER ?= true
@@ -48,7 +50,7 @@ BIOME := .venv/biome/installed
 # needs a new one, and so does an interrupted installation.
 UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || echo unusable)
 
-.PHONY: unusable help lab destroy publish tools helm simulate golden fuzz bench site coverage clean .venv dev
+.PHONY: unusable help lab destroy publish tools helm simulate golden fuzz mutants bench site coverage clean .venv dev
 .PHONY: quick test test-rest test-all test-processes test-simulations test-site test-kind
 .PHONY: test-on-kind test-kind-more test-servers test-root check check-python check-yaml check-javascript
 .PHONY: check-source check-types test-code test-deployment test-drills test-lab test-slow
@@ -161,6 +163,9 @@ golden: $(DEV) ## update the expected outputs and the reference pages
 
 fuzz: $(DEV) ## fuzz each reader of untrusted bytes for FUZZ_SECONDS=
 	python -m tests.fuzz --seconds $(FUZZ_SECONDS)
+
+mutants: $(DEV) ## print changes to PACKAGE= that its tests miss; MUTANTS="--sample 100"
+	@python -m tools.mutants $(PACKAGE) $(MUTANTS)
 
 bench: $(DEV) ## run the benchmarks; BENCH="--only failover" selects one
 	@python -m tests.performance $(BENCH)

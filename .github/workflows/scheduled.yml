@@ -1,4 +1,4 @@
-# Tries new random inputs every night, and runs the tests with other servers, which are too slow for a pull request.
+# Tries new random inputs every night, and runs what is too slow for a pull request: mutants, and other servers.
 name: Scheduled
 
 on:
@@ -26,6 +26,10 @@ jobs:
             command: RAFT_POWER_CUTS=5000 .venv/bin/pytest -n 4 --hypothesis-profile random tests/unit
           - name: fuzzing
             command: make fuzz FUZZ_SECONDS=600
+          - name: mutants of the engine
+            command: for name in core state_machine requests; do make mutants "PACKAGE=raft_zmq/$name"; done
+          - name: mutants of the verdicts
+            command: for name in checker/checks experiments/judging; do make mutants "PACKAGE=raftlab/$name"; done
           - name: other servers
             command: make test-servers
     steps:
