@@ -164,7 +164,7 @@ golden: $(DEV) ## update the expected outputs and the reference pages
 fuzz: $(DEV) ## fuzz each reader of untrusted bytes for FUZZ_SECONDS=
 	python -m tests.fuzz --seconds $(FUZZ_SECONDS)
 
-mutants: $(DEV) ## print changes to PACKAGE= that its tests miss; MUTANTS="--sample 100"
+mutants: $(DEV) ## print the mutants of PACKAGE= that its tests miss
 	@python -m tools.mutants $(PACKAGE) $(MUTANTS)
 
 bench: $(DEV) ## run the benchmarks; BENCH="--only failover" selects one
