@@ -42,7 +42,7 @@ def stall_in_output(output: str) -> str:
 
 
 def assert_passes(name: str, new_platform: Callable[[], Platform], parent: Path) -> Path:
-    """Run a built-in experiment, and return the directory of the run that passed."""
+    """Run a built-in experiment or a file, and return the directory of the run that passed."""
 
     def attempt(number: int) -> tuple[Path, list[Result]]:
         folder = run_folder.create(f"run-{number}", f"raftlab experiment run {name}", parent)

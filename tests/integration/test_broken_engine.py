@@ -1,4 +1,7 @@
-"""The lab's fault scenario fails on real nodes if one line of the engine is wrong, and names the broken guarantee."""
+"""The lab's fault scenario finds a missing fsync, which only real nodes and disks can show.
+
+tests/simulation/nodes/test_fault_scenario.py has the other mistakes, and the tutorial breaks the commit rule.
+"""
 
 import json
 import os
@@ -6,41 +9,11 @@ import shutil
 import subprocess
 import sys
 from pathlib import Path
-from typing import NamedTuple
 
 import pytest
 
 ROOT = Path(__file__).parents[2]
-
-
-class Bug(NamedTuple):
-    file: str
-    correct: str
-    wrong: str
-    guarantee: str
-
-
-# The tutorial commits without a majority, and tests/machines/test_readme.py runs it.
-BUGS = {
-    "no election restriction": Bug(
-        file="raft_zmq/core/log.py",
-        correct="(last_term, last_index) >= (self.last_term, self.last_index)",
-        wrong="True",
-        guarantee="Leader Completeness",
-    ),
-    "no fsync": Bug(
-        file="raft_zmq/storage/wal.py",
-        correct="self._disk.fdatasync(self._descriptor)",
-        wrong="pass",
-        guarantee="State survives restarts",
-    ),
-    "unconfirmed reads": Bug(
-        file="raft_zmq/core/reads.py",
-        correct="elif lease_holds(state):",
-        wrong="elif True:",
-        guarantee="Linearizability",
-    ),
-}
+SYNC = "self._disk.fdatasync(self._descriptor)"
 
 
 def python(checkout, *arguments):
@@ -50,12 +23,11 @@ def python(checkout, *arguments):
 
 @pytest.mark.slow
 @pytest.mark.timeout(300)
-@pytest.mark.parametrize("bug", BUGS.values(), ids=BUGS)
-def test_scenario_names_the_broken_guarantee(tmp_path, bug):
+def test_scenario_finds_a_missing_fsync(tmp_path):
     shutil.copytree(ROOT / "raft_zmq", tmp_path / "raft_zmq")
-    source = (tmp_path / bug.file).read_text()
-    assert bug.correct in source
-    (tmp_path / bug.file).write_text(source.replace(bug.correct, bug.wrong))
+    wal = tmp_path / "raft_zmq" / "storage" / "wal.py"
+    assert SYNC in wal.read_text()
+    wal.write_text(wal.read_text().replace(SYNC, "pass"))
 
     local, folder = ("raft_zmq.cli.ctl", "local"), tmp_path / "nodes"
     try:
@@ -70,4 +42,5 @@ def test_scenario_names_the_broken_guarantee(tmp_path, bug):
     verified = python(tmp_path, "raftlab", "verify", folder / "faults")
 
     verdict = json.loads((folder / "faults" / "verdict.json").read_text())
-    assert bug.guarantee in [check["name"] for check in verdict["checks"] if check["status"] == "fail"], verified.stdout
+    failed = [check["name"] for check in verdict["checks"] if check["status"] == "fail"]
+    assert "State survives restarts" in failed, verified.stdout

@@ -1,4 +1,4 @@
-"""Experiments on real processes."""
+"""Each action on real processes. tests/simulation/test_experiments.py runs all experiments."""
 
 import signal
 import subprocess
@@ -12,13 +12,28 @@ from raftlab.checker.reading.gather import gather
 from raftlab.experiments.our_nodes.local import Local
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
-from tests.sampling import sample
 from tests.verdicts import assert_passes
 from tests.waiting import wait_until
 
-# Only the simulator can make a clock jump.
-NAMES = ["leader-killed", *(name for name in catalog.names() if name not in ("leader-killed", "clock-jump"))]
-
+# One for each injector, and those whose point is the real disk
+EXPERIMENTS = ("leader-killed", "failing-disk", "full-disk", "snapshot-catch-up")
+OTHER_ACTIONS = """name: other-actions
+lesson: Every action works on real processes.
+steps:
+  - {action: drop, target: all, share: 0.2, duration: 1s}
+  - {action: duplicate, target: all, share: 0.5, duration: 1s}
+  - {action: delay, target: all, latency: 20ms, duration: 1s}
+  - {action: drop_vote_requests, target: follower, duration: 500ms}
+  - {action: slow_disk, target: all, latency: 20ms, duration: 1s}
+  - {action: snapshot, target: all, duration: 500ms}
+  - {action: transfer_leadership, duration: 2s, until: failover}
+  - {action: partition, target: leader, duration: 1s, until: failover}
+  - {action: restart, target: follower, duration: 500ms}
+  - {action: add_member, duration: 3s}
+  - {action: remove_member, target: follower, duration: 2s}
+  - {action: lose_disk, target: follower, duration: 500ms}
+expect: {voters: 3, lost_writes: 0, linearizable: true}
+"""
 VOTES_TWICE = Path(__file__).parents[2] / "examples" / "votes_twice.py"
 
 PARTITION = """name: long
@@ -29,10 +44,19 @@ expect: {}
 """
 
 
-@pytest.mark.parametrize("name", sample(NAMES))
+@pytest.mark.parametrize("name", EXPERIMENTS)
 def test_experiment_passes_on_real_processes(tmp_path, name):
     folder = assert_passes(name, Local, tmp_path)
     assert {"faults.jsonl", "history.jsonl", "verdict.json", "n1.log"} <= {path.name for path in folder.iterdir()}
+
+
+def test_other_actions_work_on_real_processes(tmp_path):
+    file = tmp_path / "other-actions.yaml"
+    file.write_text(OTHER_ACTIONS)
+    steps = [step for name in (*EXPERIMENTS, str(file)) for step in catalog.read(catalog.find(name)).steps]
+
+    assert {step.action for step in steps} == Local.actions
+    assert_passes(str(file), Local, tmp_path)
 
 
 @pytest.mark.slow

@@ -1,4 +1,4 @@
-"""A learner's Raft runs in real nodes: alone with its kind, and among built-in nodes."""
+"""A learner's Raft runs in real nodes."""
 
 import re
 from pathlib import Path
@@ -11,28 +11,6 @@ from raft_zmq.errors import RaftLabError
 from raftlab.learning.new import TEMPLATE
 
 EXAMPLE = str(Path(__file__).parents[2] / "examples" / "my_raft.py")
-
-
-def test_own_raft_passes_all_checks(start_cluster):
-    cluster = start_cluster(3, implementation=EXAMPLE)
-    _kill_leader_under_load(cluster)
-
-
-@pytest.mark.slow
-def test_own_node_among_built_in_nodes(start_cluster):
-    cluster = start_cluster(5, settings_of={"n1": {"implementation": EXAMPLE}})
-    _kill_leader_under_load(cluster, "n1")
-
-
-def _kill_leader_under_load(cluster, *others):
-    with cluster.workload() as workload:
-        for name in (cluster.leader(), *others):
-            cluster.kill(name)
-            workload.wait_for_operations()
-            cluster.start(name)
-        workload.wait_for_operations()
-    cluster.wait_until_equal()
-    cluster.check()
 
 
 @pytest.mark.parametrize("line", ["    def __init__(", "        self.votes = {self.me}\n"])
@@ -50,3 +28,17 @@ def test_incomplete_raft_is_not_started(tmp_path):
     result = CliRunner().invoke(local, ["up", "--dir", str(tmp_path / "cluster"), "--raft", str(TEMPLATE)])
     assert re.search(r"is incomplete. Line \d+: current_term is 3; expected 5", str(result.exception))
     assert not (tmp_path / "cluster").exists()
+
+
+def test_own_nodes_work_with_a_built_in_node(start_cluster):
+    cluster = start_cluster(3, settings_of={name: {"implementation": EXAMPLE} for name in ("n1", "n2")})
+
+    with cluster.workload() as workload:
+        for name in ("n3", "n1"):  # without n3, one of the own nodes must lead
+            cluster.kill(name)
+            workload.wait_for_operations()
+            cluster.start(name)
+        workload.wait_for_operations()
+
+    cluster.wait_until_equal()
+    cluster.check()

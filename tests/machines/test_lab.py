@@ -20,6 +20,8 @@ from tests.machines.conftest import (
 
 pytestmark = pytest.mark.timeout(900)
 
+CONVERGING = "-e lab_platform=local -e lab_converge=true"
+
 # Every node gets the same list of peers, so the proxy has to find out who has opened a connection.
 SAME_LIST = """node: LISTEN={listen} python3 {folder}/node.py {i} none {cluster}
 client:
@@ -38,27 +40,36 @@ def run(script: str, folder: Path) -> str:
 def lab(wheel: Path, tmp_path: Path) -> Path:
     """The folder of `raftlab init`, beside an environment from uv with the newest Python."""
     shell(f"{uv.find_uv_bin()} venv --python {installed_pythons()[-1]} env", tmp_path)
-    shell(f"{uv.find_uv_bin()} pip install --python env '{wheel}[lab]'", tmp_path)
+    shell(f"{uv.find_uv_bin()} pip install --python env pip '{wheel}[lab]'", tmp_path)
+    # Unlike uv, pip compiles the package's Python files, including templates.
+    shell(f"env/bin/pip install --force-reinstall --no-deps {wheel}", tmp_path)
+    for kind in ("nats", "openraft", "redis", "zookeeper"):
+        shell(f"env/bin/raftlab server new --like {kind} templates/{kind}/server.yaml", tmp_path)
 
     assert "  cd lab\n  ansible-playbook site.yml" in shell("source env/bin/activate; raftlab init lab", tmp_path)
     return tmp_path / "lab"
 
 
-def test_lab_from_a_wheel_passes_with_the_code_in_its_directory(lab: Path) -> None:
+def test_lab_from_a_wheel_passes_with_the_code_in_its_directory_and_converges(lab: Path) -> None:
     run("echo '# edited' >> raft_zmq/core/raft.py", lab)
     edited_version = run("python -m raft_zmq.cli.node --version", lab).split()[-1]
 
-    shown = run("ansible-playbook site.yml -e lab_platform=local", lab)
+    try:
+        run(f"ansible-playbook playbooks/deploy.yml {CONVERGING}", lab)
+        shown = run(f"ansible-playbook site.yml {CONVERGING}", lab)  # the nodes are up to date, but have not passed yet
+        repeated = run(f"ansible-playbook site.yml {CONVERGING} --skip-tags=simulate", lab)
+        run(f"{uv.find_uv_bin()} pip install -r requirements.txt", lab)
+    finally:
+        removed = run("ansible-playbook playbooks/destroy.yml -e lab_platform=local", lab)
 
     check_passed_run(lab)
     assert any(edited_version in log.read_text() for log in lab.glob("artifacts/latest/*.log"))
     assert "VERDICT: passed" in shown
     assert "ansible-playbook playbooks/destroy.yml" in shown
     assert ".venv" not in shown
-    assert "DEPRECATION" not in shown
+    assert "changed=0" in repeated
+    assert "DEPRECATION" not in shown + removed
 
-    run(f"{uv.find_uv_bin()} pip install -r requirements.txt", lab)
-    assert "DEPRECATION" not in run("ansible-playbook playbooks/destroy.yml -e lab_platform=local", lab)
     check_own_server(lab.with_name("server"))
 
 

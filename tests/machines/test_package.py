@@ -1,10 +1,9 @@
-"""The installed package works in an empty folder, with the oldest and the newest Python and libraries."""
+"""The installed package works in an empty folder, with the oldest Python and libraries. test_lab.py has the newest."""
 
 import os
 import subprocess
 import sys
 import zipfile
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -13,7 +12,6 @@ import uv
 from tests.infra.named_tests import ROOT, tracked
 from tests.machines.conftest import installed_pythons
 from tests.machines.readme import Terminal, first_commands
-from tests.sampling import slow
 
 AUDIENCES = ("students", "Python developers")
 FOR_CONTRIBUTORS = (  # everything else is part of the lab
@@ -48,15 +46,6 @@ def files(wheel: Path) -> set[str]:
     return set(zipfile.ZipFile(wheel).namelist())
 
 
-def install_newest_with_pip(wheel: Path, folder: Path) -> None:
-    """Unlike uv, pip compiles the package's Python files, including templates. uv is faster for the dependencies."""
-    run(uv.find_uv_bin(), "venv", "--python", installed_pythons()[-1], folder)
-    run(uv.find_uv_bin(), "pip", "install", "--python", folder, "pip", "--requirements", ROOT / "pyproject.toml")
-    run(folder / "bin" / "pip", "install", wheel)
-    for kind in ("nats", "openraft", "redis", "zookeeper"):
-        run(folder / "bin" / "raftlab", "server", "new", "--like", kind, f"templates/{kind}/server.yaml", folder=folder)
-
-
 def install_oldest_with_uv(wheel: Path, folder: Path) -> None:
     run(uv.find_uv_bin(), "venv", "--python", installed_pythons()[0], folder)
     install = (uv.find_uv_bin(), "pip", "install", "--python", folder, "--only-binary", ":all:")
@@ -65,10 +54,9 @@ def install_oldest_with_uv(wheel: Path, folder: Path) -> None:
 
 
 @pytest.mark.timeout(900)  # 40 s of processor time, which a busy machine spreads over minutes
-@pytest.mark.parametrize("install", [install_newest_with_pip, slow(install_oldest_with_uv)])
-def test_readme_works_in_an_empty_folder(install: Callable[[Path, Path], None], wheel: Path, tmp_path: Path) -> None:
+def test_readme_works_in_an_empty_folder(wheel: Path, tmp_path: Path) -> None:
     installed, folder = tmp_path / "installed", tmp_path / "empty"
-    install(wheel, installed)
+    install_oldest_with_uv(wheel, installed)
     copy = "from pathlib import Path; from raftlab.installed import write_wheel; write_wheel(Path())"
     run(installed / "bin" / "python", "-c", copy, folder=tmp_path)
     assert files(tmp_path / wheel.name) == files(wheel), "a bug report installs the same"
