@@ -46,7 +46,8 @@ def _several_leaders(term: int, named: dict[str, Line[CoreEvent]]) -> Violation:
 
 def _elected(leader: str, line: Line[CoreEvent]) -> str:
     if isinstance(line.event, BecameLeader):
-        return f"{leader} was elected at {clock(line.ts)} with votes from {listed(line.event.votes)}."
+        voters = listed(line.event.votes) if line.event.votes else "no node"
+        return f"{leader} was elected at {clock(line.ts)} with votes from {voters}."
     return f"{line.node} reported {leader} as the leader at {clock(line.ts)}."
 
 
