@@ -2,9 +2,11 @@
 
 from collections.abc import Callable, Sequence
 
+import msgspec
+
 from raft_zmq.core import inputs
 from raft_zmq.core.config import Config
-from raft_zmq.core.interface import Role
+from raft_zmq.core.interface import Follower, Role
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import (
     AppendEntries,
@@ -23,6 +25,7 @@ from raft_zmq.core.stored import Stored
 
 ELECTION_TIMEOUT_S = (1.0, 2.0)
 HEARTBEAT_INTERVAL_S = 0.1
+ROUNDS_MAX = 1000  # of work without a new input
 TICKET = 3  # of a membership change
 
 
@@ -113,6 +116,9 @@ class Server:
         found = self.raft.state.log
         return [entry.term for entry in found.entries(found.first_index, found.last_index)]
 
+    def follower(self, node_id: str) -> Follower:
+        return next(follower for follower in self.raft.status().followers if follower.node_id == node_id)
+
     # what happens to it
 
     def step(self, item: inputs.Input) -> None:
@@ -120,6 +126,11 @@ class Server:
         self.work()
         if isinstance(item, inputs.ChangeMembership):
             self._confirm_change()
+
+    def step_at(self, now_s: float, item: inputs.Input) -> None:
+        """Jump to this time, without the ticks in between."""
+        self.now_s = now_s
+        self.step(item)
 
     def _confirm_change(self) -> None:
         """Every follower replies to the heartbeat that precedes a change."""
@@ -137,6 +148,7 @@ class Server:
         while self.raft.wake_at_s() <= until_s:
             self.now_s = max(self.now_s, self.raft.wake_at_s())
             self.step(inputs.Tick())
+            assert self.raft.wake_at_s() > self.now_s, "the server wants the same tick again"
         self.now_s = until_s
 
     def propose(self, *commands: bytes, ticket: int = 1) -> None:
@@ -147,7 +159,10 @@ class Server:
 
     def work(self) -> None:
         """Do all that is ready; the disk is prompt."""
+        rounds = 0
         while self.raft.has_ready():
+            rounds += 1
+            assert rounds < ROUNDS_MAX, "the server never runs out of work"
             ready = self.raft.ready()
             self.gather(ready)
             self.raft.advance()
@@ -196,10 +211,10 @@ class Server:
         assert self.role is Role.LEADER
         self.take_sent()
 
-    def acknowledge(self, sender: str, match_index: int | None = None, read_token: int = 0) -> None:
-        """That follower holds the leader's log up to match_index, everything by default."""
+    def acknowledge(self, sender: str, match_index: int | None = None, read_token: int = 0, **fields: object) -> None:
+        """That follower holds the leader's log up to match_index, everything by default. `fields`: of AppendReply."""
         index = self.raft.state.log.last_index if match_index is None else match_index
-        self.receive(sender, append_reply(self.term, index, read_token=read_token))
+        self.receive(sender, msgspec.structs.replace(append_reply(self.term, index, read_token=read_token), **fields))
 
 
 def leader(voters: Sequence[str] = ("n1", "n2", "n3"), *, learners: Sequence[str] = (), **options: object) -> Server:

@@ -17,12 +17,16 @@ from raft_zmq.wire.commands import (
     CompareAndSwap,
     Delete,
     Get,
+    GetMany,
+    GetPrefix,
     Increment,
     Operation,
     Outcome,
+    Page,
     Put,
     Query,
     Scan,
+    Transact,
 )
 from tests.waiting import TIMEOUT_S
 
@@ -215,3 +219,57 @@ def test_view_can_be_read_during_writes():
     assert len(seen) == 20_000
     assert {value for _, value in seen} == {b"before"}
     assert len(pairs) == 10
+
+
+@pytest.mark.parametrize(
+    ("value", "amount", "output"),
+    [
+        (b"9223372036854775806", 1, 2**63 - 1),
+        (b"9223372036854775807", 1, None),
+        (b"-9223372036854775808", 0, -(2**63)),
+        (b"-9223372036854775808", -1, None),
+        (b"0" * 21, 1, None),
+    ],
+)
+def test_increment_stays_within_64_bits(value, amount, output):
+    (outcome,) = apply(_copy_of([(b"k", value)]), Increment(b"k", amount))
+    assert (outcome.output, bool(outcome.error)) == (output, output is None)
+
+
+def test_a_prefix_is_read_in_pages(monkeypatch):
+    monkeypatch.setattr(kv, "PAGE_PAIRS_MAX", 2)
+    a1, a2, a3 = [(b"a%d" % number, b"v") for number in (1, 2, 3)]
+    store = _copy_of([(b"0", b"v"), a1, a2, a3, (b"b", b"v")])
+
+    assert ask(store, GetPrefix(b"a")).output == Page(0, [a1, a2], more=True)
+    assert ask(store, GetPrefix(b"a", after=b"a2")).output == Page(0, [a3], more=False)
+
+
+def test_a_page_ends_at_its_size_limit(monkeypatch):
+    monkeypatch.setattr(kv, "SCAN_BYTES_MAX", 10)
+    contents = [(b"a", b"1234"), (b"b", b"1234"), (b"c", b"")]
+    assert ask(_copy_of(contents), GetPrefix(b"")).output == Page(0, contents[:2], more=True)
+
+
+def test_get_many_fails_beyond_the_size_of_a_message(monkeypatch):
+    monkeypatch.setattr(kv, "COMMAND_BYTES_MAX", 10)
+    contents = [(b"a", b"1234"), (b"b", b"1234"), (b"c", b"")]
+    store = _copy_of(contents)
+
+    assert ask(store, GetMany((b"a", b"b", b"missing"))).output == Page(0, contents[:2])
+    assert "read fewer keys" in ask(store, GetMany((b"a", b"b", b"c"))).error
+
+
+def test_a_store_without_a_replica_holds_no_lock():
+    (outcome,) = apply(KeyValueStore(), Transact(((b"job", 1),), (), ((b"k", b"v"),)))
+    assert outcome.output == b"job"
+
+
+def test_keys_that_are_sorted_in_parts_are_restored_in_order(monkeypatch):
+    monkeypatch.setattr(kv, "SORTED_KEYS_MAX", 3)
+    contents = [(b"%d" % number, b"v") for number in range(10)]
+
+    copy = KeyValueStore()
+    copy.restore(_copy_of(contents).snapshot())
+
+    assert pairs(copy) == contents

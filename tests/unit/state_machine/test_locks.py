@@ -7,12 +7,13 @@ from hypothesis import strategies as st
 from raft_zmq.state_machine import locks, sessions
 from raft_zmq.state_machine.clock import ClusterClock
 from raft_zmq.state_machine.kv import KeyValueStore
-from raft_zmq.state_machine.replica import SESSION_EXPIRED, Replica
+from raft_zmq.state_machine.replica import CHUNK_BYTES, SESSION_EXPIRED, Replica
 from raft_zmq.wire.commands import (
     AdvanceClock,
     ClaimLock,
     CloseSession,
     GetMany,
+    GetPrefix,
     OpenSession,
     Put,
     ReleaseLock,
@@ -133,3 +134,59 @@ def test_queued_claim_expires_and_a_late_renewal_acquires_again(log):
     advance(log, 1)
     advance(log, TTL_MS)
     assert claim(log, b"holder") > token
+
+
+def test_only_a_queued_claim_is_waiting(log):
+    claim(log, b"holder")
+    claim(log, b"waiter")
+
+    waiting = [log.replica.locks.is_waiting(b"job", owner) for owner in (b"holder", b"waiter", b"stranger")]
+    assert waiting == [False, True, False]
+    assert not log.replica.locks.is_waiting(b"free", b"waiter")
+
+
+def test_only_the_release_of_a_claim_changes_a_lock(log):
+    claim(log, b"a")
+    claim(log, b"b")
+    log.add(ReleaseLock(b"job", b"stranger"))
+    log.add(ReleaseLock(b"free", b"a"))
+    assert (len(log.replica.locks), log.replica.locks.changed) == (2, set())
+
+    log.add(ReleaseLock(b"job", b"a"))
+    assert (len(log.replica.locks), log.replica.locks.changed) == (1, {b"job"})
+
+
+def test_the_clock_follows_the_shortest_ttl_of_the_latest_renewals(log):
+    assert log.replica.locks.shortest_ttl_ms() is None
+
+    claim(log, b"a")
+    log.add(ClaimLock(b"other", b"b", 5 * TTL_MS))
+    assert log.replica.locks.shortest_ttl_ms() == TTL_MS
+
+    log.add(ClaimLock(b"job", b"a", 3 * TTL_MS))
+    assert log.replica.locks.shortest_ttl_ms() == 3 * TTL_MS
+
+
+def test_tokens_and_revisions_do_not_repeat_after_a_restore(log):
+    """rule 37: the old cluster may have issued any number up to 100, but a holder keeps its token"""
+    token = claim(log, b"holder")
+    claim(log, b"waiter")
+
+    log.replica.skip_past(100)
+    assert log.replica.locks.is_held(b"job", token)
+
+    claim(log, b"newcomer")
+    tokens = [queued.token for queued in log.replica.locks.frozen()]
+    assert 100 < tokens[1] < tokens[2] == log.query(GetPrefix(b"")).revision
+
+
+def test_many_claims_are_restored_from_several_chunks(log):
+    names = [b"%04d" % number * 1000 for number in range(40)]
+    tokens = [claim(log, b"a", name) for name in names]
+    chunks = list(log.replica.snapshot())
+
+    restored = Replica(KeyValueStore())
+    restored.restore(chunks)
+
+    assert max(map(len, chunks)) < 2 * CHUNK_BYTES
+    assert [restored.locks.holder(name).token for name in names] == tokens

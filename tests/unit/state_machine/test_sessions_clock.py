@@ -61,3 +61,30 @@ def test_an_idle_session_does_end():
         if step is not None:
             sessions.advance_clock(step.cluster_time_ms, step.session_ttl_ms)
     assert 1.0 < polls * 0.05 <= 1.2
+
+
+def steps(clock, polls_s, lock_ttl_ms):
+    """The size of the step at each of these times, or None. There are no sessions."""
+    due = [clock.due(now_s, 0, 0, lock_ttl_ms) for now_s in polls_s]
+    return [step and step.cluster_time_ms for step in due]
+
+
+def test_a_new_leader_doubles_its_steps_up_to_a_tenth_of_the_shortest_lock_ttl():
+    """The time after its last step is lost, so a short term would otherwise count for nothing."""
+    clock = ClusterClock(session_ttl_s=900)
+    clock.restart(100.0)
+
+    polls_s = [100.0625, 100.125, 100.1875, 100.25, 100.375, 100.5, 101.0, 101.25, 101.5]
+    assert steps(clock, polls_s, lock_ttl_ms=5000) == [None, 125, None, 125, None, 250, 500, None, 500]
+
+
+def test_a_late_step_counts_for_at_most_two():
+    """Holders could not renew their locks during a pause."""
+    clock = ClusterClock(session_ttl_s=900)
+    clock.restart(0.0)
+    assert steps(clock, [50.0, 100.0], lock_ttl_ms=1000) == [200, 200]
+
+
+def test_a_clock_that_was_never_restarted_is_due_at_once():
+    clock = ClusterClock(session_ttl_s=10.0)
+    assert (clock.next_s, clock.due(0.0, cluster_time_ms=0, sessions=1)) == (0.0, AdvanceClock(1000, 10_000))

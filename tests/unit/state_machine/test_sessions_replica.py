@@ -296,3 +296,56 @@ def test_bad_snapshot_is_rejected(log):
     ):
         with pytest.raises(StorageError):
             copy.restore(bad)
+
+
+def test_session_ids_and_digests_are_those_of_version_0_3_0():
+    """Stored logs contain the ids, and nodes of different versions compare their digests."""
+    assert id_of(b"nonce", 258) == 6732222032121003985
+    assert chain(2**64 - 1, Entry(5, 2, EntryKind.COMMAND, b"data")) == 0x2834F3C0C11BF3D4
+
+
+@pytest.mark.parametrize("nonce", [b"n", b"n" * sessions.NONCE_BYTES_MAX])
+def test_the_limits_of_a_nonce_are_inclusive(log, nonce):
+    assert log.open(nonce) == id_of(nonce, 1)
+
+
+@pytest.mark.parametrize("acknowledged", [0, 1, 2, 4, 2**62])
+def test_a_session_forgets_exactly_the_acknowledged_outcomes(acknowledged):
+    session = sessions.Session(1, b"nonce", 0, acknowledged=10, outcomes=dict.fromkeys((11, 12, 14, 15), b""))
+    session.acknowledge(10 + acknowledged)
+    assert list(session.outcomes) == [number for number in (11, 12, 14, 15) if number > 10 + acknowledged]
+
+
+def test_acknowledging_a_gap_keeps_the_later_outcomes():
+    session = sessions.Session(1, b"nonce", 0, outcomes={5: b"five", 6: b"six"})
+    session.acknowledge(5)
+    assert session.outcomes == {6: b"six"}
+
+
+@pytest.mark.parametrize(("until_s", "applied"), [(-1.0, 1), (2.0, 2), (99.0, 5)])
+def test_apply_stops_at_its_deadline_but_not_before_the_first_entry(until_s, applied):
+    replica = Replica(KeyValueStore())
+    entries = [Entry(index, 1, EntryKind.NOOP, b"") for index in range(1, 6)]
+
+    results = replica.apply(entries, clock=lambda: float(replica.last_applied), until_s=until_s)
+
+    assert (results, replica.last_applied) == ([None] * applied, applied)
+
+
+def test_a_replica_that_goes_back_to_a_snapshot_has_the_same_checkpoints_again():
+    entries = [Entry(index, 1, EntryKind.NOOP, b"") for index in range(1, 10)]
+    replica = Replica(KeyValueStore())
+    replica.apply(entries[:3])
+    snapshot = contents(replica)
+    replica.apply(entries[3:])
+
+    replica.restore(snapshot)
+    replica.apply(entries[3:])
+
+    assert [point.index for point in replica.checkpoints] == [4, 8]
+
+
+def test_a_snapshot_with_entries_has_a_format_that_older_versions_reject(log):
+    later = [Entry(index, 1, EntryKind.NOOP, bytes(CHUNK_BYTES)) for index in (1, 2, 3)]
+    header, *chunks = log.replica.snapshot(later)
+    assert (msgspec.msgpack.decode(header)[0], len(chunks)) == (2, 3)

@@ -1,0 +1,163 @@
+"""The recent changes that watches resume from."""
+
+import pytest
+
+from raft_zmq.state_machine.history import CHANGE_BYTES, HISTORY_BYTES, LIMIT_RATIO, History, RecentChanges
+from raft_zmq.state_machine.kv import KeyValueStore
+from raft_zmq.state_machine.replica import Replica
+from raft_zmq.wire.commands import Change, Delete, Put
+from tests.unit.applied_log import AppliedLog
+
+SIZE_BYTES = CHANGE_BYTES + len(b"a1") + len(b"v")
+
+
+def record(history, *keys):
+    """One revision that sets these keys."""
+    history.revision += 1
+    for key in keys:
+        history.record(key, b"v")
+
+
+def watched(history, prefix, after):
+    """The revisions and keys that a watcher gets, or None if some of them are gone."""
+    feed = history.feed(prefix, after)
+    return None if feed.since > after else [(change.revision, change.key) for change in feed.after(after)]
+
+
+@pytest.fixture
+def history():
+    """It has room for three changes."""
+    history = History()
+    history.bytes_max = 3 * SIZE_BYTES
+    return history
+
+
+@pytest.mark.parametrize("watched_before", [False, True])
+def test_a_feed_has_the_changes_of_its_prefix_in_order(history, watched_before):
+    if watched_before:
+        history.feed(b"a", 0)
+    for key in (b"a1", b"b1", b"a2"):
+        record(history, key)
+
+    assert watched(history, b"a", 1) == [(3, b"a2")]
+    assert watched(history, b"a", 0) == [(1, b"a1"), (3, b"a2")]
+    assert watched(history, b"a", 1) == [(3, b"a2")]
+
+
+def test_a_change_wakes_every_watched_prefix_of_its_key(history):
+    for prefix in (b"", b"a", b"a1", b"a12", b"b"):
+        history.feed(prefix, 0)
+
+    record(history, b"a1")
+
+    assert history.changed == {b"", b"a", b"a1"}
+    assert watched(history, b"a1", 0) == [(1, b"a1")]
+
+
+@pytest.mark.parametrize("watched_before", [False, True])
+def test_the_oldest_changes_make_room(history, watched_before):
+    if watched_before:
+        history.feed(b"a", 0)
+    for key in (b"a1", b"a2", b"a3", b"a4", b"a5"):
+        record(history, key)
+
+    assert watched(history, b"a", 1) is None
+    assert watched(history, b"a", 2) == [(3, b"a3"), (4, b"a4"), (5, b"a5")]
+
+
+def test_a_watched_prefix_outlives_the_changes_of_other_keys(history):
+    history.feed(b"a", 0)
+    for key in (b"b1", b"b2", b"b3", b"a1"):
+        record(history, key)
+
+    assert (watched(history, b"a", 0), watched(history, b"b", 0)) == ([(4, b"a1")], None)
+
+
+def test_a_feed_that_starts_late_keeps_its_changes_when_older_ones_go(history):
+    record(history, b"a1")
+    history.feed(b"a", 1)
+    for key in (b"a2", b"a3", b"a4"):
+        record(history, key)
+
+    assert watched(history, b"a", 1) == [(2, b"a2"), (3, b"a3"), (4, b"a4")]
+
+
+def test_the_newest_revision_stays_however_large_it_is(history):
+    record(history, b"a1", b"a2", b"a3", b"a4")
+    assert len(watched(history, b"", 0)) == 4
+
+
+def test_only_the_kept_feeds_follow_new_changes(history):
+    for prefix in (b"a", b"b1"):
+        history.feed(prefix, 0)
+
+    history.keep_feeds({b"a"})
+    record(history, b"a1", b"b1")
+
+    assert history.changed == {b"a"}
+
+
+def test_the_recorded_bytes_include_dropped_changes(history):
+    for _ in range(5):
+        record(history, b"a1")
+    history.record(b"a1", None)
+
+    assert history.recorded_bytes == 6 * SIZE_BYTES - len(b"v")
+
+
+def test_a_cleared_history_continues_with_the_next_change(history):
+    record(history, b"a1")
+    history.clear()
+    record(history, b"a2")
+
+    assert (watched(history, b"a", 0), watched(history, b"a", 1)) == (None, [(2, b"a2")])
+
+
+@pytest.mark.parametrize(
+    ("limit_bytes", "bytes_max"), [(0, HISTORY_BYTES), (LIMIT_RATIO * 1000 + 1, 1000), (1 << 40, HISTORY_BYTES)]
+)
+def test_a_small_memory_limit_shortens_the_history(history, limit_bytes, bytes_max):
+    history.fit_into(limit_bytes)
+    assert history.bytes_max == bytes_max
+
+
+@pytest.mark.parametrize(
+    ("bytes_max", "since", "keys"),
+    [(SIZE_BYTES, 2, []), (2 * SIZE_BYTES, 1, [b"a2", b"a3"]), (3 * SIZE_BYTES, 0, [b"a1", b"a2", b"a3"])],
+)
+def test_a_snapshot_gets_the_newest_whole_revisions(history, bytes_max, since, keys):
+    record(history, b"a1")
+    record(history, b"a2", b"a3")
+
+    recent = history.newest(bytes_max)
+
+    assert (recent.since, [change.key for change in recent.changes]) == (since, keys)
+
+
+def test_restored_changes_count_toward_the_limit(history):
+    history.restart(9, RecentChanges(5, [Change(revision, b"a1", b"v") for revision in (6, 7, 8)]))
+    record(history, b"a2")
+
+    assert watched(history, b"a", 5) is None
+    assert watched(history, b"a", 6) == [(7, b"a1"), (8, b"a1"), (10, b"a2")]
+
+
+def test_a_restart_wakes_all_watchers_and_leaves_no_gap_unnoticed(history):
+    history.feed(b"a", 0)
+
+    history.restart(9)
+
+    assert (history.changed, watched(history, b"a", 8), watched(history, b"a", 9)) == ({b"a"}, None, [])
+
+
+@pytest.mark.parametrize("changes_bytes", [0, 1000])
+def test_a_watch_resumes_after_a_snapshot_that_has_its_changes(changes_bytes):
+    log = AppliedLog()
+    for operation in (Put(b"a", b"1"), Delete(b"a"), Delete(b"missing")):
+        log.write(operation)
+
+    restored = Replica(KeyValueStore())
+    restored.restore(log.replica.snapshot(changes_bytes=changes_bytes))
+
+    changes = [Change(3, b"a", b"1"), Change(4, b"a", None)]
+    assert restored.history.feed(b"", 2).after(2) == (changes if changes_bytes else [])
