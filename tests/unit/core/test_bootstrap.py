@@ -1,12 +1,14 @@
 """A cluster starts by one explicit command, never because a disk is empty (rules 15, 29 and 30)."""
 
+import msgspec
 import pytest
 
 from raft_zmq.core import inputs
 from raft_zmq.core.bootstrap import ATTEMPT_S, GRACE_S
 from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Member, Membership, encode
-from raft_zmq.core.messages import Entry, EntryKind, Hello, VoteRequest
+from raft_zmq.core.messages import Entry, EntryKind, Hello, JoinRequest, VoteRequest
+from raft_zmq.core.ready import Accepted
 from raft_zmq.core.stored import Stored
 from raft_zmq.events import ForeignCluster
 from tests.unit.raft_group import Group
@@ -16,8 +18,10 @@ from tests.unit.raft_server import (
     Server,
     append,
     incarnation,
+    leader,
     log,
     members,
+    patient,
     reasons,
     vote,
 )
@@ -25,6 +29,7 @@ from tests.unit.raft_server import (
 THREE = ("n1", "n2", "n3")
 INITIAL = tuple(map(Member, THREE))
 WITHOUT_DATA = Hello(term=0, has_data=False)
+JOIN = JoinRequest(term=0, node_id="n4", peer_address="host:1", client_address="host:2", incarnation="disk")
 
 
 def new_server(**config: object) -> Server:
@@ -233,3 +238,130 @@ def bootstrapped(bootstrap_id: str) -> Server:
     server.wait(HEARTBEAT_INTERVAL_S)
     assert server.commit_index == 2
     return server
+
+
+@pytest.mark.parametrize("n3_is_running", [False, True])
+def test_a_majority_waits_briefly_for_the_other_initial_members(n3_is_running):
+    """rule 29: one of them may have the data of a cluster"""
+    server = new_server(now_s=100.0)
+    server.receive("n2", WITHOUT_DATA)
+    if n3_is_running:
+        server.receive("n3", WITHOUT_DATA)
+
+    bootstrap(server)
+    server.wait(GRACE_S * 0.9)
+    assert (server.role is Role.CANDIDATE) is n3_is_running
+
+    server.step_at(100.0 + GRACE_S, inputs.Received("n2", incarnation("n2"), WITHOUT_DATA))
+    assert server.role is Role.CANDIDATE
+
+
+def test_the_first_configuration_has_the_addresses_disks_and_protocol_version():
+    initial = tuple(Member(node_id, f"{node_id}:1", f"{node_id}:2") for node_id in THREE)
+    server = Server(stored=Stored(), initial_members=initial)
+    server.receive("n2", WITHOUT_DATA)
+    server.step(inputs.Bootstrap(7, "f1", protocol_version=3))
+    server.wait(GRACE_S + 3 * HEARTBEAT_INTERVAL_S)
+
+    server.receive("n2", vote(1))
+
+    voters = (
+        Member("n1", "n1:1", "n1:2", incarnation("n1")),
+        Member("n2", "n2:1", "n2:2", incarnation("n2")),
+        Member("n3", "n3:1", "n3:2"),
+    )
+    assert server.raft.membership_at(1) == Membership(voters, bootstrap_id="f1", protocol_version=3)
+    assert (server.raft.membership_at(0), server.accepted) == (Membership(), [Accepted(7, 1, 1)])
+
+
+def test_a_new_server_greets_the_other_initial_members_every_two_heartbeats():
+    server = new_server()
+    server.wait(5 * HEARTBEAT_INTERVAL_S)
+    assert server.take_sent() == [("n2", WITHOUT_DATA), ("n3", WITHOUT_DATA)] * 3
+
+
+@pytest.mark.parametrize(("has_data", "replies"), [(False, [("n2", Hello(term=4, has_data=True))]), (True, [])])
+def test_a_member_tells_only_a_new_server_that_it_has_data(has_data, replies):
+    server = Server(term=4, entries=log(1))
+    server.receive("n2", Hello(term=0, has_data=has_data))
+    assert server.take_sent() == replies
+
+
+def test_a_new_server_lists_the_members_that_are_still_without_data():
+    server = new_server()
+    server.receive("n2", WITHOUT_DATA)
+    server.receive("n3", WITHOUT_DATA)
+    server.receive("n3", Hello(term=1, has_data=True))
+    assert server.raft.status().without_data == ("n2",)
+
+
+def test_a_second_bootstrap_is_rejected_and_the_first_goes_on():
+    server = new_server()
+    bootstrap(server)
+    server.step(inputs.Bootstrap(8, "f2"))
+
+    (rejection,) = server.rejected
+    assert (rejection.ticket, rejection.reason, "creating" in rejection.detail) == (8, "already_formed", True)
+    assert server.raft.state.bootstrap.bootstrap_id == "f1"
+
+
+@pytest.mark.parametrize("message", [Hello(term=1, has_data=True), append(1)], ids=["member", "leader"])
+def test_a_candidate_that_finds_a_cluster_names_it_and_forgets_its_own(message):
+    server = new_server()
+    bootstrap(server)
+    server.receive("n2", WITHOUT_DATA)
+    server.receive("n3", WITHOUT_DATA)
+
+    server.receive("n3", message)
+
+    (rejection,) = server.rejected
+    assert (rejection.ticket, rejection.detail.split()[0]) == (7, "n3")
+    assert (server.role, server.raft.state.membership) == (Role.FOLLOWER, Membership())
+
+
+def test_a_follower_forwards_a_join_request_only_once():
+    """Two followers with stale ideas of the leader would pass it back and forth."""
+    server = Server(term=1)
+    server.receive("n4", JOIN)
+    server.receive("n2", append(1))
+    server.receive("n3", JOIN)
+    assert [message for _, message in server.sent if message == JOIN] == []
+
+    server.receive("n4", JOIN)
+    assert server.sent_to("n2", JoinRequest) == [JOIN]
+
+
+def test_a_leader_adds_one_joining_server_at_a_time_and_only_once():
+    server = leader(learners=("n5",))
+    server.receive("n4", JOIN)
+    server.receive("n6", msgspec.structs.replace(JOIN, node_id="n6"))
+    server.acknowledge("n2")
+    server.receive("n4", JOIN)
+
+    assert server.raft.state.membership.learners == (Member("n4", "host:1", "host:2", "disk"), *patient("n5"))
+    assert server.raft.log.last_index == 2
+
+
+def test_a_member_that_knows_of_a_commit_reports_each_foreign_cluster_once():
+    server = bootstrapped("f1")
+    for sender, bootstrap_id in (("n2", "f2"), ("n2", "f2"), ("n3", "f2"), ("n2", "f3")):
+        server.step(inputs.Received(sender, incarnation(sender), append(9), bootstrap_id))
+
+    assert [event for event in server.events if isinstance(event, ForeignCluster)] == [
+        ForeignCluster(term=1, peer=peer, own="f1", found=found)
+        for peer, found in (("n2", "f2"), ("n3", "f2"), ("n2", "f3"))
+    ]
+
+
+@pytest.mark.parametrize(
+    ("message", "bootstrap_id"),
+    [(append(1), "f2"), (vote(2), "f2"), (append(2), "")],
+    ids=["older term", "not from a leader", "no cluster"],
+)
+def test_only_a_current_leader_of_another_attempt_drops_an_unfinished_bootstrap(message, bootstrap_id):
+    first = Membership(members(*THREE), bootstrap_id="f1")
+    server = Server(term=2, entries=[Entry(1, 1, EntryKind.CONFIGURATION, encode(first))])
+
+    server.step(inputs.Received("n2", incarnation("n2"), message, bootstrap_id))
+
+    assert server.raft.status().bootstrap_id == "f1"

@@ -4,10 +4,19 @@ import pytest
 
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import Role
-from raft_zmq.core.messages import InstallSnapshot, TimeoutNow
-from raft_zmq.core.ready import TransferDone
+from raft_zmq.core.messages import AppendEntries, InstallSnapshot, TimeoutNow
+from raft_zmq.core.ready import Rejected, TransferDone
 from tests.unit.raft_group import Group, Machine
-from tests.unit.raft_server import ELECTION_TIMEOUT_S, Server, append, ask_vote, leader, members
+from tests.unit.raft_server import (
+    ELECTION_TIMEOUT_S,
+    HEARTBEAT_INTERVAL_S,
+    Server,
+    append,
+    ask_vote,
+    change,
+    leader,
+    members,
+)
 
 TICKET = 5
 THREE = ("n1", "n2", "n3")
@@ -173,3 +182,64 @@ def test_transfer_result_names_the_new_leader():
     assert (server.role, server.transfers) == (Role.FOLLOWER, [])
     server.receive("n3", append(3))
     assert server.transfers == [TransferDone(TICKET, "n3")], "it was another, and that is what is told"
+
+
+@pytest.mark.parametrize("condition", [{"disk_full": True}, {"backlog_full": True}, {"installing": True}])
+def test_a_target_is_told_only_when_it_can_take_entries(condition):
+    """rule 38"""
+    server = leader()
+    transfer(server, "n2")
+    server.acknowledge("n2", read_token=1, **condition)
+    server.acknowledge("n3", read_token=1)
+    assert [to for to, message in server.sent if isinstance(message, TimeoutNow)] == []
+
+    server.acknowledge("n2", read_token=1)
+    assert server.sent_to("n2", TimeoutNow)
+
+
+def test_each_transfer_needs_a_new_reply_of_its_target():
+    """A paused target would get TimeoutNow after the transfer was given up, and depose the leader."""
+    server = leader()
+    server.read()
+    transfer(server, "n2")
+
+    server.acknowledge("n2", read_token=1)
+    assert not server.sent_to("n2", TimeoutNow)
+
+    server.acknowledge("n2", read_token=server.sent_to("n2", AppendEntries)[-1].read_token)
+    assert server.sent_to("n2", TimeoutNow)
+
+
+def test_a_transfer_chooses_no_silent_voter():
+    server = leader()
+    server.wait(2 * ELECTION_TIMEOUT_S[1])
+    transfer(server, "")
+    assert "no other responsive voter" in server.rejected[0].detail
+
+    server.acknowledge("n2")
+    transfer(server, "")
+    assert server.raft.state.transfer.target == "n2"
+
+
+def test_a_follower_rejects_a_transfer_by_its_ticket():
+    server = Server()
+    transfer(server, "n2")
+    assert server.rejected == [Rejected(TICKET, "not_leader")]
+
+
+def test_timeout_now_is_stale_after_the_election_timeout():
+    server = Server(term=1)
+    server.step_at(ELECTION_TIMEOUT_S[0], inputs.Received("n2", "disk", TimeoutNow(term=1)))
+    assert server.role is Role.FOLLOWER
+
+
+def test_no_learner_is_promoted_during_a_transfer():
+    server = leader()
+    change(server, members(*THREE), members("n4"))
+    server.acknowledge("n2")
+    server.acknowledge("n4")
+
+    transfer(server, "n3")
+    server.wait(HEARTBEAT_INTERVAL_S)
+
+    assert not server.raft.state.membership.joint

@@ -158,3 +158,41 @@ def test_voter_protects_its_leader_in_a_newer_term():
     server.now_s += ELECTION_TIMEOUT_S[0]
     server.receive("n3", ask_vote(term))
     assert [message.granted for _, message in server.sent if isinstance(message, VoteReply)] == [True]
+
+
+def has_lease(server: Server) -> bool:
+    """Whether a confirmed round lets the leader serve the next read at once."""
+    server.read()
+    confirm(server, "n3")
+    server.read(ticket=99)
+    return server.reads[-1].ticket == 99
+
+
+def test_the_lease_returns_after_a_transfer_that_never_told_its_target(server):
+    server.step(inputs.TransferLeadership(9, "n2"))
+    for _ in range(30):
+        server.wait(HEARTBEAT_INTERVAL_S)
+        confirm(server, "n3")
+    assert has_lease(server)
+
+
+def test_a_second_transfer_does_not_bring_back_the_lease(server):
+    """rule 19: the first TimeoutNow may still arrive"""
+    for target in ("n3", "n2"):
+        server.step(inputs.TransferLeadership(9, target))
+        for _ in range(25):
+            confirm(server, "n3")
+            server.wait(HEARTBEAT_INTERVAL_S)
+    confirm(server, "n3")
+    assert not has_lease(server)
+
+
+def test_a_new_term_has_a_lease_again_but_not_the_old_one(server):
+    server.step(inputs.TransferLeadership(9, "n2"))
+    server.receive("n2", append(2))
+    server.become_leader()
+    server.acknowledge("n2")
+
+    server.read()
+    assert server.reads == []
+    assert has_lease(server)

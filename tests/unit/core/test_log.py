@@ -143,3 +143,48 @@ def test_random_cases_against_the_naive_version():
         assert quorum.agreed(membership, yes) is naive_agreed(halves, yes)
         no = {node_id for node_id in IDS if rng.random() < 0.4}
         assert quorum.lost(membership, no) is not naive_agreed(halves, set(IDS) - no)
+
+
+def kept_terms(made: RaftLog) -> list[int | None]:
+    return [made.kept_term_at(index) for index in range(3, 10)]
+
+
+def test_the_log_remembers_the_terms_of_entries_that_are_kept_on_disk():
+    made = RaftLog(entries(5, 2, 2, 3, 5), 1, 4, 1)
+    made.keep_from(5)
+    made.compact_up_to(5)
+    made.compact_up_to(8)
+    assert kept_terms(made) == [None, 1, 2, 2, 3, 5, None]
+    assert made.compacted_term(5) == (2, 6)
+
+    made.keep_from(7)
+    made.append(entries(9, 6))
+    made.compact_up_to(9)
+    assert kept_terms(made) == [None, None, None, 2, 3, 5, 6]
+
+
+@pytest.mark.parametrize("index", [0, 4])
+def test_entries_that_are_gone_cannot_be_kept(index):
+    made = compacted()
+    made.keep_from(index)
+    made.compact_up_to(6)
+    assert made.oldest_index == 7
+
+
+def test_an_installed_snapshot_ends_the_kept_entries():
+    made = compacted()
+    made.keep_from(5)
+    made.compact_up_to(6)
+
+    made.reset(8, 7)
+    assert kept_terms(made) == [None] * 5 + [7, None]
+
+    made.append(entries(9, 7))
+    made.compact_up_to(9)
+    assert made.oldest_index == 10
+
+
+def test_a_removed_entry_is_no_longer_stable():
+    made = compacted()
+    made.truncate(8)
+    assert (made.last_index, made.stable_index, made.has_to_write()) == (7, 7, False)

@@ -5,8 +5,9 @@ import pytest
 from raft_zmq.core import inputs
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.interface import Role
-from raft_zmq.core.membership import Membership
-from raft_zmq.core.messages import Entry, EntryKind
+from raft_zmq.core.membership import Member, Membership
+from raft_zmq.core.messages import AppendEntries, Entry, EntryKind
+from raft_zmq.core.ready import Accepted, Rejected
 from raft_zmq.core.stored import Stored
 from tests.unit.raft_group import Group
 from tests.unit.raft_server import (
@@ -14,6 +15,7 @@ from tests.unit.raft_server import (
     TICKET,
     Server,
     append,
+    append_reply,
     change,
     leader,
     members,
@@ -230,3 +232,78 @@ def test_snapshot_restores_a_joint_configuration():
     assert server.raft.state.membership == JOINT
     server.campaign()
     assert sorted(to for to, _ in server.take_sent()) == ["n2", "n3", "n4", "n5"]
+
+
+def request(server: Server, voters: tuple[Member, ...], ticket: int = TICKET) -> None:
+    """Unlike `change`, no follower confirms it."""
+    server.raft.step(server.now_s, inputs.ChangeMembership(ticket, voters, ()))
+    server.work()
+
+
+def test_a_follower_rejects_a_change():
+    server = Server()
+    change(server, members("n1", "n2"))
+    assert server.rejected == [Rejected(TICKET, "not_leader")]
+
+
+def test_a_waiting_change_excludes_others_and_ends_with_the_leadership():
+    server = leader()
+    request(server, members("n1", "n2"), ticket=1)
+    request(server, members("n1", "n3"), ticket=2)
+
+    server.receive("n2", append(2))
+
+    assert [(found.ticket, found.reason) for found in server.rejected] == [(2, "change_in_progress"), (1, "not_leader")]
+
+
+def test_a_reply_to_an_earlier_message_confirms_no_change():
+    """rule 33"""
+    server = leader()
+    server.read()
+    request(server, members("n1", "n2"))
+
+    server.acknowledge("n2", read_token=1)
+    assert server.accepted == []
+
+    server.acknowledge("n2", read_token=server.sent_to("n2", AppendEntries)[-1].read_token)
+    assert server.accepted == [Accepted(TICKET, first_index=2, term=1)]
+
+
+def test_a_voter_with_a_new_disk_does_not_count_as_running():
+    """rules 15 and 33"""
+    server = Server()
+    server.become_leader()
+    server.acknowledge("n2")
+    server.receive("n3", append_reply(1, 0), disk="new disk")
+
+    request(server, members("n1", "n3"))
+
+    assert reasons(server) == ["not_ready"]
+
+
+def test_a_change_keeps_the_recorded_incarnations_and_sorts_the_members():
+    server = Server()
+    server.become_leader()
+    server.acknowledge("n2")
+
+    change(server, (Member("n3"), Member("n2"), Member("n1")), (Member("n5", incarnation="given"), Member("n4")))
+
+    learners = (Member("n4"), Member("n5", incarnation="given"))
+    assert server.raft.state.membership == Membership(members("n1", "n2", "n3"), learners=learners)
+
+
+def test_a_snapshot_keeps_the_configuration_at_its_index_and_the_later_ones():
+    final = Membership(members("n1", "n4", "n5"))
+    server = Server(term=1, entries=[configuration(1, 1, JOINT), configuration(2, 1, final)], commit_index=2)
+
+    server.step(inputs.SnapshotWritten(1, 1, 0))
+
+    assert server.raft.state.memberships == [(1, JOINT), (2, final)]
+
+
+def test_a_restart_takes_only_later_configurations_from_the_log():
+    """The snapshot of a recovered cluster has other members than the entries that it covers."""
+    recovered = Membership(members("n1"))
+    entries = (configuration(1, 1, JOINT),)
+    server = Server(stored=Stored(snapshot_index=1, snapshot_term=1, snapshot_membership=recovered, entries=entries))
+    assert server.raft.state.membership == recovered

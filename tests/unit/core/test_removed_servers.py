@@ -4,7 +4,8 @@ import pytest
 
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import Role
-from raft_zmq.core.messages import TimeoutNow
+from raft_zmq.core.membership import Membership, encode
+from raft_zmq.core.messages import AppendEntries, Entry, EntryKind, TimeoutNow
 from tests.unit.raft_group import Group
 from tests.unit.raft_server import ELECTION_TIMEOUT_S, TICKET, Server, ask_vote, change, leader, members, names, vote
 
@@ -64,3 +65,48 @@ def test_learner_votes_because_it_may_be_a_voter():
     server = Server("n4", learners=("n4",))
     server.receive("n1", ask_vote(1))
     assert server.take_sent() == [("n1", vote(1))]
+
+
+@pytest.mark.parametrize(("commit_index", "role"), [(0, Role.CANDIDATE), (1, Role.FOLLOWER)])
+def test_a_removed_voter_campaigns_until_its_removal_is_committed(commit_index, role):
+    """thesis 4.2.2: the others may lack that entry, and then cannot be elected"""
+    removal = Entry(1, 1, EntryKind.CONFIGURATION, encode(Membership(members("n2", "n3"))))
+    server = Server(term=1, entries=[removal], commit_index=commit_index)
+    server.campaign()
+    assert server.role is role
+
+
+def test_a_learner_does_not_campaign_for_an_uncommitted_change():
+    entry = Entry(1, 1, EntryKind.CONFIGURATION, encode(Membership(members("n1", "n2", "n3"))))
+    server = Server("n4", learners=("n4",), term=1, entries=[entry])
+    server.campaign()
+    assert server.role is Role.FOLLOWER
+
+
+def test_a_removed_server_that_replies_is_tracked_until_it_knows_of_the_commit():
+    """rule 27: a silent one is given up"""
+    server = leader(learners=("n4", "n5"))
+    change(server, members("n1", "n2", "n3"))
+    server.acknowledge("n2")
+    for _ in range(3):
+        server.wait(ELECTION_TIMEOUT_S[1] / 2)
+        server.acknowledge("n5", 1)
+    assert [follower.node_id for follower in server.raft.status().followers] == ["n2", "n3", "n5"]
+
+    server.acknowledge("n5")
+    server.take_sent()
+    server.wait(ELECTION_TIMEOUT_S[1] / 2)
+    assert [message.leader_commit for message in server.sent_to("n5", AppendEntries)] == [2]
+
+
+@pytest.mark.parametrize(("term", "pre_vote", "informed"), [(2, True, True), (3, True, False), (2, False, False)])
+def test_a_removed_server_is_informed_only_if_its_reply_cannot_depose_the_leader(term, pre_vote, informed):
+    server = leader(check_quorum=True)
+    server.receive("n9", ask_vote(term, pre_vote=pre_vote))
+    assert ("n9" in server.raft.state.progress) is informed
+
+
+def test_a_pre_vote_of_a_member_does_not_reset_its_progress():
+    server = leader(check_quorum=True)
+    server.receive("n2", ask_vote(2, pre_vote=True))
+    assert server.follower("n2").match_index == 1

@@ -1,9 +1,11 @@
 """Elections end on every disk that still syncs (rules 31 and 32)."""
 
 import msgspec
+import pytest
 
 from raft_zmq.core.interface import Role
-from tests.unit.raft_server import Server, append, vote
+from raft_zmq.core.messages import VoteReply
+from tests.unit.raft_server import Server, append, ask_vote, vote
 
 DEFAULT = {"election_timeout_s_min": 0.25, "election_timeout_s_max": 0.5, "pre_vote": True, "check_quorum": True}
 
@@ -55,3 +57,29 @@ def test_a_single_slow_sync_is_forgotten():
         server.raft.ready()
         server.raft.advance(sync_s)
     assert server.raft.state.sync_s < 0.01
+
+
+@pytest.mark.parametrize(("own_sync_s", "leader_sync_ms"), [(1.0, 0), (0.0, 1000), (1.0, 1000)])
+def test_a_follower_protects_and_awaits_its_leader_for_two_more_syncs(own_sync_s, leader_sync_ms):
+    """rules 11 and 32: the slower disk counts"""
+    server = Server(term=1, **DEFAULT)
+    server.raft.ready()
+    server.raft.advance(own_sync_s)
+    server.receive("n2", msgspec.structs.replace(append(1), sync_ms=leader_sync_ms))
+    assert server.raft.wake_at_s() == 2.25
+
+    for now_s, replies in ((2.2, 0), (2.25, 1)):
+        server.now_s = now_s
+        server.receive("n3", ask_vote(2, pre_vote=True))
+        assert len(server.sent_to("n3", VoteReply)) == replies
+
+
+def test_a_round_without_a_sync_says_nothing_about_the_disk():
+    server = Server()
+    server.raft.ready()
+    server.raft.advance(0.5)
+
+    server.raft.ready()
+    server.raft.advance()
+
+    assert server.raft.state.sync_s == 0.5

@@ -1,5 +1,6 @@
 """Log compaction and InstallSnapshot (§7, Figure 13), seen from both ends."""
 
+import msgspec
 import pytest
 
 from raft_zmq.core import inputs
@@ -8,6 +9,8 @@ from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply, TimeoutNow
 from raft_zmq.core.progress import ProgressState
+from raft_zmq.core.ready import LogRead
+from raft_zmq.events import MembershipChanged, SnapshotSendStarted, SnapshotSent
 from tests.unit.raft_group import Group
 from tests.unit.raft_server import (
     ELECTION_TIMEOUT_S,
@@ -15,6 +18,7 @@ from tests.unit.raft_server import (
     Server,
     append,
     append_rejection,
+    append_reply,
     incarnation,
     log,
     members,
@@ -377,3 +381,181 @@ def test_a_server_starts_from_its_snapshot():
     group.propose(b"!")
     group.await_agreement()
     assert group["n2"].commands() == [b"x", b"y", b"z", b"!"]
+
+
+def test_a_leader_reports_the_start_and_the_end_of_a_transfer():
+    server = leader()
+    server.events.clear()
+    behind(server)
+
+    server.receive("n3", wants(0, last=(4, 1), term=2, installed=True))
+    assert server.follower("n3").state == "snapshot", "an older snapshot does not end it"
+
+    server.receive("n3", wants(0, last=(8, 1), term=2, installed=True))
+    assert server.events == [SnapshotSendStarted(term=2, to="n3", index=8), SnapshotSent(term=2, to="n3", index=8)]
+
+
+def test_a_transfer_ends_if_the_follower_turns_out_to_have_the_entries():
+    server = receiving()
+    server.acknowledge("n3", 8)
+    assert (server.follower("n3").state, chunks(server)) == ("replicate", [])
+
+
+def test_a_reply_to_a_chunk_confirms_the_leader():
+    """§8: the receiver may be needed for a majority"""
+    server = leader()
+    server.read(ticket=7)
+    behind(server)
+    (message,) = server.sent_to("n3", InstallSnapshot)
+
+    server.receive("n3", msgspec.structs.replace(wants(300, last=(8, 1), term=2), read_token=message.read_token))
+
+    assert [granted.ticket for granted in server.reads] == [7]
+
+
+@pytest.mark.parametrize(
+    "message", [chunk(0, b"part"), chunk(0, b"all", done=True), chunk(last=(1, 1))], ids=["part", "last", "known"]
+)
+def test_a_follower_echoes_the_read_token_of_a_chunk(message):
+    server = Server(term=3, entries=log(1))
+    server.receive("n2", msgspec.structs.replace(message, read_token=7))
+    assert server.sent[0][1].read_token == 7
+
+
+def test_an_installed_snapshot_brings_its_configuration():
+    server = Server(voters=("n1", "n2"), term=3)
+    server.receive("n2", chunk(0, b"all", done=True))
+
+    assert server.events[-1] == MembershipChanged(term=3, index=5, voters=("n1", "n2", "n3"), outgoing=(), learners=())
+    assert (server.raft.log.snapshot_index, server.raft.log.snapshot_term, server.raft.log.stable_index) == (5, 2, 5)
+
+
+def test_a_follower_frees_its_applied_entries_before_it_restores_a_snapshot():
+    server = Server(term=3, entries=log(1, 1, 1), commit_index=2)
+    server.step(inputs.SnapshotStored())
+    assert server.raft.log.first_index == 3
+
+
+def test_a_late_snapshot_of_its_own_does_not_replace_a_newer_one():
+    server = leader()
+    server.step(inputs.SnapshotWritten(5, 1, 0))
+    assert server.raft.log.snapshot_index == 8
+
+
+def test_an_installing_follower_gets_no_chunks_until_it_asks_again():
+    server = receiving()
+    for _ in range(round(2 * ELECTION_TIMEOUT_S[1] / HEARTBEAT_INTERVAL_S)):
+        server.wait(HEARTBEAT_INTERVAL_S)
+        server.acknowledge("n3", 0, read_token=server.raft.state.read_token, installing=True)
+    assert chunks(server) == []
+
+    server.receive("n3", wants(0, last=(8, 1), term=2))
+    assert chunks(server) == [(8, 0)]
+
+
+def test_a_dropped_chunk_is_repeated_once_per_election_timeout():
+    """A follower without space drops every chunk."""
+    server = receiving()
+    reply_to_heartbeats(server, 0.9 * ELECTION_TIMEOUT_S[1])
+    assert chunks(server) == []
+
+    reply_to_heartbeats(server, 1.5 * ELECTION_TIMEOUT_S[1])
+    assert chunks(server) == [(8, 300)] * 2
+
+
+def test_the_window_of_chunks_starts_again_with_one_after_a_loss():
+    server = receiving(sent_chunk_bytes=100)
+    server.step(inputs.ReportUnreachable("n3"))
+    assert chunks(server) == [(8, 300)]
+
+
+def test_a_full_backlog_does_not_stop_a_snapshot():
+    """The snapshot replaces the backlog."""
+    server = receiving()
+    server.acknowledge("n3", 0, backlog_full=True)
+    server.receive("n3", wants(600, last=(8, 1), term=2))
+    assert chunks(server) == [(8, 600)]
+
+
+def test_chunks_that_the_caller_did_not_send_follow_after_its_pause():
+    server = receiving(sent_chunk_bytes=100)
+    server.wait(HEARTBEAT_INTERVAL_S)
+    server.step(inputs.DiskReadsPaused(server.now_s + HEARTBEAT_INTERVAL_S / 2, {"n3": 500}))
+    server.propose(b"x")
+    assert (server.sent_to("n2", AppendEntries)[-1].entries != (), chunks(server)) == (True, [])
+
+    server.wait(HEARTBEAT_INTERVAL_S / 2)
+    assert chunks(server) == [(8, 500), (8, 600)]
+
+
+def test_a_lost_snapshot_does_not_disturb_a_follower_that_gets_entries():
+    server = leader()
+    for node_id in ("n2", "stranger"):
+        server.step(inputs.SnapshotGone(node_id))
+    assert (server.follower("n2").state, server.sent) == ("replicate", [])
+
+
+def test_a_follower_whose_next_entries_were_compacted_gets_a_snapshot():
+    server = leader(inflight_messages_max=1)
+    server.acknowledge("n3")
+    write_and_compact(server)
+    index = write_and_compact(server)
+
+    server.wait(HEARTBEAT_INTERVAL_S)
+
+    assert [(each.prev_log_index, each.prev_log_term) for each in server.sent_to("n3", AppendEntries)] == [(0, 0)]
+    assert chunks(server) == [(index, 0)]
+
+
+# entries that the leader has compacted, but keeps on disk
+
+
+def keeping(**options: object) -> Server:
+    """A leader of term 4 that has compacted entries 1 to 6, and keeps those from 2 on."""
+    server = Server(term=3, entries=log(1, 1, 2, 2, 3, 3), trailing_entries=0, **options)
+    server.become_leader()
+    server.acknowledge("n2")
+    server.step(inputs.LogKept(2))
+    server.step(inputs.SnapshotWritten(6, 3, 0))
+    server.take_sent()
+    return server
+
+
+def log_reads(server: Server, item: inputs.Input) -> list[LogRead]:
+    server.raft.step(server.now_s, item)
+    ready = server.raft.ready()
+    server.gather(ready)
+    server.raft.advance()
+    return ready.log_reads
+
+
+def from_n3(message: AppendReply) -> inputs.Received:
+    return inputs.Received("n3", incarnation("n3"), message)
+
+
+def test_kept_entries_are_read_term_by_term_within_the_window():
+    """A probe needs only one entry."""
+    server = keeping(inflight_bytes_max=100)
+    server.raft.state.progress["n3"].become_probe(2)
+    assert log_reads(server, inputs.Tick()) == [LogRead("n3", 2, 2, term=1, bytes_max=1)]
+
+    assert log_reads(server, from_n3(append_reply(4, 2))) == [LogRead("n3", 3, 4, term=2, bytes_max=100)]
+
+    read = inputs.EntriesRead("n3", log(1, 1, 2, 2)[2:])
+    assert log_reads(server, read) == [LogRead("n3", 5, 6, term=3, bytes_max=98)]
+    assert server.sent_to("n3", AppendEntries)[-1] == append(4, prev=(2, 1), entries=read.entries, commit=7)
+
+
+@pytest.mark.parametrize(
+    ("meanwhile", "first_index"),
+    [(inputs.Tick(), 4), (inputs.LogKept(5), 3), (from_n3(append(5)), 3)],
+    ids=["other entries", "no longer kept", "deposed"],
+)
+def test_entries_that_were_read_in_vain_are_not_sent(meanwhile, first_index):
+    server = keeping()
+    server.raft.state.progress["n3"].become_probe(3)
+    server.raft.step(server.now_s, meanwhile)
+
+    log_reads(server, inputs.EntriesRead("n3", log(1, 1, 2, 2)[first_index - 1 :]))
+
+    assert server.sent_to("n3", AppendEntries) == []
