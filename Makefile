@@ -53,7 +53,7 @@ UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || e
 .PHONY: unusable help lab destroy publish tools helm simulate golden fuzz mutants bench site coverage clean .venv dev
 .PHONY: quick test test-rest test-all test-processes test-simulations test-site test-kind
 .PHONY: test-on-kind test-kind-more test-servers test-root check check-python check-yaml check-javascript
-.PHONY: check-source check-types test-code test-deployment test-drills test-lab test-slow
+.PHONY: lint check-source check-types test-code test-deployment test-drills test-lab test-slow
 # Timeouts count real time, so two groups of tests must not share the machine.
 .NOTPARALLEL:
 
@@ -70,7 +70,9 @@ publish: $(VENV) ## push both images to REGISTRY= and package a chart for them
 	@ansible-playbook playbooks/publish.yml -e lab_platform=auto -e 'lab_registry=$(REGISTRY)' $(SETTINGS)
 
 # A test is `fast` if it is a unit, simulation, chart or smoke test that is not marked slow and needs no other program.
-test: check-python helm ## run the Python checks and the fast tests, within 5 minutes
+# Each worker of pytest would compile all tests. One collection does that for them, on the core that mypy leaves idle.
+test: lint helm ## run the Python checks and the fast tests (about 3 minutes)
+	pytest --collect-only -qq >/dev/null & mypy; wait
 	pytest -q -n 3 --dist worksteal -m fast
 
 test-rest: check-yaml check-javascript test-processes test-simulations test-site test-kind ## run the other checks and tests
@@ -105,10 +107,7 @@ test-root: $(DEV) ## run the tests that need root, with sudo
 	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" "CI=$${CI-}" \
 	  pytest -p no:cacheprovider -m "(mount or btrfs or cgroup) and not kind"
 
-quick: $(DEV) ## lint and run the fastest tests, within a minute
-	ruff format --check $(CODE)
-	ruff check $(CODE)
-	lint-imports --no-logo
+quick: lint ## lint and run the fastest tests, within a minute
 	pytest -q -n 2 --dist worksteal $(CORE_TESTS) $(QUICK_SIMULATIONS)
 
 coverage: $(DEV) ## print the unit tests' coverage of the core
@@ -119,11 +118,13 @@ coverage: $(DEV) ## print the unit tests' coverage of the core
 
 check: check-python check-yaml check-javascript ## lint Python, JavaScript and Ansible; check types and imports
 
-check-python: $(DEV)
+check-python: lint
+	mypy
+
+lint: $(DEV)
 	ruff format --check $(CODE)
 	ruff check $(CODE)
 	lint-imports --no-logo
-	mypy
 
 check-yaml: $(DEV)
 	yamllint .
