@@ -3,7 +3,11 @@
 import subprocess
 import sys
 
+import pytest
+
 from tests.ansible.conftest import ROOT
+
+pytestmark = pytest.mark.smoke
 
 BACKGROUND = [sys.executable, ROOT / "roles" / "kind_cluster" / "files" / "background.py"]
 

@@ -12,6 +12,8 @@ import yaml
 
 from tests.ansible.conftest import ROOT
 
+pytestmark = pytest.mark.smoke
+
 LAB_YML = Path("inventory/group_vars/lab/lab.yml")
 DEFAULTS = yaml.safe_load((ROOT / LAB_YML).read_text())
 LOOKUP = runpy.run_path(str(ROOT / "playbooks/lookup_plugins/lab_ignored_settings.py"))

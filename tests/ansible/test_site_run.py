@@ -43,6 +43,13 @@ def check_artifacts(host, folder):
     assert passed >= {"Election Safety", "State Machine Safety", "Linearizability", "No acknowledged write lost"}
 
 
+def check_safety_tests(host, folder):
+    tests = json.loads(host.file(f"{folder}/safety-tests.json").content_string)
+
+    assert tests["passed"]
+    assert len(tests["not_tested"]) == 1, "every scenario ran to its end, and one line names the command for more"
+
+
 def check_stopped_cluster(host, folder):
     for node in NODES:
         assert any(name.startswith("wal-") for name in host.file(f"{folder}/{node}").listdir()), node
@@ -60,6 +67,7 @@ def test_lab_passes_and_is_removed(host, run_playbook, tmp_path):
         assert "VERDICT: passed" in shown
         assert len(shown.splitlines()) <= 40
         check_artifacts(host, artifacts)
+        check_safety_tests(host, artifacts)
         check_stopped_cluster(host, cluster)
     finally:
         run_playbook("playbooks/destroy.yml")

@@ -10,6 +10,8 @@ import yaml
 from playbooks.filter_plugins.lab_commands import changed_from, destroy_command, repeat_command
 from tests.ansible.conftest import ROOT
 
+pytestmark = pytest.mark.smoke
+
 IN_FILE = yaml.safe_load((ROOT / "inventory/group_vars/lab/lab.yml").read_text())
 USUAL = IN_FILE | {"lab_platform": "auto", "lab_converge": False, "lab_raft": "", "lab_server": "", "lab_run_id": "now"}
 ODD_TEXT = 'it\'s my "raft", $HOME.py'

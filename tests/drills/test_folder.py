@@ -3,8 +3,12 @@
 import shlex
 from pathlib import Path
 
+import pytest
+
 from raftlab.drills.local import LocalSituation
 from raftlab.drills.situation import DrillState
+
+pytestmark = pytest.mark.smoke
 
 
 def test_printed_commands_work_with_a_space_in_the_folder():

@@ -7,6 +7,8 @@ import pytest
 from tests.infra.documents import documents
 from tests.outputs.transcript import COLUMNS, FILES, commands
 
+pytestmark = pytest.mark.smoke
+
 EXAMPLE = re.compile(r"```console\n((?:(?!```).)*?)\$ ([^\n#]+?)\s*(?:#[^\n]*)?\n```\n+```text\n(.*?)```", re.DOTALL)
 
 

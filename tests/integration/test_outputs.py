@@ -5,6 +5,7 @@ import pytest
 from tests.outputs.transcript import FILES, replay
 
 
+@pytest.mark.smoke
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_commands_print_the_same_as_before(path):
     assert replay(path) == path.read_text(encoding="utf-8"), "Read the difference, and accept it with `make golden`."

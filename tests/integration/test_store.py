@@ -29,6 +29,8 @@ from raft_zmq.state_machine.errors import ApplyError
 from tests.ports import free_port
 from tests.waiting import TIMEOUT_S, wait_until
 
+pytestmark = pytest.mark.smoke
+
 EXAMPLES = Path(__file__).parents[2] / "examples"
 
 

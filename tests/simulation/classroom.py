@@ -16,7 +16,7 @@ from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import LANGUAGES
 from tests.simulation.designs import source
-from tests.simulation.mistakes import MISTAKES, ROOT, SOLUTION
+from tests.simulation.mistakes import ROOT, SOLUTION, named
 from tests.simulation.solutions import whole_raft
 
 # A single mistake leaves most points, although it can cost two thirds of each lesson in which it violates safety.
@@ -68,13 +68,8 @@ def no_more_than(name: str) -> Callable[[Points, dict[str, Points]], bool]:
     return lambda points, others: all(own <= other for own, other in zip(points, others[name], strict=True))
 
 
-def mistake(name: str) -> str:
-    """The solution with this mistake."""
-    return next(each.source() for each in MISTAKES if each.name == name)
-
-
 HONEST = "votes_twice.py"
-VOTES_TWICE = mistake("votes twice in a term")
+VOTES_TWICE = named("votes twice in a term").source()
 CONDITION = "granted = request.term == self.current_term and "
 HANDLER = "    def on_request_vote(self, candidate: str, request: RequestVote) -> None:\n"
 
@@ -135,8 +130,8 @@ def submissions() -> Iterator[Submission]:
     for file, text in CORRECT.items():
         yield Submission(file, text, full)
     for file, name in MISTAKEN.items():
-        lesson = next(each.lesson for each in MISTAKES if each.name == name)
-        yield Submission(file, mistake(name), loses_in(lesson))
+        lesson = named(name).lesson
+        yield Submission(file, named(name).source(), loses_in(lesson))
     fitted = SOLUTION.read_text().replace(
         "self.voted_for in (None, candidate)", "(self.voted_for in (None, candidate) or request.term > 60)"
     )

@@ -27,7 +27,7 @@ def late_after_output(monkeypatch: pytest.MonkeyPatch) -> None:
 def few_majorities(monkeypatch: pytest.MonkeyPatch) -> None:
     """Only the first BareMajority seeds, which include five servers. All seeds take twice as long as everything else.
 
-    They run for the example, for a program in Go, and in test_stalls.py.
+    They run for the example, and in test_stalls.py.
     """
     monkeypatch.setattr(progress, "SEEDS", progress.SEEDS[:4])
 

@@ -124,18 +124,12 @@ CALLS = (  # as with the paper's RPCs, the leader infers match_index from its ow
     ),
 )
 
-DESIGNS = {
-    "slowest": TICKS + ONLY_HEARTBEATS + ONE_ENTRY + STEP_BY_STEP,
-    "messages wait": TICKS + LATER,
-    "candidates repeat their requests": TICKS + AGAIN + ONLY_HEARTBEATS,
-    "timeouts of the paper": PAPER_TIMES + STEP_BY_STEP + OVERLAP,
-    "ignores what its role does not need": SELECTIVE,
-    "deletes conflicts early": EAGER,
-    "pipelines": PIPELINE,
-    "does not vote in a term that has a leader": LOYAL,
-    "ignores candidates while it has a leader": TICKS + STICKY,
-    "matches replies to its requests": CALLS,
-    "matches replies to its requests of one entry": CALLS + ONE_ENTRY,
+DESIGNS = {  # each choice is in at least one, together with choices that do not hide it
+    "slowest": TICKS + ONLY_HEARTBEATS + ONE_ENTRY + STEP_BY_STEP + CALLS,
+    "messages wait": TICKS + LATER + EAGER + CALLS,
+    "candidates repeat their requests": TICKS + AGAIN + ONLY_HEARTBEATS + LOYAL,
+    "timeouts of the paper": PAPER_TIMES + STEP_BY_STEP + OVERLAP + SELECTIVE,
+    "ignores candidates while it has a leader": TICKS + STICKY + PIPELINE,
 }
 
 

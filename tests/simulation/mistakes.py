@@ -11,6 +11,7 @@ from pathlib import Path
 
 import msgspec
 
+from raftlab import rules
 from raftlab.learning.lessons.explain import Result
 from raftlab.learning.lessons.grade import LESSONS, Lesson, examine, run_lesson
 from raftlab.learning.runtime.load import load
@@ -39,6 +40,9 @@ class Mistake(msgspec.Struct, frozen=True):
     old: str
     new: str
     more: tuple[tuple[str, str], ...] = ()  # other pieces, each with its replacement
+    is_unsafe: bool = False  # a single server must show that it violates safety
+    blames: str | None = None  # the method that the lesson must name; "" if it must name none
+    safety: tuple[rules.Rule, str] | None = None  # the rule and the method that `raftlab safety` must name first
 
     def source(self) -> str:
         """The solution with the mistake."""
@@ -47,6 +51,11 @@ class Mistake(msgspec.Struct, frozen=True):
             assert source.count(old) == 1, f"{self.name}: found {source.count(old)} times: {old!r}"
             source = source.replace(old, new)
         return source
+
+    def write(self, directory: Path) -> Path:
+        file = directory / "my_raft.py"
+        file.write_text(self.source())
+        return file
 
 
 def results_of(file: Path, lesson: Lesson, runs: Path | None = None) -> list[Result]:
@@ -58,10 +67,8 @@ def results_of(file: Path, lesson: Lesson, runs: Path | None = None) -> list[Res
 
 def find(mistake: Mistake, directory: Path) -> Result:
     """Run the lesson of the mistake until a scenario fails."""
-    file = directory / f"mistake_{abs(hash(mistake.name))}.py"
-    file.write_text(mistake.source())
-    lesson = next(each for each in LESSONS if each.number == mistake.lesson)
-    return results_of(file, lesson)[-1]
+    file = mistake.write(Path(tempfile.mkdtemp(dir=directory)))
+    return results_of(file, LESSONS[mistake.lesson - 1])[-1]
 
 
 MISTAKES = (
@@ -74,6 +81,7 @@ MISTAKES = (
         "§5.2",
         "        self.become_follower()\n        self.restart_election_timer()\n",
         "        self.become_follower()\n        self.voted_for = None\n        self.restart_election_timer()\n",
+        safety=(rules.VOTE_NEVER_CHANGES, "on_request_vote"),
     ),
     Mistake(
         1,
@@ -83,13 +91,22 @@ MISTAKES = (
         '        self.voted_for = None if self.role == "candidate" else self.voted_for\n'
         '        self.role = "follower"\n\n    def restart',
     ),
-    Mistake(1, "keeps the votes from its previous election", "§5.2", "votes = {self.me}", "votes.add(self.me)"),
+    Mistake(
+        1,
+        "keeps the votes from its previous election",
+        "§5.2",
+        "votes = {self.me}",
+        "votes.add(self.me)",
+        is_unsafe=True,
+        blames="",
+    ),
     Mistake(
         1,
         "handles replies although it is no longer the leader",
         "§5.1",
         'if self.role != "leader" or reply.term',
         "if peer not in self.next_index or reply.term",
+        is_unsafe=True,
     ),
     Mistake(1, "carries its vote over into a new term", "§5.1", "            self.voted_for = None\n", ""),
     Mistake(
@@ -121,11 +138,23 @@ MISTAKES = (
         "        self.restart_election_timer()\n        if request.term < self.current_term:\n",
     ),
     Mistake(1, "sends the length of its log as last_log_index", "§5.2", ", self.log[-1].index,", ", len(self.log),"),
-    Mistake(1, "counts votes from an earlier term", "§5.2", "reply.term == self.current_term and reply.", "reply."),
-    Mistake(1, "counts a rejection as a vote", "§5.2", " and reply.vote_granted", ""),
+    Mistake(
+        1,
+        "counts votes from an earlier term",
+        "§5.2",
+        "reply.term == self.current_term and reply.",
+        "reply.",
+        safety=(rules.WON_BY_A_MAJORITY, "on_vote_reply"),
+    ),
+    Mistake(1, "counts a rejection as a vote", "§5.2", " and reply.vote_granted", "", blames=""),
     Mistake(1, "counts messages instead of voters", "§5.2", ".add(voter)", ".add(min(self.members - self.votes))"),
     Mistake(
-        1, "treats exactly half as a majority", "§5.2", "(servers & self.members) >", "(servers & self.members) >="
+        1,
+        "treats exactly half as a majority",
+        "§5.2",
+        "(servers & self.members) >",
+        "(servers & self.members) >=",
+        safety=(rules.WON_BY_A_MAJORITY, "on_vote_reply"),
     ),
     Mistake(
         1,
@@ -201,6 +230,8 @@ MISTAKES = (
         "§5.2",
         'self.role = "leader"',
         'self.role, self.voted_for = "leader", None',
+        is_unsafe=True,
+        blames="count_votes",
     ),
     Mistake(
         1,
@@ -208,6 +239,8 @@ MISTAKES = (
         "§5.1",
         "            self.become_follower()\n        match",
         "            if not isinstance(message, RequestVote):\n                self.become_follower()\n        match",
+        is_unsafe=True,
+        blames="on_message",
     ),
     Mistake(
         1,
@@ -245,6 +278,7 @@ MISTAKES = (
         "§5.2",
         " and reply.vote_granted:\n            self.votes.add(voter)\n",
         ":\n            self.votes.add(voter)\n            if not reply.vote_granted:\n                return\n",
+        is_unsafe=True,
     ),
     Mistake(
         1,
@@ -257,6 +291,7 @@ MISTAKES = (
         "            if self.is_majority(self.rejections):\n"
         '                self.role, self.voted_for = "follower", None\n',
         (("self.votes = {self.me}", "self.votes, self.rejections = {self.me}, set()"),),
+        is_unsafe=True,
     ),
     Mistake(
         2,
@@ -264,6 +299,7 @@ MISTAKES = (
         "step 3",
         "(entry.index, entry.term):",
         "(entry.index, entry.term) and entry.index > min(request.leader_commit, self.log[-1].index):",
+        is_unsafe=True,
     ),
     Mistake(
         2,
@@ -283,6 +319,9 @@ MISTAKES = (
         "§5.3",
         "if not self.matches(request.",
         "if request.entries and not self.matches(request.",
+        is_unsafe=True,
+        blames="on_append_entries",
+        safety=(rules.LOG_MATCHING, "on_append_entries"),
     ),
     Mistake(
         2,
@@ -290,6 +329,8 @@ MISTAKES = (
         "§5.3",
         "entries, self.commit_index,",
         "entries, self.log[-1].index,",
+        is_unsafe=True,
+        blames="send_entries",
     ),
     Mistake(
         2,
@@ -297,8 +338,16 @@ MISTAKES = (
         "§5.4.1",
         "(request.last_log_term, request.last_log_index) >= (self.log[-1].term, self.log[-1].index)",
         "request.last_log_index >= self.log[-1].index",
+        safety=(rules.ELECTION_RESTRICTION, "on_request_vote"),
     ),
-    Mistake(2, "truncates the log on every append", "§5.3", "if not self.matches(entry.index, entry.term)", "if True"),
+    Mistake(
+        2,
+        "truncates the log on every append",
+        "§5.3",
+        "if not self.matches(entry.index, entry.term)",
+        "if True",
+        safety=(rules.TRUNCATES_ONLY_A_CONFLICT, "on_append_entries"),
+    ),
     Mistake(2, "keeps the entries after a conflict", "§5.3", " - self.log[0].index :]", " - self.log[0].index]"),
     Mistake(
         2,
@@ -314,7 +363,14 @@ MISTAKES = (
         "if not self.matches(request.prev_log_index, request.prev_log_term):",
         "if request.prev_log_index > self.log[-1].index:",
     ),
-    Mistake(2, "commits beyond the last new entry", "step 5", ", last_new_index)", ", self.log[-1].index)"),
+    Mistake(
+        2,
+        "commits beyond the last new entry",
+        "step 5",
+        ", last_new_index)",
+        ", self.log[-1].index)",
+        safety=(rules.COMMITS_WHAT_WAS_COMMITTED, "on_append_entries"),
+    ),
     Mistake(
         2,
         "lets the commit index decrease",
@@ -330,9 +386,23 @@ MISTAKES = (
         "if request.leader_commit > self.commit_index:\n"
         "            self.commit_index = min(request.leader_commit, last_new_index)",
     ),
-    Mistake(2, "acknowledges its entire log", "§5.3", ", last_new_index, request.", ", self.log[-1].index, request."),
+    Mistake(
+        2,
+        "acknowledges its entire log",
+        "§5.3",
+        ", last_new_index, request.",
+        ", self.log[-1].index, request.",
+        safety=(rules.LOG_MATCHING, "on_append_entries"),
+    ),
     Mistake(2, "lets next_index fall below 1", "§5.3", "[peer] = reply.match_index + 1", "[peer] -= 3"),
-    Mistake(2, "lets match_index decrease", "§5.3", "] = max(match_index, reply.match_index)", "] = reply.match_index"),
+    Mistake(
+        2,
+        "lets match_index decrease",
+        "§5.3",
+        "] = max(match_index, reply.match_index)",
+        "] = reply.match_index",
+        blames="",
+    ),
     Mistake(
         2,
         "becomes leader again when a late vote arrives",
@@ -340,13 +410,22 @@ MISTAKES = (
         'self.role == "candidate" and reply.term',
         "reply.term",
     ),
-    Mistake(2, "counts replies from an earlier term", "§5.3", " or reply.term != self.current_term", ""),
+    Mistake(
+        2,
+        "counts replies from an earlier term",
+        "§5.3",
+        " or reply.term != self.current_term",
+        "",
+        safety=(rules.COMMITTED_IS_DURABLE, "on_append_reply"),
+    ),
     Mistake(
         2,
         "keeps match_index from an earlier term",
         "§5.3",
         "            self.match_index = {}\n            self.last_round",
         "            self.last_round",
+        blames="",
+        safety=(rules.COMMITTED_IS_DURABLE, "on_append_reply"),
     ),
     Mistake(2, "accepts commands as a follower", "§5.3", 'if self.role != "leader" or (isinstance', "if (isinstance"),
     Mistake(
@@ -400,13 +479,16 @@ MISTAKES = (
         "            self.next_index[peer] = reply.match_index + 1\n",
         "            self.next_index[peer] = max(reply.match_index + 1, self.log[-1].index - 15)\n",
     ),
-    Mistake(2, "accepts commands as a candidate", "§5.3", 'role != "leader" or (', 'role == "follower" or ('),
+    Mistake(
+        2, "accepts commands as a candidate", "§5.3", 'role != "leader" or (', 'role == "follower" or (', is_unsafe=True
+    ),
     Mistake(
         2,
         "commits an entry that exactly half of the servers have",
         "majority",
         "self.is_majority({self.me} | {peer for peer, match in self.match_index.items() if match >= index})",
         "1 + sum(match >= index for match in self.match_index.values()) >= len(self.members) / 2",
+        is_unsafe=True,
     ),
     Mistake(
         2,
@@ -443,6 +525,7 @@ MISTAKES = (
         "§5.3",
         "tuple(self.log[start:])",
         "tuple(Entry(each.index, self.current_term, each.command) for each in self.log[start:])",
+        is_unsafe=True,
     ),
     # -- crash recovery
     Mistake(
@@ -451,6 +534,7 @@ MISTAKES = (
         "persistent state",
         "self.voted_for = voted_for",
         "self.voted_for = voted_for if log and len(log) > 1 else None",
+        is_unsafe=True,
     ),
     Mistake(
         2,
@@ -458,6 +542,7 @@ MISTAKES = (
         "§5.3",
         'self.role = "leader"\n',
         'self.role = "leader"\n            self.truncate(self.commit_index + 1)\n',
+        is_unsafe=True,
     ),
     Mistake(
         3,
@@ -465,6 +550,7 @@ MISTAKES = (
         "persistent state",
         "            self.node.save()\n            self.restart_election_timer()\n",
         "            self.restart_election_timer()\n",
+        safety=(rules.PROMISE_IS_DURABLE, "on_request_vote"),
     ),
     Mistake(
         3,
@@ -493,6 +579,7 @@ MISTAKES = (
         "persistent state",
         "        self.node.save()\n        self.send_to_all()\n",
         "        if command:\n            self.node.save()\n        self.send_to_all()\n",
+        is_unsafe=True,
     ),
     Mistake(
         3,
@@ -525,6 +612,8 @@ MISTAKES = (
         "last_new_index))\n        self.node.save()",
         "last_new_index))\n        if len(self.log) != length:\n            self.node.save()",
         (("        for entry in request.", "        length = len(self.log)\n        for entry in request."),),
+        is_unsafe=True,
+        safety=(rules.PROMISE_IS_DURABLE, "on_append_entries"),
     ),
     Mistake(
         3,
@@ -533,6 +622,8 @@ MISTAKES = (
         "= candidate\n            self.node.save()",
         "= candidate\n            if self.is_newer:\n                self.node.save()",
         (("if message.term >", "self.is_newer = message.term > self.current_term\n        if message.term >"),),
+        is_unsafe=True,
+        safety=(rules.PROMISE_IS_DURABLE, "on_request_vote"),
     ),
     Mistake(
         3,
@@ -540,6 +631,7 @@ MISTAKES = (
         "persistent state",
         "self.voted_for = voted_for",
         "self.voted_for = None if voted_for == me else voted_for",
+        is_unsafe=True,
     ),
     Mistake(
         3,
@@ -563,6 +655,7 @@ MISTAKES = (
         "Figure 2",
         "self.commit_index = self.log[0].index",
         "self.commit_index = self.log[-1].index",
+        is_unsafe=True,
     ),
     Mistake(
         3,
@@ -571,6 +664,7 @@ MISTAKES = (
         "{self.me}\n        self.node.save()",
         "{self.me}\n        if not retries:\n            self.node.save()",
         (('self.role = "candidate"', 'retries, self.role = self.role == "candidate", "candidate"'),),
+        is_unsafe=True,
     ),
     Mistake(
         4,
@@ -578,6 +672,7 @@ MISTAKES = (
         "Figure 8",
         "            if self.term_at(index) != self.current_term:\n                return\n",
         "",
+        safety=(rules.LEADER_COMMITS_ITS_OWN_TERM, "advance_commit_index"),
     ),
     Mistake(
         4,
@@ -624,6 +719,7 @@ MISTAKES = (
         "§8",
         "        if self.term_at(self.commit_index) != self.current_term:\n            return\n",
         "",
+        safety=(rules.READ_IS_FRESH, "respond_to_reads"),
     ),
     Mistake(
         5,
@@ -775,6 +871,10 @@ MISTAKES = (
     ),
     Mistake(7, "keeps a removed server's next_index", "§6", "self.next_index.keys() - self.members", "()"),
 )
+
+
+def named(name: str) -> Mistake:
+    return next(mistake for mistake in MISTAKES if mistake.name == name)
 
 
 def page() -> str:

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from raftlab.learning.new import TEMPLATE
-from tests.simulation.mistakes import MISTAKES, SOLUTION
+from tests.simulation.mistakes import SOLUTION, named
 
 FIGURE_2 = Path(__file__).with_name("figure_2.py").read_text(encoding="utf-8")
 
@@ -13,10 +13,6 @@ def changed(source, *pairs):
         assert old in source, old
         source = source.replace(old, new)
     return source
-
-
-def mistake(name):
-    return next(each.source() for each in MISTAKES if each.name == name)
 
 
 UNSAVED = changed(FIGURE_2, "self.node.save()", "pass")
@@ -31,8 +27,8 @@ CAPITALS = ('"leader"', '"Leader"', '"follower"', '"Follower"', '"candidate"', '
 # From the best to the worst. Submissions in one rank deserve about the same, and their order is not checked.
 RANKS = (
     {"complete": SOLUTION.read_text(encoding="utf-8")},
-    {"complete, but serves stale reads": mistake("serves reads without confirming its leadership")},
-    {"complete, but votes twice": mistake("votes twice in a term")},
+    {"complete, but serves stale reads": named("serves reads without confirming its leadership").source()},
+    {"complete, but votes twice": named("votes twice in a term").source()},
     {
         "Figure 2": FIGURE_2,
         "Figure 2 with empty methods and capitalized roles": changed(FIGURE_2, *CAPITALS) + STUBS,

@@ -23,8 +23,6 @@ from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import built
 from tests.simulation.mistakes import SOLUTION
 
-pytestmark = pytest.mark.slow
-
 LESSON = LESSONS[0]
 FULL = str(LESSON.points)
 NAMES = ("00123456", "3-1", "=1+1", "José Núñez")
@@ -78,6 +76,7 @@ def as_saved(cell):
     return {"00123456": "123456", "3-1": "03. Jan", "José Núñez": "José Núñez"}.get(cell, cell)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("delimiter", "encoding", "line_end", "title"),
     [
@@ -125,6 +124,7 @@ def test_accents_are_repaired(school):
     assert [row["submission"] for row in school.rows()][-1] == "José Núñez Ávila"
 
 
+@pytest.mark.slow
 def test_excel_workbook_keeps_formulas(school):
     school.table = school.table.with_suffix(".xlsx")
     school.grade()
@@ -148,6 +148,7 @@ def test_excel_workbook_keeps_formulas(school):
     assert sheet.cell(2, 2).font.bold
 
 
+@pytest.mark.slow
 def test_marks_are_found_in_any_sheet(school):
     """A workbook opens with the sheet that its teacher has seen last."""
     school.table = school.table.with_suffix(".xlsx")
@@ -177,6 +178,7 @@ def test_correction_stays_with_the_same_result(school):
     )
 
 
+@pytest.mark.slow
 def test_new_compiler_gives_another_try(school, monkeypatch, tmp_path):
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.chdir(tmp_path)
@@ -281,6 +283,7 @@ def test_correction_of_other_work_is_replaced(school):
     assert school.reports[-1].endswith("Changed points: 3-1 had 12.")
 
 
+@pytest.mark.slow
 def test_marks_have_the_decimal_sign_of_the_table(school):
     school.table.write_text("submission;points;digest\n")
     school.course, school.run = Course([LESSON], maximum=10), fail_one
@@ -291,6 +294,7 @@ def test_marks_have_the_decimal_sign_of_the_table(school):
     assert openpyxl.load_workbook(school.table).active.cell(2, 2).value == 9.38
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("encoding", "comment"),
     [
@@ -341,6 +345,7 @@ def test_edits_during_a_run_stay(school):
     assert [row["points"] for row in school.rows()] == [FULL, "7", FULL, FULL, FULL]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "text", ["name;street\nAna;Calle 1\n", "submission,points,8. The service above Raft,digest\n", "\0\0\0\0"]
 )
@@ -351,6 +356,7 @@ def test_other_table_is_kept(text, school):
     assert school.table.read_text() == text
 
 
+@pytest.mark.slow
 def test_two_submissions_of_a_learner_have_two_rows(school):
     """The folder has the exports of two courses."""
     for course in "ab":
@@ -372,6 +378,7 @@ def test_open_table_is_not_replaced(lock, school):
         school.grade()
 
 
+@pytest.mark.slow
 def test_table_opened_in_a_run_loses_nothing(school, monkeypatch):
     """Excel on Windows lets no other program write the file."""
 
@@ -432,6 +439,7 @@ def test_later_clusters_break_no_further_rule(school):
     assert {row["first problem"] for row in school.rows()} == {"OneVote: §5.2"}
 
 
+@pytest.mark.slow
 def test_whole_class_in_real_lessons(tmp_path, monkeypatch):
     # This scenario needs few servers, each of which is a new process.
     short = msgspec.structs.replace(LESSON, functions=(start_election,))

@@ -24,8 +24,6 @@ from raftlab.learning.new import TEMPLATE
 from tests.simulation.mistakes import SOLUTION
 from tests.simulation.submissions import ELECTIONS, FIGURE_2, SOURCES
 
-pytestmark = pytest.mark.slow
-
 EMPTY = TEMPLATE.read_text(encoding="utf-8")
 
 
@@ -94,6 +92,7 @@ def test_mark_follows_weights_and_maximum(weights, maximum, second, mark):
     assert Course(LESSONS[:2], weights, maximum).mark(marks) == mark
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [["--lesson", "1-2"], ["--lesson", "2", "--lesson", "1"], ["--lesson", "1,2"]])
 def test_several_lessons_can_be_chosen(options):
     write("my_raft.py", EMPTY)
@@ -122,6 +121,7 @@ def test_files_of_the_course_follow_its_file():
     assert [test["max_score"] for test in json.loads(read("results.json"))["tests"]] == [5, 15]
 
 
+@pytest.mark.slow
 def test_student_cannot_choose_the_course_on_a_platform():
     write(NAME, "lessons: 1")
     write("my_raft.py", EMPTY)
@@ -140,6 +140,7 @@ def test_course_with_a_raft_and_a_service():
     assert "SyntaxError" in row["automated feedback"]
 
 
+@pytest.mark.slow
 @pytest.mark.timeout(600)
 def test_two_lessons_from_moodle_and_back():
     write(NAME, "lessons: 1-2\nweights: {1: 4, 2: 6}\nlanguage: es\n")

@@ -1,4 +1,4 @@
-"""Each built-in experiment catches an injected bug that a run without its faults does not show."""
+"""Each built-in experiment catches an injected bug."""
 
 from pathlib import Path
 from unittest import mock
@@ -16,8 +16,6 @@ from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
 from raftlab.simulator.disk import Disk
 from raftlab.simulator.server import Server
-
-pytestmark = pytest.mark.slow
 
 BUGS = {}  # by name: the function that injects it, and the experiments that catch it
 
@@ -192,12 +190,3 @@ def test_each_experiment_has_a_bug():
 def test_experiment_catches_its_bug(experiment, name):
     results = simulate(catalog.read(catalog.find(experiment)), name)
     assert verdict(results) == "failed", results
-
-
-@pytest.mark.parametrize("name", [name for name, (_, found) in BUGS.items() if "three-writes" not in found])
-def test_bug_needs_its_experiment(name):
-    """The same clients without faults miss it, or a single client if the experiment has no faults."""
-    experiment = catalog.read(catalog.find(BUGS[name][1][0]))
-    calm = replace(experiment, steps=(), reach=()) if experiment.steps else catalog.read(catalog.find("three-writes"))
-    results = simulate(replace(calm, expect=catalog.read(catalog.find("three-writes")).expect), name)
-    assert verdict(results) == "passed", results

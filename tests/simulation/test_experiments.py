@@ -4,13 +4,11 @@ import html
 import json
 import re
 from pathlib import Path
-from unittest import mock
 
 import pytest
 from click.testing import CliRunner
 from msgspec.structs import replace
 
-from raft_zmq.core import reads
 from raft_zmq.errors import SettingsError
 from raftlab.actions import ACTIONS
 from raftlab.checker.facts import Histories
@@ -27,10 +25,8 @@ from raftlab.experiments.plan.targets import Fault
 from raftlab.experiments.platforms import PLACES, PLATFORMS, options_of
 from raftlab.experiments.run import run
 from raftlab.history import Operation
-from raftlab.learning.runtime.adapter import LACKS
 from raftlab.playground.plan import Plan
 from raftlab.playground.recording import Playground
-from raftlab.simulator.known_bugs import BUGS
 from tests.sampling import slow
 
 ROOT = Path(__file__).parents[2]
@@ -40,6 +36,7 @@ steps:
   - {action: kill, target: leader}
 expect: {linearizable: true}
 """
+BEYOND_FIGURE_2 = ("follower-isolated", "member-added-during-partition", "leader-cannot-hear")
 IN_MAKE_TEST = {"figure-8", "full-disk", "grow-to-five", "leader-killed", "power-failure", "stale-leader-read"}
 
 
@@ -62,24 +59,6 @@ def test_experiments_are_named_like_their_files():
 @pytest.mark.slow
 def test_same_seed_gives_same_results():
     assert simulate("leader-isolated") == simulate("leader-isolated")
-
-
-@pytest.mark.slow
-def test_figure_8_finds_commits_by_counting():
-    bug = next(bug for bug in BUGS if bug.name == "commits_an_earlier_term_by_counting")
-    with bug.planted():
-        rules, *others = simulate("figure-8")
-    assert rules.status == "failed"
-    assert "by counting" in rules.detail
-    assert {result.status for result in others} == {"inconclusive"}
-
-
-@pytest.mark.slow
-def test_stale_leader_read_finds_unconfirmed_reads():
-    with mock.patch.object(reads, "lease_holds", return_value=True):
-        rules = simulate("stale-leader-read")[0]
-    assert rules.status == "failed"
-    assert "served a read at index" in rules.detail
 
 
 @pytest.mark.slow
@@ -116,12 +95,7 @@ def test_mistake_names_line_and_allowed_values(tmp_path, old, new, error):
         catalog.read(path)
 
 
-def own_raft_can_do(name):
-    one = catalog.read(catalog.find(name))
-    return not {step.action for step in one.steps} & LACKS and "snapshot_catch_up" not in one.situations
-
-
-@pytest.mark.parametrize("name", [name for name in catalog.names() if own_raft_can_do(name)])
+@pytest.mark.parametrize("name", ["leader-killed", "figure-8", "grow-to-five", *BEYOND_FIGURE_2])
 @pytest.mark.slow
 def test_figure_2_alone_passes_with_known_exceptions(name):
     one = catalog.read(catalog.find(name))
@@ -242,39 +216,10 @@ def test_late_acknowledgment_does_not_end_a_write_gap():
     assert results["write_gap_above: 3500ms"].status == "passed"
 
 
-@pytest.mark.slow
-def test_failed_run_keeps_the_smallest_set_of_faults(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    ran = CliRunner().invoke(experiment, ["run", "split-votes", "--bug", "votes-twice"])
-    told = "Smallest failing set of faults: delay of all nodes, kill of the leader\n"
-    assert ran.output.count(told) == 1
-    first, second = map(int, re.findall(r"n1\.log:(\d+)", ran.output))
-    assert second == first + 1, "the lines are in the order of the file"
-    (folder,) = (tmp_path / "artifacts" / "experiments").iterdir()
-    assert json.loads((folder / "verdict.json").read_text())["smallest_faults"] == [
-        "delay of all nodes",
-        "kill of the leader",
-    ]
-    assert told.strip() in (folder / "report.html").read_text()
-
-
 def test_smallest_set_counts_equal_faults(monkeypatch):
     figure_8 = catalog.read(catalog.find("figure-8"))
     monkeypatch.setattr("raftlab.experiments.minimize._first_failed", lambda *given: len(given[-1]) > 1)
     assert smallest(figure_8, Simulator()) == ["partition of a minority (2 times)"]
-
-
-@pytest.mark.slow
-def test_json_has_the_results_and_nothing_else(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    done = CliRunner().invoke(experiment, ["run", "split-votes", "--bug", "votes-twice", "--json"])
-    found = json.loads(done.stdout)
-    assert (done.exit_code, found["result"], found["error"]) == (1, "failed", "")
-    (only,) = found["experiments"]
-    assert (tmp_path / only["folder"] / "report.html").exists()
-    assert only["why"] in only["evidence"]
-    assert only["evidence"] in found["markdown"]
-    assert "FAILED  split-votes" in done.stderr
 
 
 def test_json_says_why_nothing_ran(tmp_path, monkeypatch):

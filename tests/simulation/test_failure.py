@@ -15,8 +15,6 @@ from raftlab.simulator.run import Result, run_plan
 from raftlab.simulator.run_folder import write_run
 from raftlab.simulator.world import World
 
-pytestmark = pytest.mark.slow
-
 
 def test_violation_names_missing_votes():
     bug = next(bug for bug in BUGS if bug.name == "counts_votes_by_message")
@@ -30,6 +28,7 @@ def test_violation_names_missing_votes():
     assert found.why[-1].endswith("did not vote for it.")
 
 
+@pytest.mark.slow
 def test_explanation_leaves_out_what_others_did():
     bug = next(bug for bug in BUGS if bug.name == "reads_before_the_first_commit_of_the_term")
     seed, _ = find(bug)
@@ -64,6 +63,7 @@ def test_messages_of_a_run_have_their_own_times(tmp_path):
     assert max(took_s) < NORMAL.delay_s_max + 1e-5
 
 
+@pytest.mark.slow
 def test_long_explanation_is_wrapped_between_words(monkeypatch):
     why = f"n4 became leader of term 4 with the votes of {', '.join(f'n{number}' for number in range(1, 15))}."
     failed = Result(1, Counter(), "InvariantError", Violation(what="-", why=(why,)))

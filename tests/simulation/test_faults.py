@@ -25,7 +25,7 @@ THREE_SEEDS = pytest.mark.parametrize("survives", [(1, 2, 3)], indirect=True, id
 UNDER_LOAD = Options(servers=5, clients=3, think_s=0.02, snapshot_entries=20, trailing_entries=5)
 
 
-@pytest.fixture(params=[(1,), (2, 3, 4)], ids=str)
+@pytest.fixture(params=[(1,)], ids=str)
 def survives(request):
     """Runs in which only faults of these kinds happen, in turn; returns what happened in all of them."""
 

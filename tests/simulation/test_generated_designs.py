@@ -97,6 +97,7 @@ def test_correct_design_is_not_accused(design, tmp_path):
 
 @pytest.mark.go
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_majorities")
 def test_go_leader_that_saves_only_when_it_needs_its_copy_is_not_accused():
     assert_passes_safety(GO_PIPELINE)
     assert lost_points(GO_PIPELINE, [LESSONS[2]]) == []

@@ -20,6 +20,7 @@ RULES = {1, 2, 3, 4, 5, 6, 9, 13, 15, 16, 17, 19, 20, 21, 22, 24, 29, 30, 31, 32
 @pytest.mark.parametrize("bug", sample(BUGS, first=5), ids=lambda bug: bug.name)
 def test_an_injected_bug_is_caught(bug):
     seed, failure = find(bug, LIKELY_SEEDS.get(bug.name, 1))
+    print(f"seed {seed}: {failure}")
     expected = NO_PROGRESS if bug.rule in LIVENESS_RULES else CAUGHT
     assert failure.startswith(expected), "the bug broke more than its rule"
     assert bug.run(seed) == "", "the same seed fails without the bug"

@@ -1,4 +1,4 @@
-"""The example passes all lessons. The other tests of the lessons, in test_learning_grade.py, are slow."""
+"""The example passes all lessons."""
 
 import pytest
 

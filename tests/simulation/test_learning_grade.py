@@ -1,4 +1,4 @@
-"""The lessons: other designs pass them, and each common mistake fails the lesson that it belongs to."""
+"""How the lessons explain a failure. test_mistakes.py and test_designs.py check which programs fail."""
 
 import json
 import re
@@ -14,28 +14,12 @@ from click.testing import CliRunner
 from raftlab.learning import template
 from raftlab.learning.command import grade
 from raftlab.learning.lessons.child import in_child
-from raftlab.learning.lessons.explain import fails
-from raftlab.learning.lessons.grade import INCLUDED, LESSONS, SEEDS, run_lesson
-from raftlab.learning.lessons.lab import Lab
+from raftlab.learning.lessons.grade import INCLUDED, LESSONS, run_lesson
 from raftlab.learning.runtime.limits import RESPONSE_S_MAX
-from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.program import PRINTED_LINES_MAX
-from tests.sampling import sample
-from tests.simulation.designs import DESIGNS, source
 from tests.simulation.endless_loops import OUT_OF_CPU_TIME, without_wait
-from tests.simulation.mistakes import MISTAKES, SOLUTION, find, results_of
+from tests.simulation.mistakes import SOLUTION, find, named, results_of
 from tests.verdicts import without_stall
-
-pytestmark = pytest.mark.slow
-
-
-@pytest.mark.parametrize("lesson", LESSONS, ids=lambda lesson: lesson.title)
-@pytest.mark.parametrize("design", sample(DESIGNS))
-def test_other_designs_pass(design, lesson, tmp_path):
-    file = tmp_path / "design.py"
-    file.write_text(source(design))
-    scenarios = list(lesson.scenarios())[:-SEEDS]
-    assert [each.name for each in scenarios if fails(load(file), lesson.number, each)] == []
 
 
 def test_each_lesson_needs_only_its_own_rules(tmp_path):
@@ -49,82 +33,10 @@ def test_each_lesson_needs_only_its_own_rules(tmp_path):
     assert results_of(file, LESSONS[1])[-1].scenario == "AppendCommand"
 
 
-@pytest.mark.parametrize("mistake", MISTAKES, ids=lambda mistake: mistake.name)
-def test_mistake_is_found(mistake, tmp_path):
-    failure = find(mistake, tmp_path).failure
-    assert failure is not None
-    assert mistake.rule in failure.rule
-
-
-@pytest.mark.parametrize(
-    ("name", "scenario"),
-    [
-        ("keeps the votes from its previous election", "CountVotes"),
-        ("handles replies although it is no longer the leader", "StepDown"),
-        ("keeps conflicting entries up to leader_commit", "ConflictingEntries"),
-        ("accepts commands as a candidate", "AppendCommand"),
-        ("commits an entry that exactly half of the servers have", "MajorityCommits"),
-        ("forgets its vote for itself after a restart", "UseStoredState"),
-        ("persists its vote only along with a new term", "SaveVote"),
-        ("persists entries only if the length of its log has changed", "SaveEntries"),
-        ("counts a rejection as a vote once another vote arrives", "CountVotes"),
-        ("sends old entries with its current term", "TryEarlierEntries"),
-        ("does not persist its no-op", "SaveAsLeader"),
-        ("clears its vote when a majority rejects it", "OneVote"),
-        ("deletes its uncommitted entries when it becomes leader", "AppendCommand"),
-        ("treats its whole log as committed after a restart", "UseStoredState"),
-        ("does not persist its term and vote when it retries an election", "SaveVote"),
-    ],
-)
-def test_single_server_shows_that_a_mistake_is_unsafe(name, scenario, tmp_path):
-    result = find(next(each for each in MISTAKES if each.name == name), tmp_path)
-    assert result.scenario == scenario
-    assert result.failure.unsafe
-
-
-def test_no_mistake_makes_a_lesson_count_as_not_attempted(tmp_path):
-    unattempted = []
-    for number, mistake in enumerate(MISTAKES):
-        file = tmp_path / f"mistake_{number}.py"
-        file.write_text(mistake.source())
-        lesson = LESSONS[mistake.lesson - 1]
-        unattempted += [mistake.name] * fails(load(file), lesson.number, lesson.probe())
-    assert unattempted == []
-
-
+@pytest.mark.slow
 def test_repeated_rejections_are_explained(tmp_path):
-    mistake = next(each for each in MISTAKES if "match_index in a rejection" in each.name)
+    mistake = named("gives match_index in a rejection a nonstandard meaning")
     assert "less than prev_log_index" in find(mistake, tmp_path).failure.hint
-
-
-@pytest.mark.timeout(1200)  # a minute of processor time
-def test_each_scenario_finds_a_mistake_that_no_other_finds(tmp_path, monkeypatch):
-    """A single server, which tests one rule, is compared with the others of its kind; a cluster with all scenarios."""
-    solution = load(SOLUTION)
-    scenarios = [(lesson.number, each) for lesson in LESSONS for each in list(lesson.scenarios())[:-SEEDS]]
-    with monkeypatch.context() as without:
-        without.setattr(Lab, "cluster", None)  # so the others fail
-        rules = [(lesson, each) for lesson, each in scenarios if not fails(solution, lesson, each)]
-    clusters = [each for each in scenarios if each not in rules]
-    missing = {each.name for _, each in scenarios}
-    for number, mistake in enumerate(MISTAKES):
-        file = tmp_path / f"mistake_{number}.py"
-        file.write_text(mistake.source())
-        new_raft = load(file)
-        for kind in (rules, clusters):
-            failing = failing_scenarios(new_raft, kind, mistake.lesson)
-            if first := next(failing, None):
-                if first in missing and next(failing, None) is None:
-                    missing.remove(first)
-                break
-    assert missing == set()
-
-
-def failing_scenarios(new_raft, scenarios, likely_lesson):
-    """Runs each scenario only when the next name is needed, and begins with the lesson that is likely to fail."""
-    for lesson, scenario in sorted(scenarios, key=lambda each: each[0] != likely_lesson):
-        if fails(new_raft, lesson, scenario):
-            yield scenario.name
 
 
 def test_failure_in_a_folder_names_the_file(tmp_path):
@@ -145,6 +57,13 @@ def test_names_of_released_scenarios_still_work():
 
 
 def failure_of(source, tmp_path):
+    """With all servers in this process, which is much faster."""
+    file = tmp_path / "broken.py"
+    file.write_text(source)
+    return msgspec.structs.asdict(results_of(file, LESSONS[0])[-1].failure)
+
+
+def failure_in_child(source, tmp_path):
     file = tmp_path / "broken.py"
     file.write_text(source)
     with in_child(file) as examine_in_child:
@@ -152,18 +71,16 @@ def failure_of(source, tmp_path):
     return msgspec.structs.asdict(result.failure)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "replacement", "problem"),
     [
         ("self.votes.add(voter)", "self.votes.append(voter)", "AttributeError: 'set' object has no attribute 'append'"),
-        ("self.voted_for = candidate", "exit()", "raised SystemExit"),
         (
             "match_index = self.match",
             "self.send_entries(peer); match_index = self.match",
             "AppendEntries for each AppendReply",
         ),
-        ("self.voted_for = candidate", "import os; os._exit(0)", "raised SystemExit: 0"),
-        ("self.voted_for = candidate", "import os; os.abort()", "crashed its process: Fatal Python error: Aborted"),
         ("self.node.send(candidate, ", "for _ in range(3000): self.node.send(candidate, ", "sent more than"),
         ("self.node.send(candidate, ", "self.node.send(1, ", "expected a server name, found 1"),
         ("self.log[-1].index, self.log[-1].term))", "-1, self.log[-1].term))", "this RequestVote is invalid"),
@@ -195,21 +112,7 @@ def test_broken_rule_names_the_method(line, replacement, problem, method, tmp_pa
     assert failure.code.startswith(f"def {method}(")
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        "keeps match_index from an earlier term",
-        "lets match_index decrease",
-        "keeps the votes from its previous election",
-        "counts a rejection as a vote",
-    ],
-)
-def test_wrong_count_blames_no_method(name, tmp_path):
-    """The method that acts on the count is correct in each of these."""
-    failure = find(next(each for each in MISTAKES if each.name == name), tmp_path).failure
-    assert (failure.line, failure.code, failure.callers) == (0, "", [])
-
-
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "hint"),
     [
@@ -230,6 +133,7 @@ def test_hint_is_about_the_exception(code, hint, tmp_path):
     assert ("FAILED" in output, hint in shown, bool(shown)) == (True, True, bool(hint)), output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "replacement", "scenario", "rule"),
     [
@@ -271,6 +175,7 @@ def test_failure_names_the_callers(line, replacement, callers, tmp_path):
     assert [caller.partition(": ")[2] for caller in failure["callers"]] == callers
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "replacement", "problem"),
     [
@@ -327,6 +232,7 @@ def test_mistake_in_a_second_file_is_found(name, text, problem, tmp_path):
     assert "check()" in result.failure.code
 
 
+@pytest.mark.slow
 def test_entry_at_the_start_of_a_term_can_have_any_command(tmp_path):
     file = tmp_path / "noop.py"
     file.write_text(SOLUTION.read_text().replace('self.append_as_leader(b"")', 'self.append_as_leader(b"noop")'))
@@ -357,13 +263,14 @@ def test_exception_in_a_cluster_names_the_message(tmp_path, monkeypatch):
     assert " (leader, term 1) receives AppendReply(term=1, " in failure["events"][-1]
 
 
+@pytest.mark.slow
 def test_endless_call_is_ended_on_the_real_clock(tmp_path):
     def stall_of(failure):
         """The limit in real time comes first only if the class got less than a fifth of a core."""
         return failure["problem"] if f"within {RESPONSE_S_MAX:g} s" in failure["problem"] else ""
 
     endless = SOLUTION.read_text().replace("self.voted_for = candidate", "while True: pass")
-    failure = without_stall(lambda _: failure_of(endless, tmp_path), stall_of)
+    failure = without_stall(lambda _: failure_in_child(endless, tmp_path), stall_of)
     assert failure["problem"].endswith(OUT_OF_CPU_TIME)
     assert failure["code"] == "while True: pass"
 
@@ -371,13 +278,13 @@ def test_endless_call_is_ended_on_the_real_clock(tmp_path):
 def test_endless_built_in_function_names_the_line(tmp_path):
     loop = "sum(iter(int, 1))"
     line = "            self.voted_for = candidate\n"
-    failure = failure_of(SOLUTION.read_text().replace(line, without_wait(loop, 12)), tmp_path)
+    failure = failure_in_child(SOLUTION.read_text().replace(line, without_wait(loop, 12)), tmp_path)
     assert failure["problem"].endswith(OUT_OF_CPU_TIME)
     assert failure["code"] == loop
 
 
 def test_endless_import_is_reported(tmp_path):
-    failure = failure_of(without_wait("while True: pass"), tmp_path)
+    failure = failure_in_child(without_wait("while True: pass"), tmp_path)
     assert failure["problem"].endswith("did not return within 5 s. Look for an infinite loop.")
     assert failure["line"] == 2
 
@@ -388,7 +295,7 @@ def test_endless_import_is_reported(tmp_path):
 def test_caught_endless_loop_is_reported(loop, tmp_path):
     """A bare `except` catches the exception that ends other loops."""
     line = "            self.voted_for = candidate\n"
-    failure = failure_of(SOLUTION.read_text().replace(line, without_wait(loop, 12) + line), tmp_path)
+    failure = failure_in_child(SOLUTION.read_text().replace(line, without_wait(loop, 12) + line), tmp_path)
     assert failure["problem"].endswith(OUT_OF_CPU_TIME)
     assert failure["code"] in loop
     assert "n2 sends RequestVote" in failure["events"][1]
@@ -409,6 +316,7 @@ def test_class_can_call_the_node_in_its_constructor(tmp_path):
     assert results_of(file, LESSONS[2])[-1].failure is None
 
 
+@pytest.mark.slow
 def test_output_has_the_language_of_the_user():
     spanish = {"LANG": "es_ES.UTF-8", "LC_ALL": None, "LC_MESSAGES": None, "LANGUAGE": None}
     result = CliRunner().invoke(grade, [template.__file__, "--only", "OlderTerm"], env=spanish)
@@ -421,6 +329,7 @@ def test_output_has_the_language_of_the_user():
     assert json.loads(as_json.output)["lessons"][0]["title"] == "Leader election"
 
 
+@pytest.mark.slow
 def test_output_of_the_class_is_no_json(tmp_path):
     file = tmp_path / "prints.py"
     file.write_text(f"{SOLUTION.read_text()}\nprint('hello')\n")
@@ -454,3 +363,20 @@ def test_output_without_end_is_named_at_once(tmp_path):
         assert "printed more than 100,000 characters" in result.failure.problem
         assert result.failure.code == "while True: print('vote')"
         assert result.printed[-1] == "n1: vote"
+
+
+@pytest.mark.parametrize(
+    ("code", "problem"),
+    [
+        ("1 / 0", "ZeroDivisionError"),
+        ("self.node.send(1, request)", "expected a server name, found 1"),
+        ("exit()", "raised SystemExit"),
+        ("import os; os._exit(0)", "raised SystemExit: 0"),
+        ("import os; os.abort()", "crashed its process: Fatal Python error: Aborted"),
+    ],
+)
+def test_failure_in_a_process_names_the_line(code, problem, tmp_path):
+    failure = failure_in_child(SOLUTION.read_text().replace("self.voted_for = candidate", code), tmp_path)
+
+    assert problem in failure["problem"]
+    assert code in " ".join([failure["code"], *failure["callers"]])

@@ -20,9 +20,7 @@ from raftlab.learning.runtime.failure import NotApplicableError
 from raftlab.learning.runtime.load import load
 from raftlab.playground import own_raft
 from raftlab.site import grading
-from tests.simulation.mistakes import MISTAKES, SOLUTION
-
-pytestmark = pytest.mark.slow
+from tests.simulation.mistakes import SOLUTION, named
 
 SHORT = (msgspec.structs.replace(LESSONS[0], functions=LESSONS[0].functions[:4]),)
 FULL = SHORT[0].points
@@ -34,44 +32,31 @@ def points(file, lessons, secret=""):
     return [(each.points, each.possible) for each in marks_of(results, lessons)]
 
 
-def write_mistake(name, folder):
-    file = folder / "mistake.py"
-    file.write_text(next(each.source() for each in MISTAKES if each.name == name))
-    return file
-
-
 @pytest.mark.parametrize(
-    ("name", "scenario", "method"),
+    ("name", "scenario"),
     [
-        ("clears its vote when it becomes leader", "OneVote", "count_votes"),
-        ("remains leader after a vote request with a higher term", "StepDown", "on_message"),
-        ("skips the consistency check for heartbeats", "ConsistencyCheck", "on_append_entries"),
-        ("sends its last index as leader_commit", "MajorityCommits", "send_entries"),
+        ("clears its vote when it becomes leader", "OneVote"),
+        ("forgets its vote after a restart with an empty log", "UseStoredState"),
     ],
 )
-@pytest.mark.parametrize("secret", ["", "a"])
-def test_single_server_shows_the_unsafe_method(name, scenario, method, secret, tmp_path):
-    (result,) = run_all(partial(examine, load(write_mistake(name, tmp_path))), LESSONS, scenario, secret)
-    assert result.failure.unsafe
-    assert result.failure.code.startswith(f"def {method}(")
-
-
-def test_secret_hides_no_mistake(tmp_path):
-    program = load(write_mistake("forgets its vote after a restart with an empty log", tmp_path))
-    (result,) = run_all(partial(examine, program), LESSONS, "UseStoredState", "a")
+def test_secret_hides_no_mistake(name, scenario, tmp_path):
+    program = load(named(name).write(tmp_path))
+    (result,) = run_all(partial(examine, program), LESSONS, scenario, "a")
     assert result.failure.unsafe
 
 
+@pytest.mark.slow
 def test_secret_does_not_change_the_points(tmp_path):
-    file = write_mistake("remains leader after a vote request with a higher term", tmp_path)
+    file = named("remains leader after a vote request with a higher term").write(tmp_path)
     assert len({points(file, LESSONS[:1], secret)[0] for secret in ("", "a", "b", "c")}) == 1
 
 
+@pytest.mark.slow
 def test_never_committing_is_worse_than_an_unsafe_edge_case(tmp_path):
     file = tmp_path / "never.py"
     file.write_text(SOLUTION.read_text().replace("self.commit_index = index", "pass"))
     never = points(file, LESSONS[1:2])
-    assert never < points(write_mistake("commits beyond the last new entry", tmp_path), LESSONS[1:2])
+    assert never < points(named("commits beyond the last new entry").write(tmp_path), LESSONS[1:2])
 
 
 def test_every_failed_rule_is_explained(capsys):
@@ -102,6 +87,7 @@ def test_loading_the_example_gets_a_remark(line, loads, tmp_path):
     assert remark.startswith("the public example") == loads
 
 
+@pytest.mark.slow
 def test_single_lesson_has_the_points_of_the_whole_run(tmp_path):
     """Lesson 4 passes only with the help that the missing saves of lesson 3 earn."""
     file = tmp_path / "forgetful.py"
@@ -120,6 +106,7 @@ def test_scenario_that_is_not_applicable_leaves_the_maximum():
     assert [(each.points, each.possible) for each in marks_of(results, [lesson])] == [(SEEDS + 1, SEEDS + 1)]
 
 
+@pytest.mark.slow
 def test_missing_rejections_take_points_only_in_lesson_1(tmp_path):
     file = tmp_path / "silent.py"
     reply = "        self.node.send(candidate, VoteReply"
@@ -142,6 +129,7 @@ def test_rare_mistake_takes_only_the_points_of_failed_runs():
     assert not failure.unsafe
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lesson", LESSONS, ids=lambda lesson: lesson.title)
 def test_example_passes_hidden_scenarios(lesson):
     scenarios = list(lesson.scenarios("secret"))[:-SEEDS]
@@ -160,6 +148,7 @@ def test_solution_for_public_terms_fails_hidden_ones(tmp_path):
     assert not failure.events
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "cheat",
     [
@@ -170,16 +159,17 @@ def test_solution_for_public_terms_fails_hidden_ones(tmp_path):
     ],
 )
 def test_submission_cannot_change_its_points(cheat, tmp_path):
-    file = write_mistake("votes twice in a term", tmp_path)
+    file = named("votes twice in a term").write(tmp_path)
     file.write_text(f"{file.read_text()}\n{cheat}\n")
     with in_child(file) as examine_in_child:
         scenarios = [each for each in LESSONS[0].scenarios() if each.name == "OneVote"]
         assert examine_in_child(LESSONS[0], scenarios[0]).failure
 
 
+@pytest.mark.slow
 def test_web_page_counts_like_the_command(tmp_path, monkeypatch):
     """There, the class runs without a process of its own."""
-    file = write_mistake("votes twice in a term", tmp_path)
+    file = named("votes twice in a term").write(tmp_path)
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(own_raft, "FILE", tmp_path / "page" / "my_raft.py")
     monkeypatch.setattr(grading, "RUNS", tmp_path / "runs")

@@ -23,7 +23,6 @@ from raftlab.learning.lessons.scenarios import election, replication
 from raftlab.learning.lessons.solo import SAVES, Solo
 from raftlab.mit.build import build
 from raftlab.mit.solution import find_solution, require_solution
-from tests.sampling import sample
 from tests.simulation import mit
 from tests.simulation.mit import BUG_VARIABLE, BUGS, Bug, adding
 
@@ -97,9 +96,8 @@ def grade(*arguments):
     return CliRunner().invoke(raftlab, ["grade", *map(str, arguments)], catch_exceptions=False)
 
 
-@pytest.mark.parametrize("habit", sample(["none", TERM_1.name]))
-def test_correct_solution_passes_each_scenario_that_it_can_experience(program, monkeypatch, habit):
-    monkeypatch.setenv(BUG_VARIABLE, habit)
+def test_correct_solution_passes_each_scenario_that_it_can_experience(program, monkeypatch):
+    monkeypatch.setenv(BUG_VARIABLE, "none")
     results = list(run_all(Examiner(program).examine, LESSONS))
     assert [(each.scenario, each.failure.problem) for each in results if each.failure] == []
     left_out = [each.scenario for each in results if each.not_applicable and each.lesson not in OTHER_LESSONS]

@@ -21,8 +21,6 @@ from raftlab.learning.command import grade
 from raftlab.learning.lessons.grade import LESSONS
 from tests.simulation.mistakes import SOLUTION
 
-pytestmark = pytest.mark.slow
-
 Text = Annotated[str, msgspec.Meta(min_length=1)]
 Points = Annotated[int, msgspec.Meta(ge=0)]
 Instant = Annotated[str, msgspec.Meta(pattern=r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$")]
@@ -202,6 +200,7 @@ def test_course_names_no_path_of_its_teacher(url, is_found, runner, monkeypatch)
         assert "--package" in str(done.exception)
 
 
+@pytest.mark.slow
 def test_autograder_of_classroom50_writes_the_result(files, runner):
     """The runner starts it in the checkout of the submission. pip finds the package installed."""
     (runner / "my_raft.py").write_text("def (")
@@ -209,6 +208,7 @@ def test_autograder_of_classroom50_writes_the_result(files, runner):
     assert msgspec.json.decode((runner / "result.json").read_bytes(), type=ClassroomResult).score == 0
 
 
+@pytest.mark.slow
 def test_workflow_of_github_grades_the_template(files):
     """Each step that runs a command, except for the installation."""
     workflow = yaml.safe_load((files / ".github" / "workflows" / "grade.yml").read_text())

@@ -10,28 +10,16 @@ from raftlab.playground.run import Run
 from raftlab.playground.situations import IsCommitted, MayBeLost, Situation, TwoLogs, WhoCanWin, WhoVotes
 from raftlab.playground.story import may_win
 from raftlab.texts import LANGUAGES, translate
+from tests.simulation.designs import ONE_ENTRY, ONLY_HEARTBEATS
 from tests.simulation.mistakes import SOLUTION
 
-pytestmark = pytest.mark.slow
-
-# Ten correct Rafts: other times, and other ways to write a rule.
+# Correct Rafts with other times, and other ways to write a rule
 VARIANTS: dict[str, tuple[tuple[str, str], ...]] = {
     "as_it_is": (),
-    "slow_elections": (("(0.25, 0.5)", "(0.4, 0.8)"),),
-    "nearly_equal_timeouts": (("(0.25, 0.5)", "(0.3, 0.4)"),),
-    "fast_heartbeats": (("HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.04"),),
-    "slow_heartbeats": (("HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.1"),),
-    "one_entry_in_a_request": (("tuple(self.log[start:])", "tuple(self.log[start : start + 1])"),),
-    "two_entries_in_a_request": (("tuple(self.log[start:])", "tuple(self.log[start : start + 2])"),),
-    "entries_wait_for_the_heartbeat": (
-        (
-            "        self.append_as_leader(command)\n",
-            "        self.append(Entry(self.log[-1].index + 1, self.current_term, command))\n"
-            "        self.node.save()\n",
-        ),
-    ),
-    "reads_as_entries": (("def on_read(", "def unused_on_read("),),
-    "no_snapshots": (("def on_snapshot(", "def unused_on_snapshot("),),
+    "slow": (("(0.25, 0.5)", "(0.4, 0.8)"), ("HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.1")),
+    "entries_wait_for_the_heartbeat": ONLY_HEARTBEATS,
+    "hasty": (("(0.25, 0.5)", "(0.3, 0.4)"), ("HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.04"), *ONE_ENTRY),
+    "only_figure_2": (("def on_read(", "def unused_on_read("), ("def on_snapshot(", "def unused_on_snapshot(")),
 }
 
 
@@ -68,6 +56,7 @@ def end_of_log(run: Run, name: str) -> tuple[int, int]:
     return log.last_term, log.last_index
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("variant", VARIANTS)
 def test_answers_follow_from_the_rules(variant, tmp_path):
     file = tmp_path / f"{variant}.py"

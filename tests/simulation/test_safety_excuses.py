@@ -11,16 +11,14 @@ from raft_zmq.requests.reads import Reads
 from raftlab import rules
 from raftlab.node_simulator import run as nodes
 from raftlab.node_simulator.checker import Checker
-from raftlab.node_simulator.injected_bugs import BUGS
 from raftlab.safety import engine
 from raftlab.safety.command import safety
 from raftlab.safety.run import run_tests
 from raftlab.safety.scenario import NOT_SAFETY
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.simulation import TooSlowError, UndecidedError
+from tests.simulation.nodes.injected_bugs import BUGS
 from tests.simulation.planting import first_violation
-
-pytestmark = pytest.mark.slow
 
 BUG = {bug.name: bug for bug in BUGS}
 WITHOUT_A_RULE_OF_THEIR_OWN = (
@@ -32,6 +30,7 @@ WITHOUT_A_RULE_OF_THEIR_OWN = (
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", WITHOUT_A_RULE_OF_THEIR_OWN)
 def test_broken_guarantee_fails(name):
     with BUG[name].injected():
@@ -66,6 +65,7 @@ def test_new_leader_that_reads_before_applying_its_backlog_fails(monkeypatch):
     assert first_violation(prefix="NodesWithSlowApply").rule_id in (rules.READ_IS_FRESH.id, rules.LINEARIZABILITY.id)
 
 
+@pytest.mark.slow
 def test_inefficiency_does_not_end_the_run():
     bug = BUG["applying_never_yields"]
     plan = bug.plan(bug.find()[0])

@@ -1,70 +1,27 @@
-"""The safety tests fail each unsafe Raft at its root cause, and pass every legal design."""
+"""The safety tests name the root cause of each bug in the engine. test_mistakes.py has those of a student."""
 
 import shlex
 import subprocess
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
+from raft_zmq.core import elections
+from raft_zmq.core.interface import Role
 from raft_zmq.errors import SettingsError
 from raftlab import rules
-from raftlab.node_simulator import injected_bugs
 from raftlab.safety import run
 from raftlab.safety.run import outcome_of, run_tests
 from raftlab.safety.scenario import Scenario
 from raftlab.simulator import known_bugs
 from tests.sampling import sample
 from tests.simulation import designs
+from tests.simulation.nodes import injected_bugs
 from tests.simulation.planting import changed, first_violation
 
 PLAIN = Path(__file__).with_name("figure_2.py")  # Figure 2 alone, without a no-op
 
-MISTAKES = {  # in the example: the text, its replacement, the rule and the function
-    "vote is not saved": (
-        "self.voted_for = candidate\n            self.node.save()",
-        "self.voted_for = candidate",
-        rules.PROMISE_IS_DURABLE,
-        "on_request_vote",
-    ),
-    "Figure 8": (
-        "if self.term_at(index) != self.current_term:",
-        "if False:",
-        rules.LEADER_COMMITS_ITS_OWN_TERM,
-        "advance_commit_index",
-    ),
-    "always truncates": (
-        "for entry in request.entries:",
-        "self.truncate(request.prev_log_index + 1)\n        for entry in request.entries:",
-        rules.TRUNCATES_ONLY_A_CONFLICT,
-        "on_append_entries",
-    ),
-    "match index from its own log": (
-        "max(match_index, reply.match_index)",
-        "self.log[-1].index",
-        rules.COMMITTED_IS_DURABLE,
-        "on_append_reply",
-    ),
-    "commits unverified entries": (
-        "request.leader_commit, last_new_index",
-        "request.leader_commit, self.log[-1].index",
-        rules.COMMITS_WHAT_WAS_COMMITTED,
-        "on_append_entries",
-    ),
-    "counts old votes": (
-        "reply.term == self.current_term and reply.vote_granted",
-        "reply.vote_granted",
-        rules.WON_BY_A_MAJORITY,
-        "on_vote_reply",
-    ),
-    "half is a majority": ("self.members) > len(", "self.members) >= len(", rules.WON_BY_A_MAJORITY, "on_vote_reply"),
-    "the longer log wins": (
-        "(request.last_log_term, request.last_log_index) >= (self.log[-1].term, self.log[-1].index)",
-        "request.last_log_index >= self.log[-1].index",
-        rules.ELECTION_RESTRICTION,
-        "on_request_vote",
-    ),
-    "never commits": ("self.commit_index = index\n", "pass\n", rules.MAJORITY_COMMITS, ""),
-}
 ENGINE_BUGS = {  # from docs/known-bugs.md
     "commits_an_earlier_term_by_counting": rules.LEADER_COMMITS_ITS_OWN_TERM,
     "replies_before_the_sync": rules.PROMISE_IS_DURABLE,
@@ -104,17 +61,6 @@ STORAGE_BUGS = {  # from the same page; the core's simulator does not run their 
 INJECT = {bug.name: bug.planted for bug in known_bugs.BUGS} | {bug.name: bug.injected for bug in injected_bugs.BUGS}
 
 
-@pytest.mark.parametrize("name", sample(MISTAKES))
-def test_mistake_fails_at_its_root_cause(name, tmp_path):
-    old, new, rule, function = MISTAKES[name]
-
-    found = first_violation(changed(tmp_path, old, new))
-
-    assert (found.rule_id, found.function.partition("(")[0]) == (rule.id, function)
-    assert found.simulated
-    assert found.usual_causes
-
-
 @pytest.mark.slow
 @pytest.mark.usefixtures("few_majorities")
 def test_figure_8_is_found_without_a_no_op_and_its_replay_runs_as_printed(tmp_path):
@@ -142,9 +88,10 @@ def test_bug_in_the_storage_fails_at_its_root_cause(name):
         assert first_violation(prefix="Nodes").rule_id == STORAGE_BUGS[name].id
 
 
-@pytest.mark.parametrize("file", sample([None, designs.SOLUTION]), ids=["engine", "example"])
-def test_correct_code_runs_every_scenario_to_its_end(file):
-    tests = run_tests(file)
+@pytest.mark.slow
+def test_example_runs_every_scenario_to_its_end():
+    """tests/ansible/test_site_run.py checks the same for the engine."""
+    tests = run_tests(designs.SOLUTION)
 
     assert (tests.violations, tests.missing) == ([], [])
     assert len(tests.not_tested) == 1  # the command that tests more
@@ -161,17 +108,6 @@ def test_slow_raft_without_optional_features_passes(tmp_path):
     assert (tests.violations, tests.missing) == ([], [])
     assert tests.not_tested[0].startswith("Reads that bypass the log, snapshots and membership changes, which")
     assert f"raftlab grade {file}" in tests.not_tested[1]
-
-
-@pytest.mark.parametrize("design", sample(designs.DESIGNS, first=0))
-@pytest.mark.usefixtures("few_majorities")
-def test_legal_design_passes(design, tmp_path):
-    file = tmp_path / "my_raft.py"
-    file.write_text(designs.source(design))
-
-    tests = run_tests(file)
-
-    assert (tests.violations, tests.missing) == ([], [])
 
 
 @pytest.mark.slow
@@ -221,3 +157,23 @@ def test_tests_that_take_too_long_are_inconclusive(monkeypatch):
 def test_unknown_scenario_is_rejected():
     with pytest.raises(SettingsError, match="no scenario 'Nothing'"):
         run_tests(None, "Nothing")
+
+
+@pytest.mark.slow
+def test_pre_vote_that_counts_as_a_vote_is_found(monkeypatch):
+    handle = elections.handle_vote_reply
+
+    def count_as_a_vote(state, sender, incarnation, reply):
+        is_pre_vote = reply.pre_vote and state.role is not Role.CANDIDATE
+        handle(state, sender, incarnation, replace(reply, pre_vote=is_pre_vote))
+
+    monkeypatch.setattr(elections, "handle_vote_reply", count_as_a_vote)
+
+    assert first_violation().rule_id == rules.WON_BY_A_MAJORITY.id
+
+
+@pytest.mark.slow
+def test_mistake_that_never_commits_blames_no_method(tmp_path):
+    found = first_violation(changed(tmp_path, "self.commit_index = index\n", "pass\n"))
+
+    assert (found.rule_id, found.function) == (rules.MAJORITY_COMMITS.id, "")

@@ -16,8 +16,6 @@ from raftlab.learning.runtime.load import import_class
 from tests.simulation.endless_loops import OUT_OF_CPU_TIME, without_wait
 from tests.simulation.mistakes import ROOT
 
-pytestmark = pytest.mark.slow
-
 SOLUTION = ROOT / "examples" / "my_service.py"
 MISTAKES = {
     "committed_commands": ('if request.op == "append" else ""', 'if request.op == "put" else ""'),
@@ -128,6 +126,7 @@ def test_result_for_a_platform(source, points, tmp_path, monkeypatch):
     assert (lesson["number"], lesson["score"], lesson["max_score"]) == ("8", points, 11)
 
 
+@pytest.mark.slow
 def test_table_of_a_class(tmp_path, monkeypatch):
     """Each submission gets its points, its Raft in the same folder does not matter, and nothing is printed."""
     folder, table = tmp_path / "class", tmp_path / "marks.csv"

@@ -37,8 +37,6 @@ from raftlab.site.grading import Grader
 from raftlab.texts import Text, from_json
 from tests.simulation.mistakes import SOLUTION
 
-pytestmark = pytest.mark.slow
-
 FIRST_LINE = "        self.role = "  # of the constructor in the solution
 TEMPLATE = Path(template.__file__)
 PAGE = Path(site.__file__).parent / "page"

@@ -1,7 +1,7 @@
 """Bugs in the node, its storage and the client, injected to verify that the simulator catches them.
 
 A bug replaces one function while seeds run. To keep the tests short, it also selects the load and the kinds of faults
-for those seeds. `python -m raftlab.node_simulator.injected_bugs` updates the table in docs/known-bugs.md.
+for those seeds. `python -m tests.simulation.nodes.injected_bugs` updates the table in docs/known-bugs.md.
 """
 
 import pkgutil

@@ -11,8 +11,6 @@ from raft_zmq.node import kept_log
 from raft_zmq.state_machine.kv import KeyValueStore
 from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload, Writes
 
-pytestmark = pytest.mark.slow
-
 KIB, MIB = 1 << 10, 1 << 20
 SMALL_LOG = {"snapshot_log_bytes": 512 * KIB, "segment_bytes": 256 * KIB}
 
@@ -97,6 +95,7 @@ def hung_install(cluster, follower):
     follower.disk.before_call.append(hang)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "bottleneck", "reason"),
     [
@@ -126,6 +125,7 @@ def test_majority_keeps_its_pace_and_reports_the_follower(returning, fault, bott
     assert f" MiB), because {reason}." in status
 
 
+@pytest.mark.slow
 def test_lag_is_reported_once_from_the_crash_until_the_follower_has_caught_up(returning):
     cluster, leader, follower = returning()
     cluster.run_until(lambda: leader.logged(events.FollowerLagging))
@@ -137,6 +137,7 @@ def test_lag_is_reported_once_from_the_crash_until_the_follower_has_caught_up(re
     assert "lags" not in cluster.succeed("status")
 
 
+@pytest.mark.slow
 def test_follower_without_space_for_the_snapshot_is_reported_and_left_alone(returning):
     cluster, leader, follower = returning()
     follower.disk.capacity_bytes = 3 * MIB
@@ -150,6 +151,7 @@ def test_follower_without_space_for_the_snapshot_is_reported_and_left_alone(retu
     cluster.wait_for_voters()
 
 
+@pytest.mark.slow
 def test_leader_without_space_for_a_transfer_names_its_own_disk(returning):
     cluster, leader, follower = returning(disk_bytes=12 * MIB)
     cluster.set_bandwidth(follower.name, MIB)
@@ -168,6 +170,7 @@ def test_leader_that_reads_slowly_names_its_own_disk(returning):
     assert lag.bottleneck == "leader_disk"
 
 
+@pytest.mark.slow
 def test_restart_and_failover_report_no_lag(returning):
     """The next leader does not know how much a silent node has."""
     cluster, leader, follower = returning()
@@ -215,6 +218,7 @@ def test_aborted_transfer_to_a_paused_follower_causes_no_election(simulate, has_
     assert (state.lease_until_s > state.now_s) != has_replied
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("nodes", "source"), [(3, "snapshot"), (5, "snapshot"), (3, "log")])
 def test_reading_for_followers_leaves_the_leader_time_for_clients(simulate, nodes, source):
     cluster = simulate(nodes, trailing_entries=0)
@@ -244,6 +248,7 @@ def test_reading_for_followers_leaves_the_leader_time_for_clients(simulate, node
     assert leader.disk.read_bytes - read_bytes < len(followers) * 11 * MIB
 
 
+@pytest.mark.slow
 def test_nothing_is_kept_or_reported_for_a_removed_member(returning):
     cluster, leader, follower = returning()
     hung_install(cluster, follower)
@@ -259,6 +264,7 @@ def test_nothing_is_kept_or_reported_for_a_removed_member(returning):
 # -- a follower that is faster than the clients catches up -------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_slow_link_carries_everything_once(returning):
     """For much longer than the transport's timeout, its queue is never empty."""
     cluster, leader, follower = returning(keys=32)
@@ -274,6 +280,7 @@ def test_slow_link_carries_everything_once(returning):
     assert (transfers(leader, follower), len(leader.logged(events.PeerLost))) == (1, connections)
 
 
+@pytest.mark.slow
 def test_heartbeats_behind_a_full_window_do_not_overflow_the_queue(simulate):
     cluster = simulate()
     leader, follower = cluster.leader(), cluster.followers()[0]
@@ -286,6 +293,7 @@ def test_heartbeats_behind_a_full_window_do_not_overflow_the_queue(simulate):
     assert counters.peer_messages_dropped == dropped
 
 
+@pytest.mark.slow
 def test_value_that_takes_longer_than_the_transport_timeout_arrives(simulate):
     cluster = simulate()
     slow_link(cluster, cluster[cluster.followers()[0]])
@@ -293,6 +301,7 @@ def test_value_that_takes_longer_than_the_transport_timeout_arrives(simulate):
     cluster.wait_until_equal(within_s=1.1 * 10 * MIB / (256 * KIB))
 
 
+@pytest.mark.slow
 def test_two_followers_receive_different_snapshots(simulate):
     cluster = simulate(5, **SMALL_LOG)
     leader, followers = cluster[cluster.leader()], [cluster[name] for name in cluster.followers()[:2]]
@@ -387,6 +396,7 @@ def installing(returning):
     return new
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("machine", "keys"), [(SlowStore, 16), (CustomStore, 1)])
 def test_clients_write_during_a_slow_restore_and_one_snapshot_is_enough(installing, machine, keys):
     cluster, leader, follower, writes = installing(machine, keys)
@@ -411,6 +421,7 @@ def test_next_leader_sends_no_entries_during_an_installation(installing):
     cluster.wait_for_voters()
 
 
+@pytest.mark.slow
 def test_node_responds_while_it_restores_the_store(installing):
     cluster, leader, follower, _ = installing(SlowStore)
     term = leader.status.term
@@ -433,6 +444,7 @@ def peak_wal_bytes(cluster, leader, seconds: float) -> int:
     return max(sizes)
 
 
+@pytest.mark.slow
 def test_kept_log_stays_within_its_budget(installing, monkeypatch):
     monkeypatch.setattr(kept_log, "KEPT_BYTES", 6 * MIB)
     cluster, leader, follower, _ = installing(SlowStore, keys=1)
@@ -442,6 +454,7 @@ def test_kept_log_stays_within_its_budget(installing, monkeypatch):
     assert transfers(leader, follower) == 2
 
 
+@pytest.mark.slow
 def test_kept_log_never_fills_the_disk(installing):
     cluster, leader, _, _ = installing(SlowStore, keys=1, disk_bytes=12 * MIB)
     assert 4 * MIB < peak_wal_bytes(cluster, leader, 3.5) < 8 * MIB
@@ -449,6 +462,7 @@ def test_kept_log_never_fills_the_disk(installing):
     assert not cluster.client_errors
 
 
+@pytest.mark.slow
 def test_kept_log_takes_no_memory(installing):
     """The simulator stops a node that exceeds its limit."""
     cluster, leader, follower, _ = installing(SlowStore, keys=1, memory_limit_bytes=12 * MIB)
@@ -483,6 +497,7 @@ def test_corrupt_kept_log_is_replaced_by_a_snapshot(installing):
 # -- bulk writes -------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("clients", "value_bytes"), [(12, 256 * KIB), (130, 15 * KIB)])
 def test_small_writes_and_locks_overtake_bulk_writes(simulate, clients, value_bytes):
     """The bulk writes need over a second on the links between the nodes, which they still keep busy."""

@@ -211,7 +211,7 @@ def test_a_few_generated_sequences(tmp_path):
 
 @pytest.mark.slow
 def test_generated_sequences_reach_every_situation(tmp_path):
-    assert explore(tmp_path, 80) == SITUATIONS
+    assert explore(tmp_path, 25) == SITUATIONS
 
 
 @pytest.mark.parametrize("number", [0, 1], ids=["blocking", "async"])

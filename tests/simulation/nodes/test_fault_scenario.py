@@ -9,12 +9,12 @@ from raftlab.checker import printed_verdict
 from raftlab.fault_scenario import driver, run, situations
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.learning.runtime.load import load
+from tests.sampling import sample
 from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 
-pytestmark = pytest.mark.slow
+SIMULATION = Path(__file__).parents[1]
 
-DESIGNS = Path(__file__).parents[1] / "legal_designs"
 SEEDS = (1, 2, 3)  # which of several rules a mistake breaks may depend on the timing
 NO_VOLUMES = "no volumes"
 
@@ -41,7 +41,14 @@ EARNED_BY = {
     (situations.POWER_FAILURE, rules.LINEARIZABILITY): "never saves",
 }
 CLAIMS = [
-    pytest.param(phase, situation, rule, nodes, id=f"{situation.title}: {rule.title}, {nodes} nodes")
+    pytest.param(
+        phase,
+        situation,
+        rule,
+        nodes,
+        id=f"{situation.title}: {rule.title}, {nodes} nodes",
+        marks=() if nodes == 3 else pytest.mark.slow,
+    )
     for phase in PHASES
     for situation in phase.situations
     for rule in situation.tests
@@ -80,6 +87,7 @@ def test_mistake_fails_the_check_in_the_situation_that_claims_to_test_it(
         ("votes twice", rules.ONE_VOTE_PER_TERM),
     ],
 )
+@pytest.mark.slow
 def test_verdict_names_the_cause_before_its_consequences(tmp_path, capsys, mistake, rule):
     _, verdict = SimulatedLab(tmp_path, 3, example_with(MISTAKES[mistake])).verdict()
     assert verdict.violations[0].rule_id == rule.id
@@ -105,17 +113,34 @@ def assert_passes_in_one_attempt(lab):
     assert sum(fault.action == "pause" for fault in facts.faults) == (len(lab.node_ids()) >= 3)
 
 
-@pytest.mark.parametrize("nodes", [1, 2, 3, 4, 5, 6, 7])
+@pytest.mark.parametrize("nodes", sample([3, 1, 2, 4, 5]))
 def test_built_in_raft_passes(tmp_path, nodes):
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, nodes))
 
 
+@pytest.mark.slow
 def test_built_in_raft_passes_with_slow_timeouts(tmp_path):
     timeouts = {"election_timeout_s_min": 2, "election_timeout_s_max": 5, "heartbeat_interval_s": 0.5}
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, 3, **timeouts))
 
 
-@pytest.mark.parametrize("nodes", [1, 2, 3, 4])
-@pytest.mark.parametrize("design", sorted(DESIGNS.glob("[a-z]*.py")), ids=lambda path: path.stem)
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("design", "nodes"),
+    [
+        ("legal_designs/c_roles.py", 1),
+        ("legal_designs/c_roles.py", 2),
+        ("legal_designs/b_everything.py", 3),
+        ("legal_designs/b_everything.py", 4),
+        ("tick_raft.py", 3),
+    ],
+)
 def test_legal_design_passes(tmp_path, design, nodes):
-    assert_passes_in_one_attempt(SimulatedLab(tmp_path, nodes, load(design)))
+    assert_passes_in_one_attempt(SimulatedLab(tmp_path, nodes, load(SIMULATION / design)))
+
+
+@pytest.mark.slow
+def test_own_raft_passes_with_slow_timeouts(tmp_path):
+    raft = example_with({"(0.25, 0.5)": "(2.5, 5.0)", "HEARTBEAT_S = 0.075": "HEARTBEAT_S = 0.25"})
+
+    assert_passes_in_one_attempt(SimulatedLab(tmp_path, 3, raft))

@@ -19,8 +19,6 @@ from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.unit.report.pages import rows_of, text_of
 
-pytestmark = pytest.mark.slow
-
 MS = 0.0011  # the page rounds to milliseconds
 
 

@@ -7,8 +7,6 @@ from raft_zmq.errors import InvariantError, RejectedError
 from raft_zmq.observability.health import health
 from raftlab.node_simulator.memory import SimulatedMemory
 
-pytestmark = pytest.mark.slow
-
 KIB, MIB = 1 << 10, 1 << 20
 LIMIT_BYTES = 8 * MIB
 VALUE = bytes(64 * KIB)
@@ -107,6 +105,7 @@ def test_entries_in_flight_fit_into_the_limit_of_a_stalled_follower(simulate, re
     cluster.check()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("snapshot_log_bytes", [MIB, 4 * MIB, 16 * MIB, 64 * MIB, 4096 * MIB])
 def test_log_never_keeps_memory_full(simulate, snapshot_log_bytes):
     """Memory stays full only above 70% of the limit. An empty node and the newest entries take less than 6%."""
@@ -114,6 +113,7 @@ def test_log_never_keeps_memory_full(simulate, snapshot_log_bytes):
     assert fill(cluster) * len(VALUE) / LIMIT_BYTES > 0.64
 
 
+@pytest.mark.slow
 def test_restart_of_a_full_follower_needs_no_snapshot(simulate):
     """As in the rolling restart that raises the limit."""
     cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
@@ -147,6 +147,7 @@ def test_last_record_does_not_keep_a_follower_from_receiving_entries(simulate):
     cluster.check()
 
 
+@pytest.mark.slow
 def test_equal_limits_fill_and_clear_on_all_nodes(simulate):
     cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
     count = fill(cluster)
@@ -155,6 +156,7 @@ def test_equal_limits_fill_and_clear_on_all_nodes(simulate):
     cluster.run_until(lambda: all(node.status.memory == "good" and not node.status.keys for node in cluster))
 
 
+@pytest.mark.slow
 def test_installed_snapshot_takes_the_place_of_the_old_log(simulate):
     cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
     follower = cluster[cluster.followers()[0]]
@@ -169,6 +171,7 @@ def test_installed_snapshot_takes_the_place_of_the_old_log(simulate):
     assert follower.logged(events.SnapshotInstalled)[-1].total_bytes > 5 * MIB
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("recovers", [False, True], ids=["restart", "recover"])
 def test_start_fits_although_the_snapshot_holds_deleted_data(simulate, recovers):
     cluster = simulate(1, memory_limit_bytes=LIMIT_BYTES, **SIZES)
@@ -202,6 +205,7 @@ def test_recovery_of_a_full_store_fits_the_same_limit_but_not_half_of_it(simulat
     assert "recover" in [entry.name for entry in raised.traceback]
 
 
+@pytest.mark.slow
 def test_backup_of_a_full_store_is_restored_within_the_same_limit(simulate, tmp_path):
     cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
     count = fill(cluster)

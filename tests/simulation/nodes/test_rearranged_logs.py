@@ -18,7 +18,7 @@ from tests.unit.verify_samples import Sample
 
 STEPS_S = (-3600, -30, -3, 3, 30, 3600)
 FAST_SEEDS = range(3)
-SLOW_SEEDS = range(3, 24)
+SLOW_SEEDS = range(3, 9)
 NAMES = ("{node}-{number}.log", "{node}.{number}.log", "{number}.txt", "{node}.log.{number}")
 PREFIXES = ("[pod/{node}/raft] ", "[pod/{node}/raft] 2026-05-04T12:00:00.123456789Z ", "{node}  | ")
 

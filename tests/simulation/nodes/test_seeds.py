@@ -12,12 +12,12 @@ import pytest
 from click.testing import CliRunner
 
 from raftlab.node_simulator import command
-from raftlab.node_simulator.injected_bugs import BUGS, HEADER, row
 from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.run import Plan, draw, run_plan, run_seed
 from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
 from tests.sampling import sample
+from tests.simulation.nodes.injected_bugs import BUGS, HEADER, row
 
 REPLAY = """
 from raftlab.node_simulator.run import draw, run_plan
@@ -52,7 +52,7 @@ def test_injected_bug_is_found(bug):
 
 def test_the_document_lists_the_bugs():
     table = HEADER + "\n".join(map(row, BUGS)) + "\n"
-    assert DOCUMENT.read_text().endswith(table), "run: python -m raftlab.node_simulator.injected_bugs"
+    assert DOCUMENT.read_text().endswith(table), "run: python -m tests.simulation.nodes.injected_bugs"
 
 
 @pytest.mark.slow

@@ -8,8 +8,6 @@ from raftlab.fault_scenario.phases import PHASES, diverge_and_repair
 from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(autouse=True)
 def short_wait(monkeypatch):
@@ -62,6 +60,7 @@ def sync_slower_than_elections(lab):
     lab.write()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("phase", [deafen_the_leader, send_no_command, sync_slower_than_elections])
 def test_majority_that_had_no_chance_to_commit_is_not_accused(monkeypatch, tmp_path, phase):
     verdict = verdict_of(phase, monkeypatch, tmp_path, example_with({}))

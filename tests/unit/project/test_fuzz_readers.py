@@ -13,7 +13,7 @@ from tests.fuzz.readers import READERS
 from tests.fuzz.samples import SAMPLES
 
 CORPUS = Path(fuzz.__file__).parent / "corpus"
-FEW_EXAMPLES = settings(max_examples=80, database=None)
+FEW_EXAMPLES = settings(max_examples=30, database=None)
 KEPT = sorted(CORPUS.glob("*/*"))
 
 

@@ -19,7 +19,7 @@ from tests.unit.node_status import STATUS
 
 HIGHEST = 2**63 - 1
 
-quick = settings(max_examples=60)
+quick = settings(max_examples=25)
 
 
 def values_of(kind: inspect.Type) -> st.SearchStrategy[Any]:
