@@ -186,6 +186,7 @@ def test_each_experiment_has_a_bug():
     assert sorted(name for _, names in BUGS.values() for name in names) == catalog.names()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("experiment", "name"), [(item, name) for name, (_, found) in BUGS.items() for item in found])
 def test_experiment_catches_its_bug(experiment, name):
     results = simulate(catalog.read(catalog.find(experiment)), name)

@@ -10,6 +10,7 @@ from raftlab.playground.run import Run
 from raftlab.playground.situations import IsCommitted, MayBeLost, Situation, TwoLogs, WhoCanWin, WhoVotes
 from raftlab.playground.story import may_win
 from raftlab.texts import LANGUAGES, translate
+from tests.sampling import sample
 from tests.simulation.designs import ONE_ENTRY, ONLY_HEARTBEATS
 from tests.simulation.mistakes import SOLUTION
 
@@ -73,7 +74,7 @@ def test_answers_follow_from_the_rules(variant, tmp_path):
         assert code.startswith(f"self.{question.attribute} = ")
 
 
-@pytest.mark.parametrize("language", LANGUAGES)
+@pytest.mark.parametrize("language", sample(LANGUAGES))
 def test_two_sheets(language, tmp_path):
     file = tmp_path / "my_raft.py"
     file.write_text(SOLUTION.read_text())

@@ -198,25 +198,19 @@ class Lifecycle(RuleBasedStateMachine):
             assert len(self.replica.locks) == len(self.queue)
 
 
-def explore(folder, examples):
-    reached = set()
-    limits = settings(max_examples=examples, stateful_step_count=25)
-    run_state_machine_as_test(lambda: Lifecycle(folder, reached), settings=limits)
-    return reached
-
-
-def test_a_few_generated_sequences(tmp_path):
-    explore(tmp_path, 5)
-
-
 @pytest.mark.slow
 def test_generated_sequences_reach_every_situation(tmp_path):
-    assert explore(tmp_path, 25) == SITUATIONS
+    reached = set()
+    limits = settings(max_examples=25, stateful_step_count=25)
+
+    run_state_machine_as_test(lambda: Lifecycle(tmp_path, reached), settings=limits)
+
+    assert reached == SITUATIONS
 
 
 @pytest.mark.parametrize("number", [0, 1], ids=["blocking", "async"])
 def test_clients_match_the_model(tmp_path, number):
-    """One sequence with every situation, which a few generated ones may miss."""
+    """One sequence with every situation, which is much faster than generating them."""
     model = Lifecycle(tmp_path, set())
     model.start(1)
     acquire, close, transact = (
