@@ -61,4 +61,5 @@ def truncates(term, first_index, last_index, commit_index=0):
 
 def places(checked):
     """For each violation, the node and the entry that it names, and the lines that prove it."""
+    assert all(found.what for found in checked.violations), "a violation must say what happened"
     return [(found.node, found.index, " ".join(found.evidence)) for found in checked.violations]

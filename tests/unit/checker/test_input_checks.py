@@ -60,8 +60,8 @@ def test_invalid_event_is_missing_evidence():
 
 
 def test_long_last_line_is_shortened():
-    (problem,) = node_logs(Run(logs=[read_node_log("a", [("a.log:1", "x" * 401)])])).missing
-    assert problem.endswith(f'"{"x" * 400}…"')
+    (problem,) = node_logs(Run(logs=[read_node_log("a", [("a.log:1", "ñ" * 401)])])).missing
+    assert problem.endswith(f'"{"ñ" * 400}…"')
 
 
 @pytest.mark.parametrize(("clients_s", "gaps"), [(4, 1), (5, 0), (6, 0)])

@@ -63,12 +63,12 @@ def test_entry_is_checked_only_if_two_processes_applied_it(check, first, second,
 
 
 def test_difference_names_the_last_common_entry_and_the_leader_that_wrote_both():
-    def applied(at_4, at_8):
-        return [applies(1, 1), applies(1, 2), applies(1, 4, digest=at_4), applies(1, 8, digest=at_8)]
+    def applied(digest):
+        return [applies(1, 1), applies(1, 2), applies(1, 4, digest=digest), applies(1, 8, digest=digest)]
 
-    run = logs(a=applied("a", "same"), b=applied("b", "same"), c=[leads(1), applies(1, 1)], d=[leads(2)])
+    run = logs(a=applied("a"), b=applied("b"), c=[leads(1), applies(1, 1)], d=[leads(2)])
 
-    (found,) = state_machine_safety(run).violations
+    _, found = state_machine_safety(run).violations
     assert (found.why[0], found.why[-1]) == (
         "Their logs are identical up to entry 2.",
         "The leader of that term was c.",

@@ -123,16 +123,16 @@ def test_durability_is_not_listed_if_no_node_was_stopped():
     ("loaded", "violations"),
     [
         ({}, []),
-        ({"incarnation": "new"}, [("a", 0, "a.log:5 a.log:6")]),
-        ({"last_log_index": 7}, [("a", 8, "a.log:4 a.log:6")]),
-        ({"voted_for": ""}, [("a", 0, "a.log:3 a.log:6")]),
+        ({"incarnation": "new"}, [("a", 0, "a.log:6 a.log:7")]),
+        ({"last_log_index": 7}, [("a", 8, "a.log:5 a.log:7")]),
+        ({"voted_for": ""}, [("a", 0, "a.log:4 a.log:7")]),
         ({"voted_for": None}, []),  # an older version does not log it
         ({"voted_for": "", "term": 3}, []),
     ],
 )
 @pytest.mark.parametrize("vote", [votes(2, "b"), campaigns(2)])
 def test_node_must_restart_with_its_disk_its_applied_entries_and_its_vote(vote, loaded, violations):
-    before = started(), votes(1, "b"), vote, applies(2, 8), applies(2, 4, name="snapshot_taken")
+    before = started(), votes(1, "a"), votes(1, "a"), vote, applies(2, 8), applies(2, 4, name="snapshot_taken")
 
     found = state_survives_restarts(scenario(*before, restart(**loaded)))
 

@@ -42,7 +42,9 @@ def doubts(results):
 @pytest.mark.parametrize(("stall_s", "status"), [(0.2, "failed"), (0.3, "inconclusive")])
 def test_short_stall_can_explain_a_failure(stall_s, status):
     results = judge(HANGS, stall_s=stall_s)
-    assert (verdict(results), results[0].status) == (status, status)
+
+    (works_again,) = (result for result in results if result.kind == "works_again")
+    assert (verdict(results), works_again.status) == (status, status)
 
 
 @pytest.mark.parametrize(
