@@ -44,8 +44,10 @@ def test_anomaly_is_a_violation_unless_the_server_allows_it(promises, violating)
     assert [operations for operations in (KEPT, LOST, STALE, INVENTED) if fails(operations)] == violating
 
 
-def test_only_a_write_that_no_node_returns_anymore_is_lost():
-    assert [findings(acknowledged_writes(history(each))) for each in (LOST, STALE)] == [["lost-write"], []]
+@pytest.mark.parametrize("primary", [None, Primary(asynchronous=False)])
+def test_only_a_write_that_no_node_returns_anymore_is_lost(primary):
+    found = [findings(acknowledged_writes(history(each, primary=primary))) for each in (LOST, STALE)]
+    assert found == [["lost-write"], []]
 
 
 @pytest.mark.parametrize("check", BOTH)
@@ -87,6 +89,10 @@ def test_counter_with_stale_reads_needs_a_final_read(allows_stale_reads, doubts)
     assert len(acknowledged_writes(Run(histories=histories, allows_stale_reads=allows_stale_reads)).missing) == doubts
 
 
+def test_register_with_stale_reads_may_end_with_a_write():
+    assert acknowledged_writes(history([*KEPT, put("n1", 10, key="other")], allows_stale_reads=True)).missing == []
+
+
 @pytest.mark.parametrize(
     ("operations", "outputs", "is_suggested"),
     [(STALE, {"n1": Path("n1.out")}, True), (STALE, {}, False), (INVENTED, {"n1": Path("n1.out")}, False)],
@@ -105,7 +111,7 @@ def with_log(operations, *lines):
     return run
 
 
-@pytest.mark.parametrize(("times_s", "terms"), [([2.5], []), ([4], [2]), ([4, 5, 6, 10], [4])])
+@pytest.mark.parametrize(("times_s", "terms"), [([2.5], []), ([4], [2]), ([9.005], [2]), ([4, 5, 6, 10], [4])])
 def test_loss_names_the_last_election_between_the_write_and_the_read(times_s, terms):
     elections = [leads(term, last=(4, 1), at_s=at_s) for term, at_s in enumerate(times_s, start=2)]
 

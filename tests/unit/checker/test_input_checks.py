@@ -9,7 +9,7 @@ from raftlab.checker.findings import NodeCrashed
 from raftlab.checker.formats.evidence_file import MANIFEST_FILE, Diagnosis, Manifest, Period
 from raftlab.checker.reading.gather import read_node_log
 from raftlab.checker.words import utc
-from tests.unit.checker.logged import event, follows, log, logs, started
+from tests.unit.checker.logged import applies, event, follows, log, logs, started
 from tests.unit.experiments.operations import put
 
 
@@ -78,6 +78,13 @@ def test_gap_before_the_period_does_not_matter(begin_s, gaps):
     run.histories = Histories([put("a", 7)])
 
     assert len(node_logs(run).missing) == gaps
+
+
+def test_each_gap_matters_if_the_clients_use_another_clock():
+    run = logs(a=[started(1, last_log_index=5, at_s=5), applies(1, 8, at_s=6)])
+    run.histories = Histories([put("a", 1000)])
+
+    assert len(node_logs(run).missing) == 1
 
 
 def test_saved_log_must_begin_with_the_nodes_start():

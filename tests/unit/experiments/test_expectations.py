@@ -128,6 +128,13 @@ def test_real_nodes_get_a_longer_time_limit(at_s, status):
     assert found.detail == f"n2 became leader of term 2 after {at_s - 10:.2f} s (limit with real nodes: 6 s)"
 
 
+@pytest.mark.parametrize(
+    ("expect", "time_factor"), [({"write_gap_above": "1s"}, 3.0), ({"write_gap_below": "1s"}, 1.0)]
+)
+def test_limit_that_is_not_scaled_is_not_repeated(expect, time_factor):
+    assert "real nodes" not in result(expect, KEPT_WRITE, [], time_factor).detail
+
+
 @pytest.mark.parametrize(("at_s", "is_same"), [(9, True), (10, False), (20, False)])
 @pytest.mark.parametrize("expected", [True, False])
 def test_only_an_election_after_the_first_step_changes_the_leader(at_s, is_same, expected):
@@ -180,6 +187,11 @@ def test_late_acknowledgment_does_not_end_an_expected_outage():
 
     assert result({"write_gap_above": "15s"}, writes, [kill()]).status == "passed"
     assert result({"write_gap_below": "15s"}, writes, [kill()]).status == "passed"
+
+
+def test_late_acknowledgment_does_not_end_a_short_outage_either():
+    writes = [put("n1", 9, took_s=1.3), *acknowledged_at(*(half / 2 for half in range(20, 61) if half != 21))]
+    assert result({"write_gap_above": "900ms"}, writes, [kill()]).status == "passed"
 
 
 def test_write_during_the_fault_ends_an_expected_outage():
