@@ -30,6 +30,20 @@ def test_turn_has_a_time_limit() -> None:
     assert done == list(range(200))
 
 
+def test_the_time_limit_covers_all_runs_of_a_turn() -> None:
+    clock = SimpleNamespace(now_s=0.0)
+
+    def do(item: int) -> int:
+        clock.now_s += 0.4 * fair_queue.WORK_S
+        return 0
+
+    waiting: FairQueue[int] = FairQueue(do, lambda: clock.now_s)
+    for item in range(5):
+        waiting.add(b"a", item)
+        waiting.run()
+    assert waiting.take() == [3, 4]
+
+
 def test_large_responses_end_a_turn() -> None:
     done: list[int] = []
 

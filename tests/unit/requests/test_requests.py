@@ -235,15 +235,20 @@ def test_waiting_writes_have_a_bound_in_bytes():
 
 
 @pytest.mark.parametrize(
-    "request_",
-    [Write(1, COMMAND.ljust(COMMAND_BYTES_MAX + 1)), Write(1, b"nonsense"), Read(1, bytes(QUERY_BYTES_MAX + 1))],
+    ("request_", "expected"),
+    [
+        (Write(1, command(Put(b"k", bytes(COMMAND_BYTES_MAX)))), f"at most {COMMAND_BYTES_MAX} bytes"),
+        (Write(1, b"nonsense"), "an encoded client command"),
+        (Read(1, bytes(QUERY_BYTES_MAX + 1)), f"at most {QUERY_BYTES_MAX} bytes"),
+    ],
     ids=["large write", "unreadable write", "large query"],
 )
-def test_invalid_request_is_rejected_at_once(world, request_):
+def test_invalid_request_is_rejected_at_once(world, request_, expected):
     """A larger entry would keep all later ones from being replicated."""
     world.ask(request_)
     (response,) = world.take_responses()
     assert (response.kind, world.stepped) == ("invalid", [])
+    assert expected in response.message
 
 
 @pytest.mark.parametrize(
@@ -258,7 +263,8 @@ def test_large_command_waits_for_upgraded_members(membership, is_accepted):
     world.state.memberships = [(0, msgspec.structs.replace(first, **membership))]
     world.ask(Write(1, command(Put(b"k", bytes(VERSION_1_COMMAND_BYTES_MAX)))))
     assert len(world.stepped) == is_accepted
-    assert [response.kind for response in world.take_responses()] == ([] if is_accepted else ["not_ready"])
+    rejections = [(response.kind, "are upgraded" in response.message) for response in world.take_responses()]
+    assert rejections == ([] if is_accepted else [("not_ready", True)])
 
 
 def test_too_many_requests_of_one_client_are_rejected(world):
@@ -312,3 +318,24 @@ def test_writes_of_a_connection_keep_their_order(turns, count):
         taken += proposal
 
     assert sorted(taken, key=lambda write: write.connection) == sorted(added, key=lambda write: write.connection)
+
+
+def test_requests_that_the_core_has_not_decided_are_kept_apart(world):
+    asked = (Write(0, COMMAND), Write(1, COMMAND), Read(2, b"key"), Read(3, b"key"), Transfer(4), Transfer(5))
+    tickets = [world.ask(request)[-1] for request in asked]
+
+    for number, ticket in enumerate(tickets):
+        world.reject(ticket, "not_leader")
+        assert world.take_responses() == [Redirect(number, "", "")]
+
+
+def test_the_entries_of_the_node_itself_get_no_response(world):
+    """It proposes the steps of the cluster's clock, and a new leader applies the entries of earlier terms first."""
+    (ticket,) = world.ask(Write(1, COMMAND))
+    world.accept(ticket, 9, term=2)
+    world.reject(0, "busy")
+    entries = [Entry(index, term, EntryKind.COMMAND, COMMAND) for index, term in ((7, 1), (8, 2), (9, 2))]
+
+    world.requests.applied(entries, [b"earlier", b"clock", b"its own"], last_applied=9, committed_s=NOW_S)
+
+    assert world.take_responses() == [Done(1, b"its own")]

@@ -73,3 +73,25 @@ def test_large_writes_leave_space_for_a_small_one(arrivals):
 
     assert add(turns, b"light", 2048)
     assert turns.waiting_bytes <= 64 * MIB
+
+
+def fill(turns, size_bytes):
+    """Add one write per connection until there is no space, and return their number."""
+    return next(number for number in range(1000) if not add(turns, b"%d" % next(_numbers), size_bytes))
+
+
+def test_the_waiting_writes_have_a_limit_and_taken_ones_free_their_space():
+    turns = Turns(10 * MIB)
+    assert (fill(turns, MIB), turns.waiting_bytes) == (8, 8 * MIB)
+
+    for _ in range(10):
+        take(turns, 3)
+        assert fill(turns, MIB) == 3
+
+
+def test_only_the_last_write_of_a_proposal_may_exceed_the_room():
+    turns = Turns(MIB)
+    for _ in range(10):
+        add(turns, b"import", 100)
+
+    assert [turns.take(10, room_bytes)[1] for room_bytes in (0, 1, 100, 101)] == [[], [100], [100], [100, 100]]

@@ -20,6 +20,7 @@ from raft_zmq.wire.commands import ClaimLock, CloseSession, CompareAndSwap, Put,
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION, VERSION_1_COMMAND_BYTES_MAX
 from tests.unit.raft_server import ELECTION_TIMEOUT_S
 from tests.unit.requests.serving_node import Echo, Node, encode, leading_node
+from tests.unit.state_machine.extended_stores import Subclass
 
 TRANSACTION = Transact((), (), ((b"key", b"value"),))
 CLAIM = Write(1, encode(ClaimLock(b"job", b"owner", 1000)))
@@ -146,3 +147,8 @@ def test_full_memory_also_rejects_writes_before_the_upgrade():
     node = leading_node(version=2)
     write = node.write(CompareAndSwap(b"key", None, b"value"))
     assert node.call(write, memory_full="no memory") == [Rejected(1, "memory_full", "no memory")]
+
+
+def test_an_own_operation_of_a_subclass_needs_no_upgrade():
+    node = leading_node(Subclass(), version=1)
+    assert [type(response) for response in node.call(node.write(b"its own"))] == [Done]

@@ -7,10 +7,10 @@ from hypothesis import strategies as st
 
 from raft_zmq.measures import Counters
 from raft_zmq.requests import waits
-from raft_zmq.requests.responses import Admission, Pending, Responses
+from raft_zmq.requests.responses import OVERLOADED_RETRY_S, Admission, Pending, Responses
 from raft_zmq.requests.waits import LockWaits, Watches
 from raft_zmq.state_machine import history
-from raft_zmq.wire.client_messages import AwaitLock, Changes, Watch
+from raft_zmq.wire.client_messages import AwaitLock, Busy, Changes, Watch
 from raft_zmq.wire.commands import ClaimLock, Delete, Put, ReleaseLock, Transact
 from tests.unit.applied_log import AppliedLog
 
@@ -120,6 +120,94 @@ def test_lone_watcher_keeps_up_with_large_values(server):
         revision = server.write(Put(b"a", value))
         server.watches.run(writes_waited=True)
         assert len(server.responses.take()[b""]) == 1
+
+
+def exhaust(server, watchers):
+    """So many more watchers are due than the rate limit allows."""
+    for _ in range(waits.RESPONSES_PER_S + watchers):
+        server.watch(b"", 2, 0.0)
+    assert len(server.sent()) == waits.RESPONSES_PER_S
+
+
+def test_the_rate_limit_refills_with_time(server):
+    server.now_s = 100.0
+    exhaust(server, 500)
+
+    for _ in range(3):
+        server.now_s += 0.125
+        assert len(server.sent()) == waits.RESPONSES_PER_S / 8
+
+
+def test_an_idle_time_refills_the_rate_limit_for_a_time_with_writes(server):
+    exhaust(server, 0)
+    server.now_s += 1
+    server.watches.run()
+
+    for _ in range(3):
+        server.watch(b"", 2, 0.0)
+    server.watches.run(writes_waited=True)
+
+    assert len(server.responses.take()[b""]) == 3
+
+
+def test_a_watcher_that_the_rate_limit_holds_too_long_is_told_to_retry(server):
+    exhaust(server, 1)
+
+    server.watches.expire(waits.FEED_IDLE_S - 0.1)
+    assert server.responses.take() == {}
+
+    server.watches.expire(waits.FEED_IDLE_S)
+    assert server.responses.take() == {b"": [Busy(1, OVERLOADED_RETRY_S)]}
+
+
+def test_a_watcher_that_has_every_change_waits_for_the_next(server):
+    revision = server.write(Put(b"a", b"1"))
+    server.watch(b"a", revision - 1)
+    assert len(server.sent()) == 1
+
+    server.watch(b"a", revision)
+    assert server.sent() == []
+
+
+def test_an_idle_watcher_learns_the_revision_twice_per_length_of_the_history(server):
+    """With an older revision, it could not resume at another node."""
+    quarter = bytes(history.HISTORY_BYTES // 4)
+    server.watch(b"idle", 2)
+
+    responses = []
+    for _ in range(6):
+        revision = server.write(Put(b"busy", quarter))
+        responses.append(len(server.sent()))
+        if responses[-1]:
+            server.watch(b"idle", revision)
+
+    assert responses == [0, 1, 0, 1, 0, 1]
+
+
+def test_the_changes_of_an_unwatched_prefix_are_no_longer_indexed(server):
+    server.watch(b"a", 2, 0.0)
+    server.sent()
+
+    indexed = []
+    for now_s in (waits.FEED_IDLE_S - 0.1, waits.FEED_IDLE_S):
+        server.watches.expire(now_s)
+        server.write(Put(b"a", b"1"))
+        indexed.append(b"a" in server.log.replica.history.changed)
+        server.sent()
+
+    assert indexed == [True, False]
+
+
+def test_a_large_response_ends_before_the_revision_that_does_not_fit(server):
+    value = bytes(waits.CHANGES_BYTES_MAX // 3)
+    first = server.write(Transact((), (), tuple((key, value) for key in (b"a", b"b", b"c", b"d"))))
+    for _ in range(3):
+        server.write(Put(b"a", value))
+
+    server.watch(b"", first - 1)
+    server.watch(b"", first)
+
+    assert [(found.revision, len(found.changes)) for found in server.sent()] == [(first, 4), (first + 2, 2)]
 
 
 KEYS = st.sampled_from([b"a", b"ab", b"abc", b"b"])
