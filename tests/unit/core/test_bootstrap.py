@@ -10,7 +10,7 @@ from raft_zmq.core.membership import Member, Membership, encode
 from raft_zmq.core.messages import Entry, EntryKind, Hello, JoinRequest, VoteRequest
 from raft_zmq.core.ready import Accepted
 from raft_zmq.core.stored import Stored
-from raft_zmq.events import ForeignCluster
+from raft_zmq.events import ForeignCluster, LogTruncated
 from tests.unit.raft_group import Group
 from tests.unit.raft_server import (
     ELECTION_TIMEOUT_S,
@@ -116,6 +116,8 @@ def test_a_pending_bootstrap_ends():
     bootstrap(server)
     server.wait(ATTEMPT_S + 1)
     assert reasons(server) == ["not_ready"]
+    assert "too few initial members" in server.rejected[0].detail
+    assert server.leader_id == ""
     server.receive("n2", WITHOUT_DATA)
     server.receive("n3", WITHOUT_DATA)
     server.wait(10 * GRACE_S)
@@ -132,7 +134,8 @@ def test_a_member_rejects_a_bootstrap(entries):
 def test_only_an_initial_member_can_bootstrap():
     server = new_server(node_id="n4")
     bootstrap(server)
-    assert reasons(server) == ["invalid"]
+    (rejection,) = server.rejected
+    assert (rejection.ticket, rejection.reason, "initial members" in rejection.detail) == (7, "invalid", True)
 
 
 def test_bootstrap_ends_when_another_cluster_exists():
@@ -365,3 +368,28 @@ def test_only_a_current_leader_of_another_attempt_drops_an_unfinished_bootstrap(
     server.step(inputs.Received("n2", incarnation("n2"), message, bootstrap_id))
 
     assert server.raft.status().bootstrap_id == "f1"
+
+
+def test_a_server_outside_the_initial_members_asks_each_of_them_to_add_it():
+    server = new_server(node_id="n4", own_record=Member("n4", "host:1", "host:2", "disk"))
+    server.wait(0.0)
+    assert server.take_sent() == [(node_id, JOIN) for node_id in THREE]
+
+
+def test_a_greeting_does_not_restart_an_election_that_was_interrupted():
+    """§5.2: only the random timeout does, so that two candidates do not depose each other forever"""
+    server = new_server()
+    bootstrap(server)
+    server.receive("n2", WITHOUT_DATA)
+    server.receive("n3", WITHOUT_DATA)
+    server.receive("n2", vote(5, granted=False))
+
+    server.receive("n3", WITHOUT_DATA)
+
+    assert (server.role, server.term) == (Role.FOLLOWER, 5)
+
+
+def test_a_new_server_has_nothing_to_drop_for_its_first_leader():
+    server = new_server()
+    server.step(inputs.Received("n2", incarnation("n2"), append(1), "f1"))
+    assert not [event for event in server.events if isinstance(event, LogTruncated)]

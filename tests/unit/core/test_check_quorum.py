@@ -140,3 +140,19 @@ def test_a_disruptive_follower():
     leader = group.await_leader()
     assert leader.term > higher
     group.await_agreement()
+
+
+@pytest.mark.parametrize("replies_s", [0.3, 1.3, 2.3, 3.3, 4.3])
+def test_a_leader_notices_the_loss_of_its_majority_within_half_a_timeout(replies_s):
+    """rule 24: whenever the last reply came"""
+    server = make()
+    server.become_leader()
+    for _ in range(round(replies_s / HEARTBEAT_INTERVAL_S)):
+        server.wait(HEARTBEAT_INTERVAL_S)
+        server.acknowledge("n2")
+
+    server.wait(ELECTION_TIMEOUT_S[1])
+    assert server.role is Role.LEADER
+
+    server.wait(ELECTION_TIMEOUT_S[1] / 2 + HEARTBEAT_INTERVAL_S)
+    assert server.role is not Role.LEADER

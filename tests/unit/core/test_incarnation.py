@@ -2,10 +2,11 @@
 
 import pytest
 
-from raft_zmq.core.membership import Member
+from raft_zmq.core.membership import Member, Membership
+from raft_zmq.core.stored import Stored
 from raft_zmq.events import PeerReincarnated
 from tests.unit.raft_group import Group
-from tests.unit.raft_server import Server, append_reply, leader, names
+from tests.unit.raft_server import Server, append_reply, leader, members, names, patient
 
 THREE = ("n1", "n2", "n3")
 
@@ -89,3 +90,14 @@ def test_wiped_majority_elects_no_leader():
         group.start(node_id, incarnation=f"new disk of {node_id}")
     group.run(60.0)
     assert group.leader() is None
+
+
+def test_a_voter_that_was_promoted_by_hand_returns_by_itself_with_a_new_disk():
+    server = Server(stored=Stored(snapshot_membership=Membership((*members("n1", "n2"), *patient("n3")))))
+    server.become_leader()
+    server.acknowledge("n2")
+
+    server.receive("n3", append_reply(1, 0), disk="new disk")
+    server.wait(0.0)
+
+    assert server.raft.state.membership.learners == (Member("n3", incarnation="new disk", auto_promote=True),)

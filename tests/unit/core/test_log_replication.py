@@ -5,6 +5,7 @@ import pytest
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import Role
 from raft_zmq.core.messages import AppendEntries, AppendReply, Entry, EntryKind
+from raft_zmq.core.ready import Rejected
 from tests.unit.raft_server import (
     HEARTBEAT_INTERVAL_S,
     Server,
@@ -218,3 +219,17 @@ def test_batch_of_committed_entries_is_limited(waiting, handed_out):
     assert len(server.raft.ready().committed) == handed_out
     server.raft.advance()
     assert server.raft.has_ready() is (waiting > handed_out)
+
+
+def test_only_a_leader_accepts_commands():
+    server = Server(term=1)
+    server.propose(b"x", ticket=7)
+    assert (server.rejected, server.log_terms()) == ([Rejected(7, "not_leader")], [])
+
+
+@pytest.mark.parametrize(("prev", "hint"), [((9, 4), (5, 3)), ((5, 2), (3, 2)), ((4, 1), (1, 1))])
+def test_a_rejection_says_where_the_logs_may_match(prev, hint):
+    """§5.3: the leader then skips whole terms"""
+    server = Server(term=4, entries=log(1, 2, 2, 3, 3))
+    server.receive("n2", append(4, prev=prev))
+    assert server.take_sent() == [("n2", append_rejection(4, prev_log_index=prev[0], hint=hint))]

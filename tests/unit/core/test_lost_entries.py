@@ -23,7 +23,7 @@ def test_a_follower_reports_that_its_disk_lost_entries():
     assert not [event for event in server.events if isinstance(event, SyncedEntriesLost)]
     server.receive("n2", MatchCheck(term=1, match_index=3))
     (lost,) = [event for event in server.events if isinstance(event, SyncedEntriesLost)]
-    assert (lost.last_log_index, lost.acknowledged_index) == (2, 3)
+    assert lost == SyncedEntriesLost(term=1, last_log_index=2, acknowledged_index=3)
 
 
 @pytest.mark.parametrize(
@@ -37,7 +37,7 @@ def test_leader_without_a_committed_entry_is_not_followed(prev, entries, index):
     assert server.log_terms() == [1, 1, 2, 2]
     assert not server.sent, "it acknowledges nothing"
     (conflict,) = [event for event in server.events if isinstance(event, CommittedEntryConflict)]
-    assert (conflict.index, conflict.own_term, conflict.leader_term) == (index, 2, 3)
+    assert conflict == CommittedEntryConflict(term=3, index=index, own_term=2, leader_term=3)
 
 
 def test_entries_that_a_leader_lacks_do_not_count_as_its_own():

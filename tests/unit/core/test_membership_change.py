@@ -246,6 +246,16 @@ def test_a_follower_rejects_a_change():
     assert server.rejected == [Rejected(TICKET, "not_leader")]
 
 
+def test_a_learner_that_has_never_replied_is_not_promoted():
+    server = leader()
+    change(server, members("n1", "n2", "n3"), members("n4"))
+    server.acknowledge("n2")
+
+    server.wait(ELECTION_TIMEOUT_S[1] / 2)
+
+    assert names(server.raft.state.membership) == ("n1 n2 n3", "", "n4")
+
+
 def test_a_waiting_change_excludes_others_and_ends_with_the_leadership():
     server = leader()
     request(server, members("n1", "n2"), ticket=1)

@@ -121,3 +121,19 @@ def test_a_partitioned_follower_returns(pre_vote, check_quorum):
     assert leader.commands() == [b"while it was away", b"after"]
     if pre_vote:
         assert (leader.node_id, leader.term) == ("n1", term), "it disturbs nobody"
+
+
+@pytest.mark.parametrize("term", [3, 5])
+def test_a_pre_vote_counts_only_for_the_next_term(term):
+    server = Server(term=3, pre_vote=True)
+    server.campaign()
+    server.receive("n2", vote(term, pre_vote=True))
+    assert (server.role, server.term) == (Role.PRE_CANDIDATE, 3)
+
+
+def test_a_late_pre_vote_does_not_disturb_a_new_leader():
+    server = Server(term=3, pre_vote=True)
+    server.campaign()
+    server.receive("n3", append(3))
+    server.receive("n2", vote(4, pre_vote=True))
+    assert (server.role, server.term) == (Role.FOLLOWER, 3)

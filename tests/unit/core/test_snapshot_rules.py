@@ -7,9 +7,10 @@ from raft_zmq.core import inputs
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Membership
-from raft_zmq.core.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply, TimeoutNow
+from raft_zmq.core.messages import AppendEntries, AppendReply, HardState, InstallSnapshot, SnapshotReply, TimeoutNow
 from raft_zmq.core.progress import ProgressState
 from raft_zmq.core.ready import LogRead
+from raft_zmq.core.stored import Stored
 from raft_zmq.events import MembershipChanged, SnapshotSendStarted, SnapshotSent
 from tests.unit.raft_group import Group
 from tests.unit.raft_server import (
@@ -142,8 +143,8 @@ def test_installing_server_replies_to_heartbeats_and_does_nothing_else():
     raft.step(60.0, inputs.Tick())
     ready = raft.ready()
     raft.advance()
-    replies = [(reply.match_index, reply.installing) for _, reply in ready.messages_after_sync]
-    assert replies == [(2, False), (0, True), (0, True)]
+    replies = [(reply.ok, reply.match_index, reply.installing) for _, reply in ready.messages_after_sync]
+    assert replies == [(True, 2, False), (True, 0, True), (True, 0, True)]
     assert (ready.committed, ready.messages, server.role, raft.has_ready()) == ([], [], Role.FOLLOWER, False)
     server.step(inputs.SnapshotFailed(5))
     assert [entry.index for entry in server.applied] == [1, 2]
@@ -480,6 +481,7 @@ def test_a_full_backlog_does_not_stop_a_snapshot():
 def test_chunks_that_the_caller_did_not_send_follow_after_its_pause():
     server = receiving(sent_chunk_bytes=100)
     server.wait(HEARTBEAT_INTERVAL_S)
+    server.step(inputs.DiskReadsPaused(server.now_s, {}))
     server.step(inputs.DiskReadsPaused(server.now_s + HEARTBEAT_INTERVAL_S / 2, {"n3": 500}))
     server.propose(b"x")
     assert (server.sent_to("n2", AppendEntries)[-1].entries != (), chunks(server)) == (True, [])
@@ -505,6 +507,24 @@ def test_a_follower_whose_next_entries_were_compacted_gets_a_snapshot():
 
     assert [(each.prev_log_index, each.prev_log_term) for each in server.sent_to("n3", AppendEntries)] == [(0, 0)]
     assert chunks(server) == [(index, 0)]
+
+
+def test_a_restarted_leader_knows_the_term_before_its_first_entry():
+    """§7: a follower that has exactly the compacted entries needs no snapshot"""
+    stored = Stored(
+        hard_state=HardState(3),
+        snapshot_index=3,
+        snapshot_term=3,
+        snapshot_membership=MEMBERS,
+        entries=log(1, 2, 3)[2:],
+        start_term=2,
+    )
+    server = Server(stored=stored)
+    server.become_leader()
+
+    server.receive("n3", append_rejection(4, prev_log_index=3, hint=(2, 2)))
+
+    assert [(each.prev_log_index, each.prev_log_term) for each in server.sent_to("n3", AppendEntries)] == [(2, 2)]
 
 
 # entries that the leader has compacted, but keeps on disk

@@ -65,3 +65,10 @@ def test_only_a_newer_term_clears_the_vote():
     assert server.take_sent()[0][1].granted is False
     server.receive("n2", ask_vote(term=3))
     assert server.take_sent()[0][1].granted is True
+
+
+def test_a_newer_term_has_no_known_leader():
+    server = Server(term=1)
+    server.receive("n2", append(1))
+    server.receive("n3", ask_vote(2))
+    assert server.leader_id == ""
