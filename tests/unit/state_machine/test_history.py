@@ -161,3 +161,11 @@ def test_a_watch_resumes_after_a_snapshot_that_has_its_changes(changes_bytes):
 
     changes = [Change(3, b"a", b"1"), Change(4, b"a", None)]
     assert restored.history.feed(b"", 2).after(2) == (changes if changes_bytes else [])
+
+
+def test_a_feed_forgets_its_only_change_when_the_history_does(history):
+    history.feed(b"a", 0)
+    for key in (b"a1", b"b1", b"b2", b"b3"):
+        record(history, key)
+
+    assert (watched(history, b"a", 0), watched(history, b"a", 1)) == (None, [])

@@ -273,3 +273,14 @@ def test_keys_that_are_sorted_in_parts_are_restored_in_order(monkeypatch):
     copy.restore(_copy_of(contents).snapshot())
 
     assert pairs(copy) == contents
+
+
+def test_a_scan_includes_the_key_that_equals_its_prefix_unless_it_continues_after_it():
+    store = _copy_of([(b"a", b"1"), (b"ab", b"2")])
+    assert pairs(store, prefix=b"a") == [(b"a", b"1"), (b"ab", b"2")]
+    assert pairs(store, prefix=b"a", after=b"a") == [(b"ab", b"2")]
+
+
+def test_an_error_is_short_because_the_session_stores_it():
+    outcome = msgspec.msgpack.decode(KeyValueStore().apply(encode(["x" * 10_000])), type=Outcome)
+    assert len(outcome.error) == kv.ERROR_CHARACTERS_MAX

@@ -78,6 +78,13 @@ def test_a_new_leader_doubles_its_steps_up_to_a_tenth_of_the_shortest_lock_ttl()
     assert steps(clock, polls_s, lock_ttl_ms=5000) == [None, 125, None, 125, None, 250, 500, None, 500]
 
 
+def test_a_step_is_never_early_and_never_longer_than_the_time_that_has_passed():
+    clock = ClusterClock(session_ttl_s=900)
+    clock.restart(0.0)
+    steps(clock, [1000.0], lock_ttl_ms=100_000)
+    assert steps(clock, [1009.995, 1015.0], lock_ttl_ms=100_000) == [None, 15_000]
+
+
 def test_a_late_step_counts_for_at_most_two():
     """Holders could not renew their locks during a pause."""
     clock = ClusterClock(session_ttl_s=900)

@@ -291,10 +291,12 @@ def test_bad_snapshot_is_rejected(log):
         good[:1],
         [good[0], b"\x90"],
         [*good[:2], b"\xff"],
+        [encode([*header[:6], 1]), good[1]],  # an entry is missing
+        [encode([*header[:7], 1]), good[1]],  # a claim is missing
         [encode([4, *header[1:]]), *good[1:]],
         [encode([*header[:6], 1]), good[1], encode([Entry(99, 1, EntryKind.NOOP, b"")]), *good[2:]],
     ):
-        with pytest.raises(StorageError):
+        with pytest.raises(StorageError, match="snapshot"):
             copy.restore(bad)
 
 

@@ -39,7 +39,9 @@ def test_replica_stops_at_an_unknown_entry(add):
 
 def test_new_entries_fail_before_the_upgrade_as_on_older_nodes():
     log = AppliedLog(version=2)
-    assert all(outcome.error for outcome in (log.write(PURGE), log.write(TRANSACTION), log.add(CLAIM)))
+    assert log.write(PURGE).error.startswith("expected an encoded operation, found: ")
+    assert log.write(TRANSACTION).error == "expected an encoded operation, found: Transact"
+    assert log.add(CLAIM).error == "expected an encoded command, found: ClaimLock"
     assert (log.query(Get(b"a")), len(log.replica.locks)) == (None, 0)
 
 
