@@ -52,7 +52,7 @@ def _store(state: State, entries: tuple[Entry, ...]) -> None:
             continue
         if present_term is not None:
             rules.truncate(state, entry.index)
-        new = entries[position:] if position else entries
+        new = entries[position:]
         log.append(new)
         rules.adopt_configurations(state, new)
         return
@@ -104,7 +104,7 @@ def handle_install_snapshot(state: State, sender: str, chunk: InstallSnapshot) -
     incoming = state.snapshot_in
     if incoming is None or (incoming.leader_id, incoming.last_index, incoming.last_term) != (sender, *last):
         incoming = state.snapshot_in = SnapshotIn(sender, *last, chunk.membership)
-    if chunk.offset == incoming.next_offset and not incoming.complete:
+    if chunk.offset == incoming.next_offset:
         incoming.next_offset += len(chunk.data)
         incoming.complete = chunk.done
         state.outbox.snapshot_chunks.append(chunk)

@@ -54,8 +54,8 @@ def follower_advanced(state: State, node_id: str) -> None:
 
     TimeoutNow cannot be revoked. A paused target would get it after the transfer was aborted, and depose the leader.
     """
-    transfer, progress = state.transfer, state.progress.get(node_id)
-    if transfer is None or progress is None or transfer.timeout_now_sent or transfer.target != node_id:
+    transfer, progress = state.transfer, state.progress[node_id]
+    if transfer is None or transfer.timeout_now_sent or transfer.target != node_id:
         return
 
     has_log = progress.match_index == state.log.last_index and progress.read_token >= transfer.read_token

@@ -301,7 +301,7 @@ class Requests:
     def _rejected(self, rejection: Rejected) -> None:
         """Respond to a request that the core rejected, with a redirect, a retry delay or the reason."""
         status = self._raft.status()
-        leader = status.membership.member(status.leader_id) if status.leader_id else None
+        leader = status.membership.member(status.leader_id)
         leader_id, recorded = (leader.node_id, leader.client_address) if leader is not None else ("", "")
         address = self._address_of(leader_id) or recorded
         for pending in self._asked.pop(rejection.ticket, ()):

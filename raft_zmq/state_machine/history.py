@@ -3,7 +3,7 @@
 Every node records them as it applies entries, so a watch can resume at a new leader. Snapshots include the newest.
 """
 
-from collections import Counter, deque
+from collections import deque
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
 
@@ -53,7 +53,7 @@ class History:
         self._changes: deque[Change] = deque()
         self._size_bytes = 0
         self._feeds: dict[bytes, Feed] = {}
-        self._lengths: Counter[int] = Counter()  # of the watched prefixes
+        self._lengths: set[int] = set()  # of the watched prefixes
 
     def record(self, key: bytes, value: bytes | None) -> None:
         """Add a change of the current revision. The value of a deleted key is None."""
@@ -74,7 +74,7 @@ class History:
         feed = self._feeds.get(prefix)
         if feed is None:
             feed = self._feeds[prefix] = Feed(self.revision, ())
-            self._lengths[len(prefix)] += 1
+            self._lengths.add(len(prefix))
         if self._since <= after < feed.since:
             found = [change for change in _newest_first(self._changes, after) if change.key.startswith(prefix)]
             feed.since, feed.changes = after, deque(reversed(found))
@@ -83,7 +83,7 @@ class History:
     def keep_feeds(self, prefixes: set[bytes]) -> None:
         """Remove the feeds of all other prefixes."""
         self._feeds = {prefix: feed for prefix, feed in self._feeds.items() if prefix in prefixes}
-        self._lengths = Counter(map(len, self._feeds))
+        self._lengths = set(map(len, self._feeds))
 
     def fit_into(self, memory_limit_bytes: int) -> None:
         """Keep less under a small limit (0: none), because the changes hold on to deleted values."""
