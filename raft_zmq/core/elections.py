@@ -150,6 +150,7 @@ def _become_leader(state: State) -> None:
         )
     )
     state.role = Role.LEADER
+    state.failed_elections = 0
     state.votes.clear()
     rules.follow(state, state.config.node_id)
     state.progress = {}

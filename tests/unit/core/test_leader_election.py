@@ -130,6 +130,16 @@ def test_timeouts_grow_after_failed_elections():
     assert server.raft.state.election_timeout_s == 1.0
 
 
+def test_timeouts_are_short_again_after_a_won_election():
+    """rule 32: otherwise a leader that loses its majority again and again would wait ever longer"""
+    server = Server(check_quorum=True)
+    for _ in range(4):
+        server.become_leader()
+        while server.role is Role.LEADER:
+            server.wait(HEARTBEAT_INTERVAL_S)
+    assert server.raft.state.election_timeout_s == 1.0
+
+
 def test_randomised_timeouts_seldom_conflict():
     """randomized and non-conflicting timeouts (§5.2, §9.3)"""
     rng = random.Random(2)
