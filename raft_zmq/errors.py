@@ -8,6 +8,10 @@ RESTORE_DATA = (
 )
 
 # Why a node is excluded from its cluster.
+REMOVED_NODE = (
+    "A removed node does not rejoin by itself while it has its old data. Add it with `raftctl members add`, or on "
+    "Kubernetes, delete its PersistentVolumeClaim and its pod"
+)
 OUTDATED_DATA = (
     "outdated data, because the cluster was recovered from another node (`raftctl recover`). Keep a copy of the "
     "data directory, then restart the node with an empty one, and it will rejoin automatically"

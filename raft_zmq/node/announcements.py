@@ -4,7 +4,7 @@ import math
 from pathlib import PurePath
 
 from raft_zmq import events
-from raft_zmq.errors import OUTDATED_DATA
+from raft_zmq.errors import OUTDATED_DATA, REMOVED_NODE
 from raft_zmq.node import process_faults, status
 from raft_zmq.node.parts import Parts
 from raft_zmq.settings import ports_hint
@@ -18,6 +18,7 @@ class Announcements:
     def __init__(self, parts: Parts) -> None:
         self._parts = parts
         self._join_hint_at_s = math.inf
+        self._started_with_data = False
 
     def report_start(self) -> None:
         parts = self._parts
@@ -39,7 +40,8 @@ class Announcements:
         )
         parts.log.emit(started, core.term)
 
-        if core.membership.node_ids():
+        self._started_with_data = bool(core.membership.node_ids())
+        if self._started_with_data:
             self.report_waiting()
         else:
             parts.log.message("info", "Not a member of any cluster yet, which is normal with a new data directory.")
@@ -56,7 +58,12 @@ class Announcements:
 
     def report_waiting(self) -> None:
         parts = self._parts
-        if parts.settings.node_id not in parts.raft.status().membership.node_ids():
+        if parts.settings.node_id in parts.raft.status().membership.node_ids():
+            return
+
+        if self._started_with_data:
+            parts.log.message("warning", f"Not a member of its cluster. {REMOVED_NODE}.")
+        else:  # a new node also passes through the configurations before its own
             parts.log.message(
                 "info", "Not a member of any cluster. Waiting for `raftctl init` or `raftctl members add`."
             )

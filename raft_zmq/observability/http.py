@@ -9,6 +9,7 @@ from typing import Final
 import msgspec
 from prometheus_client import CONTENT_TYPE_PLAIN_0_0_4
 
+from raft_zmq.errors import REMOVED_NODE
 from raft_zmq.observability.health import health
 from raft_zmq.page_server import JSON, Page, PageServer, Response, text_response
 from raft_zmq.wire.client_messages import NodeStatus
@@ -70,7 +71,10 @@ def _alive(_: NodeStatus) -> Response:
 def _ready(status: NodeStatus, query: str) -> Response:
     if status.ready or _keys_change(status) or time.time() < _repair_until_s(query):
         return text_response(HTTPStatus.OK, "ok")
-    if not status.leader_id and status.node_id not in (*status.every_voter(), *status.learners):
+    is_outside = not status.leader_id and status.node_id not in (*status.every_voter(), *status.learners)
+    if is_outside and status.voters:
+        reason = f"not a member of its cluster. {REMOVED_NODE}."
+    elif is_outside:
         reason = "not in a cluster, waiting for `raftctl init` or `raftctl members add`"
     elif status.disk == "deleted":
         reason = "its data directory was deleted, see `raftctl status`"

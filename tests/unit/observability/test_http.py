@@ -130,13 +130,17 @@ def test_a_request_that_trickles_in_is_ended(monkeypatch):
             client.close()
 
 
-@pytest.mark.parametrize("voters", [(), ("n2", "n3")], ids=["new", "removed"])
-def test_node_outside_a_cluster_reports_its_status(voters):
+@pytest.mark.parametrize(
+    ("voters", "reason"),
+    [((), "waiting for `raftctl init` or `raftctl members add`"), (("n2", "n3"), "delete its PersistentVolumeClaim")],
+    ids=["new", "removed"],
+)
+def test_node_outside_a_cluster_reports_its_status(voters, reason):
     waiting = msgspec.structs.replace(STATUS, ready=False, role="follower", leader_id="", voters=voters)
     with serving(lambda: waiting) as port:
         code, _, body = get(port, "/readyz")
     assert code == 503
-    assert "waiting for `raftctl init` or `raftctl members add`" in body
+    assert reason in body
 
 
 def test_failed_thread_start_ends_only_its_request(monkeypatch, capfd):
