@@ -27,6 +27,11 @@ NAME = "raft-zmq-own-server"  # `make destroy` removes images with this prefix
 DOCKERFILE = b"FROM python:3.13-slim\nWORKDIR /server\nCOPY . .\n"
 LEFT_OUT = ("artifacts", "node_modules", "__pycache__")  # besides hidden files
 PLATFORM = "DOCKER_DEFAULT_PLATFORM"
+BUILDER = {
+    "BUILDX_BUILDER": "",  # another builder would not load the image into Docker
+    "BUILDX_NO_DEFAULT_ATTESTATIONS": "1",  # they hold the time of the build, so each build would get another ID
+}
+LAB_REGISTRY_INSIDE = "localhost:5001"  # valid in every cluster of the lab
 LINES = 20  # of a failed build's output
 
 
@@ -35,22 +40,18 @@ class Registry(NamedTuple):
 
     address: str
     inside: str
+    platform: str = ""  # of the cluster's machines, if it is not the container engine's
 
     @property
     def lab_image(self) -> str:
         """The image with the lab's own Python, which `make lab` and `make publish` push."""
         return f"{self.inside}/raft-zmq-client:{version.release()}"
 
-    @property
-    def platform(self) -> str:
-        """The platform that the user chose for the machines. A kind cluster uses the container engine's platform."""
-        return os.environ.get(PLATFORM, "") if self.address == self.inside else ""
-
 
 def find_registry(context: str, address: str) -> Registry:
     """The given registry, or the lab's registry on kind. Raises SettingsError if there is neither."""
     if context and address:
-        return Registry(address, address)
+        return Registry(address, address, os.environ.get(PLATFORM, ""))
     if not context or context != lab_context():
         raise SettingsError(
             "This directory has no lab on kind. Create it with `make lab`. To use another cluster, run `make "
@@ -58,7 +59,7 @@ def find_registry(context: str, address: str) -> Registry:
         )
     container = f"{context.removeprefix('kind-')}-registry"
     port = run_tool(["docker", "inspect", '--format={{index .Config.Labels "raft-zmq.port"}}', container]).strip()
-    return Registry(f"localhost:{port}", "localhost:5001")  # valid in every cluster of the lab
+    return Registry(f"localhost:{port}", LAB_REGISTRY_INSIDE)
 
 
 def provide(server: ServerDescription, home: Path, registry: Registry) -> str:
@@ -66,18 +67,29 @@ def provide(server: ServerDescription, home: Path, registry: Registry) -> str:
     if server.image:
         return server.image
     click.echo("Building the server image …")
-    environment = {PLATFORM: registry.platform}
+    newest = f"{registry.address}/{NAME}"
     if (home / "Dockerfile").exists() and not server.mit:  # a student's Dockerfile would not include the node
-        built = run_tool(["docker", "build", "--quiet", str(home)], environment=environment)
+        docker_build(newest, [str(home)], registry.platform)
     else:
         with tempfile.TemporaryFile() as context:
             _write_context(server, home, context, registry.platform)
-            built = run_tool(["docker", "build", "--quiet", "-"], environment=environment, stdin=context)
-    tag = built.strip().removeprefix("sha256:")[:12]
-    name = f"{registry.address}/{NAME}:{tag}"
-    run_tool(["docker", "tag", built.strip(), name])
-    run_tool(["docker", "push", "--quiet", name])
+            docker_build(newest, ["-"], registry.platform, context)
+
+    tag = id_of(newest)
+    run_tool(["docker", "tag", newest, f"{newest}:{tag}"])
+    run_tool(["docker", "push", "--quiet", f"{newest}:{tag}"])
     return f"{registry.inside}/{NAME}:{tag}"
+
+
+def docker_build(name: str, arguments: Sequence[str], platform: str = "", context: IO[bytes] | None = None) -> None:
+    """Build an image with this name. The ID that a build prints is unknown to the containerd image store."""
+    command = ["docker", "build", "--quiet", f"--tag={name}", *arguments]
+    run_tool(command, environment=BUILDER | {PLATFORM: platform}, stdin=context)
+
+
+def id_of(name: str) -> str:
+    """The short ID of the image with this name and the tag `latest`; "" if there is none."""
+    return run_tool(["docker", "image", "ls", "--quiet", f"{name}:latest"]).strip()
 
 
 def _write_context(server: ServerDescription, home: Path, file: IO[bytes], platform: str = "") -> None:

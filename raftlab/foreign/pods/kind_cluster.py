@@ -11,7 +11,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.foreign.description.server_format import Image, RunningServer
 from raftlab.foreign.manifests.inspection import namespace_of
 from raftlab.foreign.manifests.rendering import objects_of, render_all
-from raftlab.foreign.pods.image import NAME, find_registry, go_target, run_tool
+from raftlab.foreign.pods.image import BUILDER, NAME, PLATFORM, docker_build, find_registry, go_target, id_of, run_tool
 from raftlab.remote.kubernetes.release import Release, lab_context
 
 DOCKER_HUB = "docker.io"
@@ -67,14 +67,8 @@ def provide_image(name: str, image: Image, home: Path, context: str) -> bool:
     """Get an image, and put it on the cluster's machines under this name. Returns whether it has changed."""
     reference, registry = parse_reference(name), find_registry(context, "").address
     kept = f"{registry}/{NAME}-{hashlib.sha256(os.fsencode(name)).hexdigest()[:12]}"  # for `make destroy` to remove
-    previous = _id_of(kept)
-
-    if image.build:
-        run_tool(["sh", "-c", image.build], home, go_target(""))
-    if image.directory:
-        run_tool(["docker", "build", "--quiet", f"--tag={kept}", *_build_arguments(image, home.resolve())])
-    else:
-        run_tool(["docker", "tag", name, kept])
+    previous = id_of(kept)
+    build_image(name, image, home, kept)
 
     # The user's own script may have left an image with the name localhost:5001/…, which must stay as it is.
     pushed = str(reference._replace(registry=registry.replace("localhost", "127.0.0.1")))
@@ -83,7 +77,18 @@ def provide_image(name: str, image: Image, home: Path, context: str) -> bool:
     run_tool(["docker", "image", "rm", pushed])
 
     _pull(reference, context.removeprefix("kind-"))
-    return _id_of(kept) != previous
+    return id_of(kept) != previous
+
+
+def build_image(name: str, image: Image, home: Path, new_name: str) -> None:
+    """Build an image as the server file says, or find it in Docker, and give it a new name. Raises RaftLabError."""
+    if image.build:
+        run_tool(["sh", "-c", image.build], home, go_target("") | BUILDER | {PLATFORM: ""})
+
+    if image.directory:
+        docker_build(new_name, _build_arguments(image, home.resolve()))
+    else:
+        run_tool(["docker", "tag", name, new_name])
 
 
 def _build_arguments(image: Image, home: Path) -> list[str]:
@@ -93,10 +98,6 @@ def _build_arguments(image: Image, home: Path) -> list[str]:
         *(f"--build-arg={name}={value}" for name, value in image.args.items()),
         str(home / image.directory),
     ]
-
-
-def _id_of(name: str) -> str:
-    return run_tool(["docker", "image", "ls", "--quiet", name])
 
 
 def _pull(reference: Reference, cluster: str) -> None:

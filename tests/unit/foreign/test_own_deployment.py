@@ -207,6 +207,7 @@ def docker(tmp_path, monkeypatch):
 
     programs = MagicMock(return_value="")
     monkeypatch.setattr(kind_cluster, "run_tool", programs)
+    monkeypatch.setattr("raftlab.foreign.pods.image.run_tool", programs)
     monkeypatch.setattr(kind_cluster, "lab_context", lambda: LAB)
     monkeypatch.setattr(kind_cluster, "find_registry", lambda *_: MagicMock(address="localhost:5001"))
     monkeypatch.setattr("raftlab.experiments.own_deployment.folder_checks.require_linux", lambda: None)

@@ -1,6 +1,7 @@
 """The image of a foreign server: which programs are compiled for it, and from which registry a cluster pulls it."""
 
 import io
+import secrets
 import tarfile
 from types import SimpleNamespace
 
@@ -41,8 +42,8 @@ def test_programs_in_go_are_compiled_for_the_image(tmp_path, commands):
 @pytest.mark.parametrize(
     ("registry", "built"),
     [
-        (image.Registry("localhost:32000", "localhost:5001"), ("arm64", "")),
-        (image.Registry("registry.example.org", "registry.example.org"), ("amd64", "linux/amd64")),
+        ("", ("arm64", "")),
+        ("registry.example.org", ("amd64", "linux/amd64")),
     ],
     ids=["lab", "other cluster"],
 )
@@ -55,13 +56,39 @@ def test_image_is_for_the_machines_of_the_cluster(tmp_path, monkeypatch, registr
             found[command[0]] = env["GOARCH"] if command[0] == "go" else env[image.PLATFORM]
         if command[0] == "go":
             image.Path(command[3]).touch()
-        return SimpleNamespace(returncode=0, stdout="arm64\n" if command[1] == "version" else "sha256:1234\n")
+        return SimpleNamespace(returncode=0, stdout="arm64\n" if command[1] == "version" else "5001\n")
 
     monkeypatch.setattr(image.programs, "run", run)
+    monkeypatch.setattr(image, "lab_context", lambda: "kind-lab")
     monkeypatch.setenv(image.PLATFORM, "linux/amd64")
     (tmp_path / "kv.go").touch()
-    image.provide(ServerDescription(node="./kv {peers}", client="cat"), tmp_path, registry)
+    image.provide(
+        ServerDescription(node="./kv {peers}", client="cat"), tmp_path, image.find_registry("kind-lab", registry)
+    )
     assert (found["go"], found["docker"]) == built
+
+
+def test_unchanged_server_keeps_its_tag_in_the_containerd_image_store(tmp_path, monkeypatch):
+    """There, an attestation gives each build a new ID. Without one, `docker build` prints an ID that does not exist."""
+    ids = {}
+
+    def docker(command, *, env, **_):
+        match command[1:]:
+            case ["build", "--quiet", tag, _]:
+                is_attested = env.get("BUILDX_NO_DEFAULT_ATTESTATIONS") != "1"
+                ids[tag.removeprefix("--tag=") + ":latest"] = secrets.token_hex(6) if is_attested else "0123456789ab"
+                return SimpleNamespace(returncode=0, stdout="sha256:of-the-configuration\n")
+            case ["image", "ls", "--quiet", name]:
+                return SimpleNamespace(returncode=0, stdout=f"{ids[name]}\n")
+            case ["tag", name, _]:
+                assert f"{name}:latest" in ids
+        return SimpleNamespace(returncode=0, stdout="")
+
+    monkeypatch.setattr(image.programs, "run", docker)
+    (tmp_path / "Dockerfile").touch()
+    server, registry = ServerDescription(node="kv {peers}", client="cat"), image.Registry("outside", "inside")
+
+    assert {image.provide(server, tmp_path, registry) for _ in range(2)} == {f"inside/{image.NAME}:0123456789ab"}
 
 
 @pytest.mark.parametrize(("context", "registry"), [("", ""), ("work", ""), ("", "registry.example.org")])
