@@ -8,7 +8,7 @@ from typing import Any
 Settings = Mapping[str, Any]
 
 # lab.yml reads these from the environment. They have these values if it says nothing.
-WITHOUT_ENVIRONMENT = {"lab_platform": "auto", "lab_converge": False, "lab_raft": "", "lab_server": ""}
+WITHOUT_ENVIRONMENT = {"lab_raft": "", "lab_server": ""}
 WHERE_THE_LAB_IS = (
     "lab_platform",
     "lab_cluster_name",

@@ -1,5 +1,6 @@
 """Finds settings that the user gave but the lab would not see. It would use its defaults, which delete the data."""
 
+import os
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -39,7 +40,7 @@ class LookupModule(LookupBase):
 
     def run(self, _terms: list[str], variables: Mapping[str, Any], **_: object) -> list[str]:
         """Check all variables of the current task."""
-        return [*_other_hosts(variables), *_misspelled_names(variables)]
+        return [*_other_hosts(variables), *_misspelled_names(variables), *_misspelled_environment()]
 
 
 def _other_hosts(variables: Mapping[str, Any]) -> Iterator[str]:
@@ -53,10 +54,26 @@ def _other_hosts(variables: Mapping[str, Any]) -> Iterator[str]:
 
 
 def _misspelled_names(variables: Mapping[str, Any]) -> Iterator[str]:
+    for name, setting in _near_misses(variables):
+        yield _question(name, setting)
+
+
+def _misspelled_environment() -> Iterator[str]:
+    """LAB_NODES sets lab_nodes."""
+    found = {name.lower(): value for name, value in os.environ.items() if name.startswith("LAB_") and value}
+    for name, setting in _near_misses(found):
+        yield _question(name.upper(), setting.upper())
+
+
+def _near_misses(variables: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     for name in sorted(set(variables) - set(_SETTINGS)):
         setting = _similar_setting(name)
         if setting and _could_be_value_of(setting, variables[name]):
-            yield f"{name} is not a setting. Did you mean {setting}? If it is a variable of your own, rename it."
+            yield name, setting
+
+
+def _question(name: str, setting: str) -> str:
+    return f"{name} is not a setting. Did you mean {setting}? If it is a variable of your own, rename it."
 
 
 def _similar_setting(name: str) -> str | None:

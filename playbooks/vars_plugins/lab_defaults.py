@@ -4,6 +4,7 @@ Ansible has no such rank. As group variables, they would outrank the user's `all
 lose to each role's own defaults. So this plugin gives the lab's host the variables that no inventory defines.
 """
 
+import os
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -96,12 +97,16 @@ def _hide_from_group_vars(loader: DataLoader) -> None:
 
 @cache
 def _defaults(loader: DataLoader) -> dict[str, Any]:
-    """The lab's files, overridden by any that the user has added beside them."""
+    """The lab's files, overridden by any that the user has added beside them, and then by the environment."""
     added_files = sorted(set(_FOLDER.glob("[!.]*.yml")) - {*_DEFAULT_FILES, _CONNECTION_FILE})
 
     defaults: dict[str, Any] = {}
     for file in (*_DEFAULT_FILES, *added_files):
         defaults |= _read(loader, file)
+
+    for setting in _read(loader, _FOLDER / "lab.yml"):
+        if setting.startswith("lab_") and (value := os.environ.get(setting.upper())):
+            defaults[setting] = value
 
     if _COPIED_ROOT in defaults.items():
         defaults["lab_root"] = str(_ROOT)

@@ -90,6 +90,24 @@ def test_own_config_and_inventory_override_only_what_they_set(play, checkout):
 
 
 @pytest.mark.slow
+def test_each_setting_comes_from_the_environment(play, checkout):
+    mine = {name: MINE[name] for name in DEFAULTS}
+
+    (lab,) = found(play(PROBE, checkout=checkout, environment={name.upper(): mine[name] for name in mine}))
+
+    assert lab.items() >= mine.items()
+
+
+@pytest.mark.slow
+def test_inventory_can_name_the_connection_of_0_5_0(play, checkout):
+    own_play = {"hosts": "lab", "gather_facts": False, "tasks": [{"ansible.builtin.command": "true"}]}
+    inventory = {"lab": {"hosts": {"localhost": {"ansible_connection": "lab_local"}}}}
+    write(checkout, {"my/hosts.yml": inventory, "mine.yml": [own_play]})
+
+    assert "changed=1" in play("-imy", "mine.yml", checkout=checkout).output
+
+
+@pytest.mark.slow
 def test_copy_of_the_inventory_does_not_move_the_lab(play, checkout):
     copy = shutil.copytree(checkout / "inventory", checkout / "inventories" / "mine")
     write(copy, {"group_vars/lab/lab.yml": DEFAULTS | {"lab_nodes": 5}})
@@ -170,6 +188,15 @@ def test_near_misses_of_each_setting_are_found(setting):
     for typo in typos:
         (problem,) = problems({typo: "1"})
         assert problem.startswith(f"{typo} is not a setting. Did you mean {setting}?")
+
+
+def test_near_miss_in_the_environment_is_found(monkeypatch):
+    for name in ("LAB_CONVERGED", "LAB_NODES", "LAB_PROGRESS", "LAB_NAME"):
+        monkeypatch.setenv(name, "1")
+
+    (problem,) = problems({})
+
+    assert problem.startswith("LAB_CONVERGED is not a setting. Did you mean LAB_CONVERGE?")
 
 
 def test_other_variables_are_legal():

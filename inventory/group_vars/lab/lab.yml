@@ -1,12 +1,12 @@
 ---
-# Settings of the lab. Edit them here, or set one for a single run: `-e name=value` or `make lab name=value`.
+# Settings of the lab. Edit them here, or set one for a single run: `-e lab_nodes=5` or `make lab LAB_NODES=5`.
 # Your own inventory and the `vars` of import_playbook also override them.
 
 # Platform: auto, kind, kubernetes or local. auto selects kind if Docker is running, and local otherwise.
-lab_platform: "{{ lookup('ansible.builtin.env', 'LAB_PLATFORM') | default('auto', true) }}"
+lab_platform: auto
 
 # false: every run starts with a new cluster and no data. true: keep both, and apply only what has changed.
-lab_converge: "{{ lookup('ansible.builtin.env', 'LAB_CONVERGE') | default(false, true) }}"
+lab_converge: false
 
 # Names in the cluster
 lab_cluster_name: raft-lab
