@@ -23,27 +23,46 @@ RUN python -m compileall -q -j0 --invalidation-mode unchecked-hash \
  && install -d -o 10001 -g 10001 /var/lib/raft
 
 # ---------------------------------------------------------------------------------------------------------------------
-# The virtual environment of both images, without pip. Nothing in a container reads Excel files, highlights source
-# code or runs playbooks. A checkout made under umask 027 has files that only their owner may read.
-FROM base AS build
-# The classic builder keeps an image of this stage. `playbooks/destroy.yml` finds it by the label.
+# The wheels of the libraries and their list, apart from the project's wheel. An edit of our code leaves them unchanged,
+# so the builder reuses the next stage. The classic builder keeps an image of each stage, which `playbooks/destroy.yml`
+# finds by the label.
+FROM base AS wheels
 LABEL org.opencontainers.image.title="raft-zmq-build"
 COPY build/wheelhouse /wheelhouse
-COPY client /app/client
+RUN mkdir /project \
+ && mv /wheelhouse/raft_zmq-*.whl /project \
+ && PYTHONPATH=$(echo /project/*.whl) \
+    python -c 'from importlib.metadata import requires; print(*requires("raft-zmq"), sep="\n")' > /wheelhouse/needed.txt
+
+# The virtual environment of both images, without pip. Nothing in a container reads Excel files or highlights source code.
+FROM base AS libraries
+LABEL org.opencontainers.image.title="raft-zmq-build"
+COPY --from=wheels /wheelhouse /wheelhouse
+ENV INSTALL="python -m pip --python /opt/raft/bin/python install --no-cache-dir --no-compile --no-index \
+      --disable-pip-version-check --root-user-action=ignore"
 RUN python -m venv --without-pip /opt/raft \
- && python -m pip --python /opt/raft/bin/python install --no-cache-dir --no-compile --no-index \
-      --find-links /wheelhouse --disable-pip-version-check --root-user-action=ignore /wheelhouse/raft_zmq-*.whl \
- && (cd /opt/raft/lib/python*/site-packages && rm -r openpyxl* et_xmlfile* pygments* \
-      raftlab/lab_files raftlab/site/docs) \
+ && $INSTALL --find-links /wheelhouse --requirement /wheelhouse/needed.txt \
+ && (cd /opt/raft/lib/python*/site-packages && rm -r openpyxl* et_xmlfile* pygments*) \
  && find /opt/raft -type d \( -name tests -o -name test \) -prune -exec rm -rf {} + \
  && find /opt/raft -type f \( -name '*.pyi' -o -name '*.pyx' -o -name '*.pxd' -o -name '*.h' \) -delete \
- && chmod -R a+rX /app \
- && python -m compileall -q -j0 --invalidation-mode unchecked-hash /opt/raft/lib /app
+ && python -m compileall -q -j0 --invalidation-mode unchecked-hash /opt/raft/lib
+
+# Our code, below /code. Nothing in a container runs playbooks. A checkout made under umask 027 has files that only their
+# owner may read.
+FROM libraries AS code
+COPY --from=wheels /project /project
+COPY client /code/app/client
+RUN $INSTALL --no-deps --root /code /project/*.whl \
+ && (cd /code/opt/raft/lib/python*/site-packages && rm -r raftlab/lab_files raftlab/site/docs) \
+ && find /code -type d -name tests -prune -exec rm -rf {} + \
+ && chmod -R a+rX /code \
+ && python -m compileall -q -j0 --invalidation-mode unchecked-hash -s /code -p / /code
 
 # ---------------------------------------------------------------------------------------------------------------------
 # The user is a number, because Kubernetes cannot check by name that a user is not root.
 FROM base AS runtime
-COPY --from=build /opt/raft /opt/raft
+COPY --from=libraries /opt/raft /opt/raft
+COPY --from=code /code/opt/raft /opt/raft
 ARG BASE_IMAGE
 ARG VERSION=unknown
 ARG REVISION=unknown
@@ -67,7 +86,7 @@ ENTRYPOINT ["raft-node"]
 FROM runtime AS client
 LABEL org.opencontainers.image.title="raft-zmq-client" \
       org.opencontainers.image.description="The test client of the lab, and raftctl"
-COPY --from=build /app /app
+COPY --from=code /code/app /app
 WORKDIR /app
 EXPOSE 8081
 ENTRYPOINT ["python", "-m", "client"]

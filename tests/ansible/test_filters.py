@@ -4,7 +4,7 @@ import click
 import pytest
 
 from client.scenario_log import ScenarioLog
-from roles.images.filter_plugins.images_filters import builds, source_hash
+from roles.images.filter_plugins.images_filters import builds, content_hash
 from roles.lab_platform.filter_plugins.lab_platform_filters import abandoned_labs, select_lab
 from roles.operations.filter_plugins.operations_filters import newest_leader, only_nodes, unready_voters
 from roles.scenario.filter_plugins import scenario_filters
@@ -14,13 +14,20 @@ from roles.validate.filter_plugins import validate_filters
 pytestmark = pytest.mark.smoke
 
 
-def test_hash_depends_on_names_contents_and_settings_only():
-    def hashed(folder="/lab", names="ab", checksum="1", base="python"):
-        files = [{"path": f"{folder}/{name}", "checksum": checksum} for name in names]
-        return source_hash(files, folder, [base])
+def test_hash_depends_on_names_contents_and_settings_only(tmp_path_factory):
+    def hashed(files, base="python"):
+        folder = tmp_path_factory.mktemp("checkout")
+        for name, text in files.items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(text)
+        return content_hash(["code", "Dockerfile"], str(folder), [base])
 
-    assert hashed() == hashed(folder="/moved") == hashed(names="ba")
-    assert hashed() not in (hashed(names="ac"), hashed(checksum="2"), hashed(base="pypy"))
+    sources = {"code/core/log.py": "1", "Dockerfile": "2"}
+    others = {"tests/test_log.py": "", "code/__pycache__/log.pyc.140139": "", "code/core/.log.py.swp": ""}
+    changes = [{"code/core/log.py": "3"}, {"code/new.py": ""}, {"Dockerfile": "3"}]
+
+    assert hashed(sources | others) == hashed(sources)
+    assert hashed(sources) not in [hashed(sources, base="pypy"), *(hashed(sources | change) for change in changes)]
 
 
 def test_only_the_server_with_the_second_tag_gets_the_users_raft():

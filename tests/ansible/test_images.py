@@ -1,4 +1,4 @@
-"""The images' tag follows from the sources: the same ones give the same tag, and any change another."""
+"""The role `images` with a Raft of the user. test_filters.py has the hash of the sources."""
 
 import os
 import re
@@ -21,39 +21,6 @@ def sources(tmp_path: Path) -> Path:
     (sources / "chart").mkdir()
     (sources / "chart" / "Chart.yaml").write_text("version: 1.2.3\n")
     return sources
-
-
-@pytest.fixture
-def tags(play: Run, sources: Path, tmp_path: Path) -> Callable[..., list[str]]:
-    """The tags after each of some changes to the sources, in one run of Ansible with a task for each."""
-
-    def tags(*changes: str) -> list[str]:
-        tasks: list[dict[str, object]] = []
-        for change in (":", *changes):
-            shell = {"cmd": change, "chdir": str(sources)}
-            tasks.append({"ansible.builtin.shell": shell})
-            tasks.append({"ansible.builtin.include_role": {"name": "images", "tasks_from": "tag"}})
-            tasks.append({"ansible.builtin.debug": {"msg": "tag={{ images_tag }} version={{ images_version }}"}})
-        playbook = write_playbook(tmp_path, tasks)
-        done = play(playbook, images_source_dir=str(sources), images_registry="any", images_architecture="amd64")
-        assert done.returncode == 0, done.output
-        assert set(re.findall(r"version=(\S+)", done.output)) == {"1.2.3"}
-        return re.findall(r"tag=(src-[0-9a-f]{12}) ", done.output)
-
-    return tags
-
-
-@pytest.mark.slow
-def test_only_a_source_change_gives_a_new_image_tag(tags: Callable[..., list[str]]) -> None:
-    first, with_other_files, *changed = tags(
-        "mkdir tests client/__pycache__ && touch tests/test_x.py && cd client/__pycache__ && touch a.pyc b.pyc.140139",
-        "echo changed >> client/cli.py",
-        "touch raft_zmq/new.py",
-        "echo changed >> experiments/first.yaml",
-        "echo >> Dockerfile",
-    )
-    assert first == with_other_files
-    assert len({first, *changed}) == 5
 
 
 def test_default_tag_never_names_a_raft_of_the_user(play: Run, sources: Path, tmp_path: Path) -> None:

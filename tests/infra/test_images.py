@@ -1,12 +1,12 @@
 """The images, as the engine describes them and as their containers behave."""
 
-import json
 import shutil
 import subprocess
 
 import pytest
 
 from raft_zmq import version
+from tests.infra.conftest import run
 
 pytestmark = pytest.mark.kind
 
@@ -31,13 +31,13 @@ def test_the_entry_point_is_the_program_itself(image):
 
 
 def test_client_runs_the_scenario_by_default(image):
-    assert image.config["Cmd"] == (None if "server" in image.name else ["run"])
+    assert image.config.get("Cmd") == (None if "server" in image.name else ["run"])
 
 
 def test_ports_and_volume_are_declared(image):
     server = "server" in image.name
     assert set(image.config["ExposedPorts"]) == ({"6000/tcp", "6001/tcp", "8080/tcp"} if server else {"8081/tcp"})
-    assert set(image.config["Volumes"] or ()) == ({"/var/lib/raft"} if server else set())
+    assert set(image.config.get("Volumes") or ()) == ({"/var/lib/raft"} if server else set())
 
 
 def test_labels_say_what_it_is(image):
@@ -46,13 +46,14 @@ def test_labels_say_what_it_is(image):
     assert labels["org.opencontainers.image.version"] == version.release()
 
 
-def test_it_adds_little_to_its_base(image):
-    base = image.config["Labels"]["org.opencontainers.image.base.name"]
-    found = subprocess.run(["docker", "image", "inspect", base], capture_output=True, text=True, timeout=180)
-    if found.returncode:
-        pytest.skip(f"the base image {base} is not on this machine")
-    added_bytes = image.facts["Size"] - json.loads(found.stdout)[0]["Size"]
-    assert added_bytes <= BYTES_ABOVE_BASE_MAX
+def test_our_files_stay_small(container):
+    """Measured inside, because the size that Docker reports depends on its image store."""
+    byte_code = "find /usr/local/lib -name '*.pyc' -not -path '*/site-packages/*' -printf '%s\\n'"
+    programs = "find /opt/raft $(ls -d /app 2>/dev/null) -type f -printf '%s\\n'"
+
+    sizes_bytes = container.check_output(f"{byte_code} && {programs}").split()
+
+    assert 0 < sum(map(int, sizes_bytes)) <= BYTES_ABOVE_BASE_MAX
 
 
 def test_help_needs_no_network_rights_or_disk(image):
@@ -112,8 +113,8 @@ def test_client_image_of_private_checkout_is_readable(tmp_path):
     shutil.copy(root / "Dockerfile", tmp_path)
     for path in tmp_path.rglob("*"):
         path.chmod(0o750 if path.is_dir() else 0o640)
-    build = ["docker", "build", "--quiet", "--target=client", str(tmp_path)]
-    image = subprocess.run(build, capture_output=True, text=True, timeout=280, check=True).stdout.strip()
+    image = "raft-test-private-checkout"
+    run("docker", "build", f"--tag={image}", "--target=client", str(tmp_path), timeout_s=280)
     try:
         look = ["docker", "run", "--rm", "--network=none", "--entrypoint=cat", image, "/app/client/cli.py"]
         assert subprocess.run(look, capture_output=True, text=True, timeout=180).returncode == 0

@@ -2,19 +2,29 @@
 
 import hashlib
 import os
-from typing import Any
+from collections.abc import Iterator
+from pathlib import Path
 
 HASH_DIGITS = 12
 
 
-def source_hash(files: list[dict[str, Any]], source_dir: str, settings: list[object]) -> str:
-    """Identify the build's settings and the files that `find` has returned, wherever the checkout is."""
-    files = sorted(files, key=lambda file: file["path"].lower())
-    paths = [os.path.relpath(file["path"], source_dir) for file in files]
-    checksums = [file["checksum"] for file in files]
+def content_hash(names: list[str], folder: str, settings: list[object] | None = None) -> str:
+    """Identify the settings, and these files and directories of the folder, wherever it is."""
+    digest = hashlib.sha256(" ".join(map(str, settings or [])).encode())
+    for name in names:
+        for file in _files(Path(folder, name)):
+            digest.update(os.fsencode(file.relative_to(folder)))
+            digest.update(hashlib.sha256(file.read_bytes()).digest())
+    return digest.hexdigest()[:HASH_DIGITS]
 
-    inputs = " ".join([*map(str, settings), *paths, *checksums])
-    return hashlib.sha256(os.fsencode(inputs)).hexdigest()[:HASH_DIGITS]
+
+def _files(path: Path) -> Iterator[Path]:
+    """Without byte code, and without the hidden files that editors leave in a directory."""
+    if path.is_file():
+        yield path
+    elif path.is_dir() and path.name != "__pycache__":
+        for child in sorted(path.glob("[!.]*")):
+            yield from _files(child)
 
 
 def builds(targets: list[str], names: list[str], tags: list[str], source_tag: str) -> list[dict[str, str]]:
@@ -33,6 +43,6 @@ class FilterModule:
 
     def filters(self) -> dict[str, object]:
         return {
-            "images_source_hash": source_hash,
+            "images_hash": content_hash,
             "images_builds": builds,
         }

@@ -7,4 +7,4 @@
   changed_when: false
   failed_when: images_raft_check.rc == 2  # the class is incomplete
   check_mode: false
-  when: images_raft is match('.*[.]py$')
+  when: images_raft is match('.*[.]py$') or images_raft_runs_here | default(false)

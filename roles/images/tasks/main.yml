@@ -6,46 +6,42 @@
 - name: Compute the tag
   ansible.builtin.import_tasks: tag.yml
 
-- name: Prepare the wheelhouse
-  ansible.builtin.import_tasks: wheelhouse.yml
-
-- name: Create the directory for your own Raft
-  ansible.builtin.file:
-    path: "{{ images_source_dir }}/build/raft"
-    state: directory
-    mode: "0755"
-  when: images_raft != ""
-
-- name: Copy your own Raft
-  ansible.builtin.copy:
-    src: "{{ images_raft | realpath }}"
-    dest: "{{ images_source_dir }}/build/raft/"
-    mode: "0755"
-  when: images_raft != ""
-
 - name: Check whether the images exist
   ansible.builtin.import_tasks: check.yml
 
-- name: Build the images
-  ansible.builtin.command:
-    argv:
-      - env
-      - -uBUILDX_BUILDER  # another builder would not load the images into Docker
-      - DOCKER_DEFAULT_PLATFORM={{ images_platform }}
-      - docker
-      - build
-      - --tag={{ item.name }}:{{ item.tag }}
-      - --target={{ item.stage }}
-      - --build-arg=BASE_IMAGE={{ images_base }}
-      - --build-arg=VERSION={{ images_version }}
-      - --build-arg=REVISION={{ item.tag }}
-      - --build-arg=RAFT={{ images_raft | basename }}
-      - "{{ images_source_dir }}"
-  loop: "{{ images_targets | images_builds(images_names, images_tags, images_source_tag) }}"
-  loop_control:
-    label: "{{ item.target }} {{ item.tag }}"
-  changed_when: true
-  when: images_found.rc != 0
+- name: Build the missing images
+  when: images_found.rc != 0 and not ansible_check_mode
+  block:
+    - name: Prepare the wheelhouse
+      ansible.builtin.import_tasks: wheelhouse.yml
+
+    - name: Copy your own Raft
+      ansible.builtin.copy:
+        src: "{{ images_raft | realpath }}"
+        dest: "{{ images_source_dir }}/build/raft/"
+        mode: "0755"
+      when: images_raft != ""
+
+    - name: Build the images
+      ansible.builtin.command:
+        argv:
+          - env
+          - -uBUILDX_BUILDER  # another builder would not load the images into Docker
+          - BUILDX_NO_DEFAULT_ATTESTATIONS=1  # with the time of the build, the same sources would give another image
+          - DOCKER_DEFAULT_PLATFORM={{ images_platform }}
+          - docker
+          - build
+          - --tag={{ item.name }}:{{ item.tag }}
+          - --target={{ item.stage }}
+          - --build-arg=BASE_IMAGE={{ images_base }}
+          - --build-arg=VERSION={{ images_version }}
+          - --build-arg=REVISION={{ item.tag }}
+          - --build-arg=RAFT={{ images_raft | basename }}
+          - "{{ images_source_dir }}"
+      loop: "{{ images_targets | images_builds(images_names, images_tags, images_source_tag) }}"
+      loop_control:
+        label: "{{ item.target }} {{ item.tag }}"
+      changed_when: true
 
 - name: Describe the change
   ansible.builtin.debug:

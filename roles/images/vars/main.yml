@@ -6,3 +6,7 @@ images_names: "{{ images_targets | map('regex_replace', '^', images_registry ~ '
 images_tags: "{{ [images_source_tag, images_tag] | unique }}"
 
 images_target_architecture: "{{ images_platform.split('/')[1] if images_platform else images_architecture }}"
+
+# The files and directories on which the images depend
+images_sources:
+  [raft_zmq, raftlab, experiments, client, Dockerfile, .dockerignore, pyproject.toml, requirements.txt, README.md]
