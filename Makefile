@@ -22,7 +22,7 @@ export PIP_REQUIRE_HASHES := false
 # Container images often set this. Without byte code, each process compiles all its modules again.
 export PYTHONDONTWRITEBYTECODE :=
 
-# Options: make lab lab_nodes=5, make simulate SEEDS=1000 FIRST_SEED=7, make PYTHON=/opt/python3.12 .venv
+# Options: make lab LAB_NODES=5, make simulate SEEDS=1000 FIRST_SEED=7, make PYTHON=/opt/python3.12 .venv
 PYTHON ?=
 SEEDS ?= 200
 FIRST_SEED ?=
@@ -34,7 +34,7 @@ REGISTRY ?=
 # A command that `make test-kind` runs before it needs Docker, for CI that starts Docker in the background
 WAIT_FOR_DOCKER ?= true
 
-# Each variable lab_NAME sets that setting. Ansible reads the value from the environment, so it needs no quoting.
+# The playbooks read LAB_NAME from the environment. lab_NAME is passed as `-e`, through the environment to avoid quoting.
 SETTINGS := $(foreach name,$(filter lab_%,$(.VARIABLES)),-e "$(name)={{ lookup('ansible.builtin.env', '$(name)') }}")
 
 CODE := raft_zmq raftlab client playbooks roles tools tests examples
@@ -60,7 +60,7 @@ UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || e
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z.-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-lab: $(VENV) ## run the lab; options: lab_NAME= for any setting, V=1
+lab: $(VENV) ## run the lab; options: LAB_NAME= for any setting, V=1
 	@ansible-playbook site.yml $(SETTINGS) $(if $(V),-v)
 
 destroy: $(VENV) ## remove the lab and nothing else; artifacts/ keeps the logs
@@ -88,9 +88,10 @@ test-simulations: $(DEV) helm
 test-site: $(DEV) ## build the web page and test it in a browser
 	pytest -q tests/site
 
-test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
+test-kind: $(DEV) ## run the lab on kind and test it; needs Docker, which is optional except in CI
 	@$(WAIT_FOR_DOCKER)
-	@if docker version >/dev/null; then $(MAKE) test-on-kind; else echo 'test-kind: skipped, because Docker fails.'; fi
+	@if [ "$${CI-}" = true ] || docker version >/dev/null; then $(MAKE) test-on-kind; \
+	  else echo 'test-kind: skipped, because Docker fails.'; fi
 
 test-on-kind:
 	LAB_PLATFORM=kind ansible-playbook site.yml

@@ -1,4 +1,4 @@
-"""Skip tests that this machine cannot run. With CI=true, any other skipped test fails the run."""
+"""Skip tests that this machine cannot run. With CI=true, any other skipped test fails, and so does a missing Docker."""
 
 import functools
 import os
@@ -179,7 +179,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     if hasattr(report, "wasxfail"):
         del report.wasxfail
         report.outcome, report.longrepr = "failed", "A test passes or fails: xfail is not allowed."
-    elif report.skipped and not any(lacking(item)):
+    elif report.skipped and (item.get_closest_marker("kind") or not any(lacking(item))):
         fail_in_ci(report)
     return report
 
@@ -206,4 +206,4 @@ def fail_in_ci(report: pytest.TestReport | pytest.CollectReport) -> None:
     if os.environ.get("CI") == "true":
         why = report.longrepr[2] if isinstance(report.longrepr, tuple) else report.longrepr
         report.outcome = "failed"
-        report.longrepr = f"CI=true, and this machine could have run the skipped test: {why}"
+        report.longrepr = f"CI=true, and this machine should have run the skipped test: {why}"

@@ -38,7 +38,12 @@ jobs:
           PATH="$PWD/.venv/bin:$PATH" helm push "build/raft-${GITHUB_REF_NAME#v}.tgz" "oci://$REGISTRY"
       - name: Build the wheel
         run: .venv/bin/python -m pip wheel --no-deps --wheel-dir build/release .
-      - name: Create the release
+      - name: Create the release  # it already exists if the tag was made on GitHub's release page
         run: |
-          notes="helm install raft oci://$REGISTRY/raft --version ${GITHUB_REF_NAME#v}"
-          gh release create "$GITHUB_REF_NAME" build/release/*.whl --verify-tag --notes "    $notes"
+          if gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1; then
+            gh release upload "$GITHUB_REF_NAME" build/release/*.whl --clobber
+          else
+            install="helm install raft oci://$REGISTRY/raft --version ${GITHUB_REF_NAME#v}"
+            printf -v notes 'On a Kubernetes cluster with x86-64 machines:\n\n    %s' "$install"
+            gh release create "$GITHUB_REF_NAME" build/release/*.whl --verify-tag --notes "$notes"
+          fi

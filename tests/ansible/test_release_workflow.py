@@ -27,6 +27,22 @@ def run_step(name, **variables):
     return subprocess.run(["bash", "-e", "-c", script], cwd=ROOT, env=environment, capture_output=True, text=True)
 
 
+def path_with_gh(folder, release_exists):
+    """A stand-in for `gh` prints its arguments."""
+    (folder / "gh").write_text(f'#!/bin/sh\n[ "$2" != view ] || exit {int(not release_exists)}\necho "$@"\n')
+    (folder / "gh").chmod(0o755)
+    return f"{folder}:{os.environ['PATH']}"
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize(("release_exists", "action"), [(False, "create"), (True, "upload")])
+def test_release_gets_the_wheel_whether_it_exists_or_not(tmp_path, release_exists, action):
+    done = run_step("Create the release", PATH=path_with_gh(tmp_path, release_exists), REGISTRY="registry.test")
+
+    assert done.returncode == 0, done.stderr
+    assert done.stdout.startswith(f"release {action} v{VERSION} build/release/")
+
+
 @pytest.mark.actionlint
 def test_workflows_are_valid():
     done = subprocess.run(["actionlint", *WORKFLOWS.iterdir(), TEMPLATE], capture_output=True, text=True)
@@ -58,10 +74,8 @@ def registry():
 @pytest.mark.timeout(600)
 def test_release_can_be_installed_from_its_registry(registry, tmp_path: Path):
     """The lab's registry has no login and no TLS, and a stand-in for `gh` records its arguments."""
-    (tmp_path / "gh").write_text('#!/bin/sh\necho "$@"\n')
-    (tmp_path / "gh").chmod(0o755)
     (tmp_path / "plain-http.sh").write_text('helm() { command helm "$@" --plain-http; }\n')
-    variables = {"REGISTRY": registry, "PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    variables = {"REGISTRY": registry, "PATH": path_with_gh(tmp_path, release_exists=False)}
     shutil.rmtree(ROOT / "build" / "release", ignore_errors=True)
 
     for name in ("Publish the images and the chart", "Build the wheel", "Create the release"):
@@ -69,7 +83,7 @@ def test_release_can_be_installed_from_its_registry(registry, tmp_path: Path):
         assert done.returncode == 0, done.stdout + done.stderr
     assert f"release create v{VERSION} build/release/raft_zmq-{VERSION}-py3-none-any.whl" in done.stdout
 
-    install = done.stdout.partition("--notes")[2].split()
+    install = done.stdout.splitlines()[-1].split()
     options = [f"--kube-context={LAB_CONTEXT}", f"--namespace={NAMESPACE}", "--create-namespace", "--plain-http"]
     if registry != INSIDE:  # the lab of a second checkout
         options.append(f"--set=image.registry={INSIDE}")

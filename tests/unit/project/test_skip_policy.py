@@ -16,7 +16,7 @@ def run(folder: Path, test: str, *options: str, **environment: str) -> subproces
     (folder / "conftest.py").write_text(CONFTEST.read_text())
     (folder / "test_it.py").write_text(f"import pytest\n{test}\ndef test_that_runs():\n    pass\n")
     return subprocess.run(
-        [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-o", "markers=kind", *options, "."],
+        [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-o", "markers=kind\ngo", *options, "."],
         cwd=folder,
         env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "CI": "true", **environment},
         capture_output=True,
@@ -28,19 +28,18 @@ def run(folder: Path, test: str, *options: str, **environment: str) -> subproces
 def test_skip_without_an_excuse_fails_in_ci(tmp_path: Path, skip: str) -> None:
     in_ci = run(tmp_path, skip)
     assert in_ci.returncode in (1, 2), in_ci.stdout  # 2: while collecting
-    assert "could have run the skipped test: " in in_ci.stdout
+    assert "should have run the skipped test: " in in_ci.stdout
 
 
-def test_missing_engine_excuses_a_skip(tmp_path: Path) -> None:
+def test_missing_docker_fails_in_ci(tmp_path: Path) -> None:
     kind_test = "@pytest.mark.kind\ndef test_it():\n    pass"
     done = run(tmp_path, kind_test, DOCKER_HOST=f"unix://{tmp_path}/none.sock")
-    assert done.returncode == 0, done.stdout
-    assert "1 passed, 1 skipped" in done.stdout
+    assert done.returncode == 1, done.stdout
+    assert "needs a container engine" in done.stdout
 
 
 def test_run_that_skips_every_test_fails_in_ci(tmp_path: Path) -> None:
-    kind_test = "@pytest.mark.kind\ndef test_it():\n    pass"
-    done = run(tmp_path, kind_test, "-m", "kind", DOCKER_HOST=f"unix://{tmp_path}/none.sock")
+    done = run(tmp_path, "@pytest.mark.go\ndef test_it():\n    pass", "-m", "go", PATH="")
     assert (done.returncode, "every test was skipped" in done.stdout) == (1, True), done.stdout
 
 
