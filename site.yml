@@ -2,6 +2,8 @@
 # The whole lab. Each step is also a playbook, and has its name as a tag. docs/lab.md describes the options.
 - name: Check this machine
   ansible.builtin.import_playbook: playbooks/preflight.yml
+  vars:
+    raft_release_gets_client: "{{ 'scenario' in lab_selected_steps }}"
 
 - name: Run the safety tests
   ansible.builtin.import_playbook: playbooks/simulate.yml
@@ -9,13 +11,13 @@
   vars:
     simulate_fail_now: "{{ 'validate' not in lab_selected_steps or 'collect_logs' not in lab_selected_steps }}"
 
-- name: Start creating the cluster  # it boots while the images are built
+- name: Prepare the cluster  # it boots while the images are built
   ansible.builtin.import_playbook: playbooks/start_cluster.yml
 
 - name: Build the images
   ansible.builtin.import_playbook: playbooks/build.yml
 
-- name: Create the cluster
+- name: Create the cluster  # the first step that deletes, so all checks come before it
   ansible.builtin.import_playbook: playbooks/cluster.yml
 
 - name: Start the nodes

@@ -35,3 +35,11 @@
       ansible.builtin.import_role:
         name: ../../roles/images
         tasks_from: push
+
+    - name: Check that your server's images build  # before the old cluster is deleted; the experiment reuses the layers
+      ansible.builtin.import_role:
+        name: ../../roles/experiment
+        tasks_from: check
+      vars:
+        experiment_build_for: "{{ lab_platform_registry }}"
+      when: lab_server != "" and kind_cluster_is_replaced | default(false) and not ansible_check_mode

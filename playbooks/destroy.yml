@@ -19,16 +19,23 @@
         tasks_from: check_absent
       when: lab_platform_asked == "auto" and lab_platform_used == "local"
 
-    - name: Stop the local nodes
+    # These two come first, because they refuse to remove what is not the lab's.
+    - name: Remove the cluster
       ansible.builtin.import_role:
-        name: ../../roles/local_cluster
-        tasks_from: stop
+        name: ../../roles/kind_cluster
+        tasks_from: remove
+      when: lab_platform_used == "kind"
 
     - name: Remove the release
       ansible.builtin.import_role:
         name: ../../roles/raft_release
         tasks_from: clear
       when: lab_platform_used == "kubernetes"
+
+    - name: Stop the local nodes
+      ansible.builtin.import_role:
+        name: ../../roles/local_cluster
+        tasks_from: stop
 
     - name: Remove the images
       ansible.builtin.import_role:
@@ -41,12 +48,6 @@
         path: "{{ lab_build_dir }}/{{ item }}"
         state: absent
       loop: [wheelhouse, local, kind.yaml, lib]
-
-    - name: Remove the cluster  # late, because the tasks above do not need kind
-      ansible.builtin.import_role:
-        name: ../../roles/kind_cluster
-        tasks_from: remove
-      when: lab_platform_used == "kind"
 
     - name: Remove the registry  # after the cluster, because its label identifies the lab's owner
       ansible.builtin.import_role:

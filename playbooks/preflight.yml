@@ -1,4 +1,5 @@
 ---
+# Checks every input that can be checked without a build, because later steps delete the previous lab.
 - name: Check this machine
   hosts: localhost
   gather_facts: false
@@ -42,7 +43,7 @@
         name: ../../roles/logs
         tasks_from: check
 
-    - name: Check your own Raft  # before the old cluster is deleted
+    - name: Check your own Raft  # local nodes do that before they replace the old ones
       ansible.builtin.import_role:
         name: ../../roles/images
         tasks_from: check_raft
@@ -53,7 +54,13 @@
         name: ../../roles/tools
       when: lab_tools_needed | bool
 
-    - name: Check your own server  # also before that; rendering a chart needs the tools
+    - name: Check the values for the chart
+      ansible.builtin.import_role:
+        name: ../../roles/raft_release
+        tasks_from: check_values
+      when: lab_server == "" and lab_platform_used != "local"
+
+    - name: Check your own server  # rendering its chart needs the tools
       ansible.builtin.import_role:
         name: ../../roles/experiment
         tasks_from: check

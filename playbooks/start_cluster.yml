@@ -1,6 +1,6 @@
 ---
-# Returns while kind creates the cluster. cluster.yml waits for it.
-- name: Start creating the cluster
+# Returns while a new or stopped cluster boots. cluster.yml waits for it, and is the one that replaces an old cluster.
+- name: Prepare the cluster
   hosts: localhost
   gather_facts: false
   strategy: linear

@@ -78,13 +78,15 @@ class CallbackModule(AnsibleOutput):
             self._screen.show_task(task.name)
 
     def v2_runner_on_ok(self, result: CallbackTaskResult) -> None:
-        """Keep the message of a debug task for the end of the step."""
+        """Keep the message of a debug task for the end of the step, unless it has `lab_show_at_once`."""
         if not isinstance(result.task, TaskInclude) and "always" not in result.task.tags:
             self._ran_a_task = True
             if self._screen:
                 self._screen.has_work = True
                 if result.task.action in DEBUG_ACTIONS:
                     self._screen.messages.extend(self._debug_messages(result))
+                    if result.task.vars.get("lab_show_at_once"):  # it announces a deletion
+                        self._screen.show_messages()
         super().v2_runner_on_ok(result)
 
     def _debug_messages(self, result: CallbackTaskResult) -> Iterator[str]:
@@ -198,11 +200,15 @@ class Screen:
             mark, style = ("✗", "red") if error or self.has_failed else self._mark
             duration = f"{time.monotonic() - self._started_s:6.1f} s"
             self._console.print(Text.assemble((mark, style), f" {self._name:<32}", (duration, "dim")))
-        for message in self.messages:
-            self.print(message)
+        self.show_messages()
         if error:
             self.print(error, "red")
             self._console.print(f"\nThe output of all tasks is in {LOG}.")
+
+    def show_messages(self) -> None:
+        """Print the messages that the step has collected so far."""
+        while self.messages:
+            self.print(self.messages.pop(0))
 
     def interrupt(self) -> None:
         """Report a step that did not finish."""

@@ -143,7 +143,7 @@ def test_without_kind_cluster_and_registry_stay(
     containers = run("docker", "ps", "--all", "--format={{.Names}}").split()
     assert cluster in containers
     assert registry_name in containers, "it says whose cluster that is"
-    assert list((tmp_path / "build").iterdir()) == []
+    assert (tmp_path / "build" / "wheelhouse").exists()
 
     run("docker", "rm", "--volumes", cluster)
     assert destroy().returncode == 0, "without a cluster kind is not needed"

@@ -56,17 +56,38 @@ def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[s
 
 
 @pytest.mark.slow
-def test_failed_backup_is_only_a_warning(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
+def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
+    """The nodes are running, and have lost their majority."""
     folder = tmp_path / "build" / "local"
-    assert play("playbooks/deploy.yml", lab_converge="true", lab_nodes="1", **lab).returncode == 0
-    (tmp_path / "artifacts").touch()  # a file in place of the folder also stops root
-    try:
-        done = play("playbooks/deploy.yml", lab_nodes="1", validate_pass_file=str(tmp_path / "passed"), **lab)
-    finally:
-        subprocess.run([sys.executable, "-m", "raft_zmq.cli.ctl", "local", "down", f"--dir={folder}"], check=True)
 
-    assert done.returncode == 0, done.output
-    assert "Warning: no backup of the local nodes was saved." in done.output
+    def raftctl(*arguments: str) -> str:
+        command = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={folder}/client.yaml", *arguments]
+        return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
+
+    def replace(**settings: str) -> Play:
+        return play("playbooks/deploy.yml", lab_nodes="1", last_backup_timeout_s="2", **lab, **settings)
+
+    try:
+        raftctl("local", "up", "--nodes=2", f"--dir={folder}")
+        raftctl("put", "key", "kept")
+        raftctl("local", "kill", f"--dir={folder}", "n2")
+        shutil.rmtree(folder / "n2")
+
+        assert "template.py is incomplete" in replace(lab_raft="raftlab/learning/template.py").output
+
+        (tmp_path / "file").touch()  # a file in place of the folder also stops root
+        refused = " ".join(replace(last_backup_dir=str(tmp_path / "file")).output.split())
+        assert "No backup of the local nodes could be saved." in refused
+        assert "Nothing was deleted. To delete the lab and its data without a backup, run `" in refused
+
+        assert "It has the data of n1 alone" in " ".join(replace().output.split())
+        (backup,) = (tmp_path / "artifacts").glob("*.backup")
+        raftctl("local", "down", f"--dir={folder}")
+        shutil.rmtree(folder)
+        raftctl("local", "up", "--nodes=1", f"--dir={folder}", f"--restore={backup}")
+        assert raftctl("get", "key") == "kept"
+    finally:
+        raftctl("local", "down", f"--dir={folder}")
 
 
 def test_scenario_without_nodes_is_rejected(play: Run, lab: dict[str, str], tmp_path: Path) -> None:

@@ -100,6 +100,19 @@ def test_lines_of_a_long_task_appear_at_once(tmp_path: Path, monkeypatch: pytest
         assert playbook.stdout.readline() == "  done\n"
 
 
+def test_deletion_is_announced_before_it_happens(tmp_path: Path) -> None:
+    tasks = [
+        {"ansible.builtin.debug": {"msg": "Saved."}},
+        {"ansible.builtin.debug": {"msg": "Deleting."}, "vars": {"lab_show_at_once": True}},
+        {"ansible.builtin.command": f"cp {tmp_path}/screen {tmp_path}/seen"},
+    ]
+
+    with (tmp_path / "screen").open("w") as screen:
+        subprocess.run([PLAYBOOK_COMMAND, write_playbook(tmp_path, tasks)], stdout=screen, check=True, timeout=280)
+
+    assert (tmp_path / "seen").read_text() == "  Saved.\n  Deleting.\n"
+
+
 def test_every_form_of_debug_is_shown(tmp_path: Path) -> None:
     tasks = [
         {"ansible.builtin.debug": {"var": "color"}, "vars": {"color": "turquoise"}},

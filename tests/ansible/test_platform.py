@@ -140,6 +140,7 @@ case "${{0##*/}} $*" in
   "docker image inspect"* | "docker manifest inspect"*) exit 1 ;;
   "kind version") echo kind v0.33.0 ;;
   "helm version"*) echo v3.22.0 ;;
+  "helm template"*) ;;
   "kubectl version"*) echo v1.37.1 ;;
   "kubectl"*"get secrets --all-namespaces"*) echo demo/shop raft/raft raft/raft ;;
   "kubectl get statefulsets"*"--all-namespaces"*) echo raft/raft ;;
@@ -158,7 +159,7 @@ def test_check_mode_on_kind_names_the_releases_that_a_run_deletes(play: Run, tmp
     assert done.returncode == 0, done.output
     said = " ".join(done.output.split())
     assert "Would delete the cluster raft-lab and all its data. Helm releases: demo/shop, raft/raft. To keep" in said
-    changes = ["save", "delete", "create", "build", "push", "install", "inject", "copy", "check"]
+    changes = ["build", "push", "save", "delete", "create", "install", "inject", "copy", "check"]
     assert re.findall(r"Would (\w+)", said) == changes
     assert sorted(path.name for path in tmp_path.iterdir()) == ["docker", "helm", "kind", "kubectl"]
 

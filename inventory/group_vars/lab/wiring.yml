@@ -108,9 +108,11 @@ kind_cluster_namespace: "{{ lab_namespace }}"
 kind_cluster_build_dir: "{{ lab_build_dir }}"
 kind_cluster_registry: "{{ registry_name }}"
 kind_cluster_converge: "{{ lab_converge | bool }}"
+kind_cluster_destroy_command: "{{ lab_destroy_command }}"
 
 last_backup_dir: "{{ lab_artifacts_dir }}"
 last_backup_source_dir: "{{ lab_root }}"
+last_backup_destroy_command: "{{ lab_destroy_command }}"
 
 simulate_source_dir: "{{ lab_root }}"
 simulate_raft: "{{ lab_raft }}"

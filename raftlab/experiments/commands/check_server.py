@@ -7,16 +7,24 @@ import click
 from raft_zmq.client import command_line
 from raftlab.experiments.own_deployment.folder_checks import read_deployment
 from raftlab.foreign.description.reading import describes_pods, read_running, read_server
+from raftlab.foreign.pods.image import LAB_REGISTRY_INSIDE, NAME, Registry, provide
+from raftlab.foreign.pods.kind_cluster import build_image
 
 
 @click.command()
 @click.argument("file", type=click.Path(path_type=Path))
-def check_server(file: Path) -> None:
-    """Exit with 2 if the server in FILE cannot be tested on Kubernetes."""
+@click.option("--build-for", "registry", default="", help="The lab's registry. With it, the images must also build.")
+def check_server(file: Path, registry: str) -> None:
+    """Fail if the server in FILE cannot be tested on Kubernetes."""
     if not describes_pods(file):
-        read_server(file, runs_here=False)
+        server = read_server(file, runs_here=False)
+        if registry:
+            provide(server, file.parent, Registry(registry, LAB_REGISTRY_INSIDE))
     elif read_running(file).manifests:
-        read_deployment(file)
+        images = read_deployment(file).server.images
+        if registry:
+            for number, (name, image) in enumerate(images.items()):
+                build_image(name, image, file.parent, f"{registry}/{NAME}:checked-{number}")
 
 
 if __name__ == "__main__":

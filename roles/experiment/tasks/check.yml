@@ -1,17 +1,18 @@
 ---
-- name: Read the file that describes your server
+- name: Check your server
   ansible.builtin.command:
     argv:
       - "{{ ansible_playbook_python }}"
       - -m
       - raftlab.experiments.commands.check_server
       - "{{ experiment_server | realpath }}"
+      - --build-for={{ experiment_build_for | default('') }}
   register: experiment_server_check
   changed_when: false
   failed_when: false
   check_mode: false
 
-- name: Check that the file is valid
+- name: Report the problem
   ansible.builtin.assert:
     that: experiment_server_check.rc == 0
     fail_msg: "{{ experiment_server_check.stderr }}"

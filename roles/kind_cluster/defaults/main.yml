@@ -11,3 +11,4 @@ kind_cluster_registry: raft-lab-registry
 kind_cluster_registry_port: 5001
 kind_cluster_build_dir: build
 kind_cluster_converge: false
+kind_cluster_destroy_command: make destroy

@@ -35,6 +35,9 @@ argument_specs:
       kind_cluster_build_dir:
         type: path
         description: Directory for kind's configuration.
+      kind_cluster_destroy_command:
+        type: str
+        description: Command that an error suggests for removing the lab.
       kind_cluster_converge:
         type: bool
         description: Whether to keep an existing lab cluster.

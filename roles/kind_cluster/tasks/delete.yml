@@ -1,20 +1,4 @@
 ---
-- name: Check whether kind is installed
-  ansible.builtin.command:
-    argv: [kind, version]
-  register: kind_cluster_kind
-  changed_when: false
-  failed_when: false
-  check_mode: false
-
-- name: Check that kind is available
-  ansible.builtin.assert:
-    that: kind_cluster_kind.rc == 0
-    fail_msg: >-
-      kind cluster {{ kind_cluster_name }}: removing it requires kind, which is not installed. Run `make tools`,
-      then try again.
-    quiet: true
-
 - name: List the Helm releases  # Helm stores each revision in a Secret
   ansible.builtin.command:
     argv:
@@ -38,6 +22,8 @@
       Helm releases: {{ 'unknown, because the cluster is not responding' if kind_cluster_releases.rc != 0 else
       kind_cluster_releases.stdout.split() | unique | join(', ') or 'none' }}.{{ kind_cluster_hint | default('') }}
   changed_when: ansible_check_mode
+  vars:
+    lab_show_at_once: true
 
 - name: Remove the cluster
   ansible.builtin.command:

@@ -19,29 +19,23 @@
   check_mode: false
 
 - name: Check the owner of the cluster
-  when: kind_cluster_older.stdout_lines | length > 0
+  when: kind_cluster_exists
   block:
-    # kind writes a node's labels to this file before Kubernetes starts. It is readable on a stopped node too.
-    - name: Read the owner of the cluster
-      ansible.builtin.command:
-        argv: [docker, cp, "{{ kind_cluster_name }}-control-plane:/kind/kubeadm.conf", "-"]
+    # Both files are readable on a stopped node too. kind writes the node's labels to the first one. The second exists
+    # once Kubernetes has started, and holds the admin's key.
+    - name: Read the owner of the cluster, and whether it has ever started
+      ansible.builtin.shell:
+        cmd: |
+          docker cp {{ kind_cluster_name | quote }}-control-plane:/kind/kubeadm.conf - 2>/dev/null
+          docker cp {{ kind_cluster_name | quote }}-control-plane:/etc/kubernetes/admin.conf - >/dev/null
       register: kind_cluster_mark
-      changed_when: false
-      failed_when: false
-      check_mode: false
-
-    - name: Check whether Kubernetes has ever started in it
-      ansible.builtin.command:
-        argv: [docker, cp, "{{ kind_cluster_name }}-control-plane:/etc/kubernetes/admin.conf", "-"]
-      register: kind_cluster_admin
-      no_log: true  # the file contains the admin key
       changed_when: false
       failed_when: false
       check_mode: false
 
     - name: Check that the cluster belongs to the lab
       ansible.builtin.assert:
-        that: ('managed-by=' ~ kind_cluster_owner) in kind_cluster_mark.stdout or kind_cluster_never_started
+        that: ('managed-by=' ~ kind_cluster_owner) in kind_cluster_mark.stdout or not kind_cluster_was_used
         fail_msg: >-
           kind cluster {{ kind_cluster_name }}: it already exists but does not belong to the lab, so it was left
           unchanged. Choose another lab_cluster_name, or remove the cluster with `kind delete cluster --name {{

@@ -3,6 +3,19 @@
   ansible.builtin.include_tasks: start.yml
   when: kind_cluster_is_new is not defined
 
+- name: Add the context to the kubeconfig if it is missing
+  ansible.builtin.shell:
+    cmd: >-
+      kubectl config get-contexts kind-{{ kind_cluster_name | quote }} ||
+      kind export kubeconfig --name {{ kind_cluster_name | quote }}
+  register: kind_cluster_exported
+  changed_when: kind_cluster_exported.stderr is search('Set kubectl context')
+  when: kind_cluster_was_used
+
+- name: Replace the previous run's cluster
+  ansible.builtin.import_tasks: replace.yml
+  when: kind_cluster_is_replaced
+
 - name: Configure the cluster
   when: not ansible_check_mode
   block:
@@ -11,15 +24,6 @@
         argv: "{{ kind_cluster_background + ['wait', kind_cluster_log] }}"
       changed_when: false
       when: kind_cluster_is_new
-
-    - name: Add the context to the kubeconfig if it is missing
-      ansible.builtin.shell:
-        cmd: >-
-          kubectl config get-contexts kind-{{ kind_cluster_name | quote }} ||
-          kind export kubeconfig --name {{ kind_cluster_name | quote }}
-      register: kind_cluster_exported
-      changed_when: kind_cluster_exported.stderr is search('Set kubectl context')
-      when: not kind_cluster_is_new
 
     - name: Select the lab's namespace in kubectl
       ansible.builtin.command:

@@ -1,11 +1,14 @@
 ---
+# Deletes nothing, so it can run before the images are built. main.yml replaces an old cluster.
 - name: Find the previous run's cluster
   ansible.builtin.import_tasks: find.yml
 
 - name: Decide whether to create a cluster
   ansible.builtin.set_fact:
-    kind_cluster_is_new: >-
-      {{ not kind_cluster_converge or kind_cluster_older.stdout_lines | length == 0 or kind_cluster_never_started }}
+    kind_cluster_is_new: "{{ not kind_cluster_is_kept }}"
+    kind_cluster_is_replaced: "{{ kind_cluster_exists and not kind_cluster_is_kept }}"
+  vars:
+    kind_cluster_is_kept: "{{ kind_cluster_converge and kind_cluster_was_used }}"
 
 - name: Check the size of the existing cluster
   ansible.builtin.assert:
@@ -17,20 +20,36 @@
     quiet: true
   when: not kind_cluster_is_new
 
-- name: Replace the previous run's cluster
-  when: kind_cluster_is_new and kind_cluster_older.stdout_lines | length > 0
-  block:
-    - name: Back up the data that may be needed
-      ansible.builtin.include_role:
-        name: ../../roles/last_backup
-      vars:
-        last_backup_context: kind-{{ kind_cluster_name }}
-      when: not kind_cluster_never_started
+- name: Check that a new cluster leaves the namespace to the lab
+  ansible.builtin.assert:
+    that: kind_cluster_namespace not in kind_cluster_own_namespaces
+    fail_msg: >-
+      lab_namespace: {{ kind_cluster_namespace }} exists in every kind cluster, but the lab deletes its namespace.
+      Choose another name.
+    quiet: true
+  when: kind_cluster_is_new
 
-    - name: Delete the previous run's cluster
-      ansible.builtin.import_tasks: delete.yml
-      vars:
-        kind_cluster_hint: " To keep a cluster, add `-e lab_converge=true`."
+- name: Start the stopped nodes, for example after a reboot  # also to back up their data
+  when: kind_cluster_was_used and kind_cluster_stopped | length > 0
+  block:
+    - name: Start the stopped nodes
+      ansible.builtin.command:
+        argv: "{{ ['docker', 'start'] + kind_cluster_stopped }}"
+      changed_when: true
+
+    - name: Say that the cluster was stopped
+      ansible.builtin.debug:
+        msg: >-
+          {{ 'Would start' if ansible_check_mode else 'Started' }} the stopped cluster {{ kind_cluster_name }}{{
+          ', to back up the data that may be needed' if kind_cluster_is_replaced }}.
+      changed_when: ansible_check_mode
+  rescue:
+    - name: Report the error
+      ansible.builtin.fail:
+        msg: >-
+          The stopped cluster {{ kind_cluster_name }} does not start, so it was left unchanged:
+          {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}.
+          To delete it without a backup, run `{{ kind_cluster_destroy_command }}`.
 
 - name: Create the configuration directory
   ansible.builtin.file:
@@ -39,34 +58,12 @@
     mode: "0755"
   when: kind_cluster_build_dir is not directory
 
-- name: Write kind's configuration
+- name: Write kind's configuration  # it also tells `raftlab` which cluster is the lab's
   ansible.builtin.template:
     src: cluster.yaml.j2
-    dest: "{{ kind_cluster_build_dir }}/kind.yaml"
+    dest: "{{ kind_cluster_config_file }}"
     mode: "0644"
 
 - name: Start creating the cluster
-  ansible.builtin.command:
-    argv: "{{ kind_cluster_background + ['start', kind_cluster_log] + kind_cluster_command | select }}"
-  changed_when: true
-  when: kind_cluster_is_new
-  vars:
-    kind_cluster_command:
-      - kind
-      - create
-      - cluster
-      - --config={{ kind_cluster_build_dir }}/kind.yaml
-      - --wait={{ kind_cluster_ready_timeout_s }}s
-      - "{{ '--image=' ~ kind_cluster_node_image if kind_cluster_node_image else '' }}"
-
-- name: Start the stopped nodes  # for example after a reboot
-  ansible.builtin.command:
-    argv: "{{ ['docker', 'start'] + kind_cluster_stopped }}"
-  changed_when: true
-  when: not kind_cluster_is_new and kind_cluster_stopped | length > 0
-
-- name: Describe the change
-  ansible.builtin.debug:
-    msg: "Would {{ 'create' if kind_cluster_is_new else 'start' }} the kind cluster {{ kind_cluster_name }}."
-  changed_when: true
-  when: ansible_check_mode and (kind_cluster_is_new or kind_cluster_stopped | length > 0)
+  ansible.builtin.import_tasks: create.yml
+  when: not kind_cluster_exists

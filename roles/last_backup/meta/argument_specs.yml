@@ -1,7 +1,7 @@
 ---
 argument_specs:
   main:
-    short_description: Back up the data that a run is about to delete. A failure is only a warning.
+    short_description: Back up the data that a run is about to delete. A failure ends the run.
     description:
       - Nodes that a run without C(lab_converge) has started are marked as disposable, until a run converges them.
         This role backs up all others.
@@ -24,3 +24,9 @@ argument_specs:
       last_backup_release:
         type: str
         description: Release name. Empty for all releases.
+      last_backup_timeout_s:
+        type: int
+        description: How long to wait for a cluster that is starting, and then for its nodes, in seconds.
+      last_backup_destroy_command:
+        type: str
+        description: Command that an error suggests for removing the lab.

@@ -11,14 +11,28 @@
       - --selector={{ last_backup_labels | select | join(',') }}
       - --output=jsonpath={{ last_backup_each_release }}
   register: last_backup_listed
+  until: last_backup_listed.rc == 0 or ansible_check_mode  # the cluster may be starting
+  retries: "{{ (last_backup_timeout_s | int) // 3 }}"
+  delay: 2
   changed_when: false
   failed_when: false
   check_mode: false
   when: last_backup_local_dir == ""
 
-- name: Warn that the releases are unknown
+- name: Check that the releases are known
+  ansible.builtin.assert:
+    that: last_backup_listed.rc == 0
+    fail_msg: |-
+      {{ last_backup_context }} does not respond, and it may have data that needs a backup.
+      {{ last_backup_listed.stderr_lines | default([], true) | last | default(last_backup_listed.msg) }}
+      {{ last_backup_advice }}
+    quiet: true
+  when: last_backup_local_dir == "" and not ansible_check_mode
+
+- name: Describe the change
   ansible.builtin.debug:
-    msg: "Warning: no backup was saved, because the releases in {{ last_backup_context }} could not be listed."
+    msg: Would wait for {{ last_backup_context }}, and save a backup of each release that needs one.
+  changed_when: true
   when: last_backup_listed.rc | default(0) != 0
 
 - name: Back up each release, or the local nodes

@@ -1,5 +1,9 @@
 ---
-last_backup_raftctl: ["{{ ansible_playbook_python }}", -m, raft_zmq.cli.ctl]
+last_backup_file: >-
+  {{ last_backup_dir }}/{{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ last_backup_name | replace('/', '.') }}.backup
+last_backup_advice: >-
+  Nothing was deleted. To delete the lab and its data without a backup, run `{{ last_backup_destroy_command }}`.
+
 last_backup_labels:
   - app.kubernetes.io/component=server
   - "!raft-zmq/disposable"

@@ -16,12 +16,21 @@
   ansible.builtin.import_tasks: compare.yml
   when: local_cluster_converge
 
+- name: Check your own Raft  # `raftctl local up` does too, but then the old data is gone
+  ansible.builtin.include_role:
+    name: ../../roles/images
+    tasks_from: check_raft
+  vars:
+    images_raft: "{{ local_cluster_implementation }}"
+    images_raft_runs_here: true
+  when: local_cluster_implementation != "" and local_cluster_is_replaced
+
 - name: Back up the data that may be needed
   ansible.builtin.include_role:
     name: ../../roles/last_backup
   vars:
     last_backup_local_dir: "{{ local_cluster_dir }}"
-  when: not local_cluster_converge and local_cluster_exists and local_cluster_disposable_file is not exists
+  when: local_cluster_is_replaced and local_cluster_disposable_file is not exists
 
 - name: Report what will be deleted
   ansible.builtin.debug:
@@ -29,7 +38,9 @@
       {{ 'Would delete' if ansible_check_mode else 'Deleting' }} the nodes' data in {{ local_cluster_dir }}. To keep it,
       add `-e lab_converge=true`.
   changed_when: ansible_check_mode
-  when: not local_cluster_converge and local_cluster_exists
+  vars:
+    lab_show_at_once: true
+  when: local_cluster_is_replaced
 
 - name: Start or restart the nodes
   when: not local_cluster_is_current | default(false)

@@ -33,6 +33,7 @@
           {{ raft_release_scope }}{{ ' To keep them, add `-e lab_converge=true`.' if raft_release_is_replaced else '' }}
       changed_when: ansible_check_mode
       vars:
+        lab_show_at_once: true
         raft_release_scope: "{{ raft_release_only_release if raft_release_given else raft_release_whole_namespace }}"
         raft_release_only_release: >-
           the release {{ raft_release_name }} in namespace {{ raft_release_namespace }} with its volumes and keys.

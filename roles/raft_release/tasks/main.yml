@@ -1,4 +1,8 @@
 ---
+- name: Check the values  # included, because it sets raft_release_checked
+  ansible.builtin.include_tasks: check_values.yml
+  when: raft_release_checked | default([]) != raft_release_inputs
+
 - name: Prepare an existing cluster
   when: not raft_release_new_cluster
   block:

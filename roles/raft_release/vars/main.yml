@@ -34,3 +34,6 @@ raft_release_fixed:
   client:
     enabled: false  # the scenario role starts it
     name: client
+
+# Each import of a playbook can have its own settings.
+raft_release_inputs: "{{ [raft_release_name, raft_release_namespace, raft_release_nodes, raft_release_values] }}"

@@ -1,0 +1,2 @@
+---
+tools_selected: "{{ tools_wanted | selectattr('name', 'in', tools_only) }}"

@@ -1,0 +1,107 @@
+"""Nothing is deleted until everything is checked. Stand-ins for Docker, kind and kubectl record what is done."""
+
+import json
+
+import pytest
+
+from tests.ansible.conftest import FITTING, ROOT
+from tests.chart.conftest import helm  # noqa: F401  (a fixture)
+
+# A machine with a stopped lab on kind. The test's own cases come first.
+MACHINE = """#!/bin/sh
+echo "${{0##*/}} $*" >>"${{0%/*}}/calls"
+case "${{0##*/}} $*" in
+  {cases}
+  "docker version"*) echo amd64 ;;
+  "docker ps"*"--filter=label"*) echo raft-lab-control-plane exited ;;
+  "docker ps"*) echo "raft-lab-registry||5001|{root}" ;;
+  "docker container inspect"*) echo "true {root}" ;;
+  "docker cp"*) echo managed-by=raft-zmq-lab ;;
+  "docker manifest"*) echo same ;;
+  "kind version") echo "{kind}" ;;
+  "kubectl version"*) echo "{kubectl}" ;;
+esac
+"""
+DELETIONS = ("kind delete", " uninstall ", " delete ", "docker image rm")
+
+
+@pytest.fixture
+def refusal(play, tmp_path, helm):  # noqa: F811
+    """Run a playbook that must fail without deleting anything. Returns its output and the calls of the stand-ins."""
+
+    def refusal(*arguments, cases="", **settings):
+        for name in ("docker", "kind", "kubectl"):
+            (tmp_path / name).write_text(MACHINE.format(cases=cases, root=ROOT, **FITTING))
+            (tmp_path / name).chmod(0o755)
+        (tmp_path / "helm").symlink_to(helm)
+
+        folders = {"lab_tools_dir": str(tmp_path), "lab_build_dir": f"{tmp_path}/build"}
+        done = play(
+            *arguments, lab_artifacts_dir=f"{tmp_path}/artifacts", **{"lab_platform": "kind", **folders, **settings}
+        )
+        calls = (tmp_path / "calls").read_text()
+
+        assert done.returncode == 2, done.output
+        assert [deletion for deletion in DELETIONS if deletion in calls] == []
+        return " ".join(done.output.split()), calls
+
+    return refusal
+
+
+def test_chart_must_accept_the_values(refusal):
+    said, _ = refusal("site.yml", "--check", lab_chart_values='{"replicaCount":5}')
+
+    assert "The chart cannot be installed with these settings" in said
+    assert "replicaCount" in said
+
+
+def test_images_must_build(refusal):
+    said, _ = refusal("site.yml", "--tags=cluster,build", images_platform="linux/s390x")
+
+    assert "expected linux/amd64 or linux/arm64" in said
+
+
+def test_images_of_a_server_must_build(refusal, tmp_path):
+    (tmp_path / "mine").mkdir()
+    (tmp_path / "mine" / "Dockerfile").touch()
+    (tmp_path / "mine" / "server.yaml").write_text("node: kv {peers}\nclient: cat\n")
+    cases = '"docker build"*) echo unknown instruction >&2; exit 1 ;;'
+
+    said, _ = refusal("site.yml", "--tags=cluster,build", cases=cases, lab_server=f"{tmp_path}/mine/server.yaml")
+
+    assert "unknown instruction" in said
+
+
+def test_stopped_cluster_is_started_and_must_say_what_needs_a_backup(refusal):
+    cases = '"kubectl get statefulsets"*) echo connection refused >&2; exit 1 ;;'
+
+    said, calls = refusal("playbooks/cluster.yml", cases=cases, last_backup_timeout_s="3")
+
+    assert "kind-raft-lab does not respond, and it may have data that needs a backup. connection refused" in said
+    assert "Nothing was deleted." in said
+    assert calls.index("docker start raft-lab-control-plane") < calls.index("kubectl get statefulsets")
+
+
+def test_cluster_must_be_the_labs(refusal):
+    said, _ = refusal("playbooks/destroy.yml", cases='"docker cp"*) echo tier=web ;; "docker image ls"*) echo a:b ;;')
+
+    assert "it already exists but does not belong to the lab" in said
+
+
+@pytest.mark.parametrize(
+    ("metadata", "problem"),
+    [
+        pytest.param({"labels": {"team": "blue"}}, "does not belong to the lab", marks=pytest.mark.smoke),
+        (
+            {"labels": {"managed-by": "raft-zmq-lab"}, "annotations": {"raft-zmq/checkout": "other@laptop:/raft"}},
+            "holds the lab of other@laptop:/raft",
+        ),
+    ],
+)
+def test_namespace_must_be_this_checkouts(refusal, metadata, problem):
+    cases = f"""*"get namespace"*) echo '{json.dumps({"metadata": metadata})}' ;;"""
+    cluster = {"lab_platform": "kubernetes", "lab_kube_context": "shared", "lab_registry": "registry.invalid"}
+
+    said, _ = refusal("playbooks/destroy.yml", cases=cases, **cluster)
+
+    assert problem in said
