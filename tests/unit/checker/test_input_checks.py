@@ -84,7 +84,7 @@ def test_each_gap_matters_if_the_clients_use_another_clock():
     run = logs(a=[started(1, last_log_index=5, at_s=5), applies(1, 8, at_s=6)])
     run.histories = Histories([put("a", 1000)])
 
-    assert len(node_logs(run).missing) == 1
+    assert node_logs(run).missing[0].startswith("a has no log before 00:00:05.000")
 
 
 def test_saved_log_must_begin_with_the_nodes_start():
