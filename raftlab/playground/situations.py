@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from raftlab.playground.plan import Plan
 from raftlab.playground.recording import Playground
-from raftlab.playground.run import AGREEMENT_S, ELECTION_S, Run
+from raftlab.playground.run import AGREEMENT_S, ELECTION_S, STEP_S, Run
 from raftlab.texts import Text
 
 LATER_S = 2.0  # "two seconds later" in the questions
@@ -214,10 +214,17 @@ class IsCommitted(Situation):
         return YES, NO
 
     def find(self, copy: Run) -> list[str]:
-        leader = copy.server(self.parts["leader"])
-        index = leader.core.log.last_index
-        copy.wait(ELECTION_S)  # before another server can win an election
-        return [YES if leader.core.status().commit_index >= index else NO]
+        """Only a commit as the leader counts. Later, its successor may commit the entry, or another one in its place."""
+        name = self.parts["leader"]
+        leader = copy.server(name).core
+        index = leader.log.last_index
+        until_s = copy.cluster.now_s + AGREEMENT_S
+
+        while copy.leads(name) and copy.cluster.now_s < until_s:
+            if leader.status().commit_index >= index:
+                return [YES]
+            copy.wait(STEP_S)
+        return [NO]
 
 
 class TwoDown(IsCommitted):

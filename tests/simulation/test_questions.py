@@ -17,8 +17,7 @@ from tests.simulation.mistakes import SOLUTION
 # Correct Rafts with other times, and other ways to write a rule
 VARIANTS: dict[str, tuple[tuple[str, str], ...]] = {
     "as_it_is": (),
-    "slow": (("(0.25, 0.5)", "(0.4, 0.8)"), ("HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.1")),
-    "entries_wait_for_the_heartbeat": ONLY_HEARTBEATS,
+    "slow": (("(0.25, 0.5)", "(0.4, 0.8)"), ("HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.1"), *ONLY_HEARTBEATS),
     "hasty": (("(0.25, 0.5)", "(0.3, 0.4)"), ("HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.04"), *ONE_ENTRY),
     "only_figure_2": (("def on_read(", "def unused_on_read("), ("def on_snapshot(", "def unused_on_snapshot(")),
 }
