@@ -214,7 +214,7 @@ class IsCommitted(Situation):
         return YES, NO
 
     def find(self, copy: Run) -> list[str]:
-        """Only a commit as the leader counts. Later, its successor may commit the entry, or another one in its place."""
+        """Only a commit as the leader counts. Its successor may commit the entry later, or replace it."""
         name = self.parts["leader"]
         leader = copy.server(name).core
         index = leader.log.last_index
