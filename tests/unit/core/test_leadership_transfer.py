@@ -243,3 +243,10 @@ def test_no_learner_is_promoted_during_a_transfer():
     server.wait(HEARTBEAT_INTERVAL_S)
 
     assert not server.raft.state.membership.joint
+
+
+def test_a_transfer_ends_at_its_deadline_even_between_heartbeats():
+    server = leader(heartbeat_interval_s=0.75)
+    transfer(server, "n2")
+    server.wait(ELECTION_TIMEOUT_S[1])
+    assert server.transfers == [TransferDone(TICKET, "")]

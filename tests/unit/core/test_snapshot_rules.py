@@ -478,6 +478,13 @@ def test_a_full_backlog_does_not_stop_a_snapshot():
     assert chunks(server) == [(8, 600)]
 
 
+def test_a_full_backlog_does_not_delay_the_start_of_a_snapshot():
+    server = leader()
+    server.acknowledge("n3", backlog_full=True)
+    write_and_compact(server)
+    assert server.follower("n3").state == "snapshot"
+
+
 def test_chunks_that_the_caller_did_not_send_follow_after_its_pause():
     server = receiving(sent_chunk_bytes=100)
     server.wait(HEARTBEAT_INTERVAL_S)

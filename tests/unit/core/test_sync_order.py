@@ -6,7 +6,7 @@ from raft_zmq.core import inputs
 from raft_zmq.core.interface import Role
 from raft_zmq.core.messages import AppendReply, VoteRequest
 from raft_zmq.core.ready import Ready
-from tests.unit.raft_server import Server, append, append_reply, incarnation, log
+from tests.unit.raft_server import Server, append, append_reply, ask_vote, incarnation, log
 
 
 def begin(server: Server, *items: inputs.Input) -> Ready:
@@ -87,3 +87,14 @@ def test_leader_counts_only_its_synced_entries(followers, committed):
     assert server.commit_index == (2 if committed else 1)
     server.raft.advance()
     assert server.commit_index == 2
+
+
+def test_there_is_no_new_work_until_the_last_is_done():
+    server = Server()
+    begin(server, received("n2", ask_vote(1)))
+
+    server.raft.step(0.0, received("n3", ask_vote(1)))
+    assert not server.raft.has_ready()
+
+    server.raft.advance()
+    assert server.raft.has_ready()

@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from raft_zmq.requests.waits import FEED_IDLE_S, RESPONSES_IN_TURN
+from raft_zmq.requests.waits import FEED_IDLE_S, RESPONSES_IN_TURN, RESPONSES_PER_S
 from raft_zmq.wire.client_messages import AwaitLock, Changes, Done, GetHolder, Holder, Redirect, Watch, Write
 from raft_zmq.wire.commands import OWNER_SECRET_BYTES, Change, ClaimLock, Put, ReleaseLock
 from tests.unit.raft_server import append
@@ -114,6 +114,7 @@ def test_a_waiter_is_woken_when_the_holder_releases_the_lock(node):
     assert node.call(AwaitLock(7, b"job", b"waiter", 5.0)) == []
 
     assert Done(7, NIL) in node.call(Write(1, encode(ReleaseLock(b"job", b"holder"))))
+    assert node.replica.locks.changed == set(), "the names of released locks do not pile up"
 
 
 def test_a_waiter_waits_until_its_timeout(node):
@@ -134,3 +135,16 @@ def test_the_holder_is_reported_without_its_secret(node):
 
     token = claim(node, bytes(OWNER_SECRET_BYTES) + b"worker")
     assert node.call(GetHolder(1, b"job")) == [Done(1, encode(Holder(token, b"worker")))]
+
+
+def test_watchers_earn_no_responses_while_a_write_waits_for_its_commit(node):
+    node.submit(*(Watch(7, b"", node.commit_index, 0.0) for _ in range(RESPONSES_PER_S + 1)))
+    while node.requests.has_work:
+        node.turn()
+    node.take_responses()
+
+    node.submit(node.write(Put(b"key", b"value")))
+    node.wait(1.0)
+    node.turn()
+
+    assert node.take_responses() == []

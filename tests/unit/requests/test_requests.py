@@ -333,6 +333,7 @@ def test_the_entries_of_the_node_itself_get_no_response(world):
     """It proposes the steps of the cluster's clock, and a new leader applies the entries of earlier terms first."""
     (ticket,) = world.ask(Write(1, COMMAND))
     world.accept(ticket, 9, term=2)
+    world.accept(0, 8, term=2)
     world.reject(0, "busy")
     entries = [Entry(index, term, EntryKind.COMMAND, COMMAND) for index, term in ((7, 1), (8, 2), (9, 2))]
 

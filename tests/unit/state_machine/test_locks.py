@@ -136,6 +136,12 @@ def test_queued_claim_expires_and_a_late_renewal_acquires_again(log):
     assert claim(log, b"holder") > token
 
 
+def test_a_released_lock_fences_off_its_last_holder(log):
+    token = claim(log, b"a")
+    log.add(ReleaseLock(b"job", b"a"))
+    assert log.write(Transact(((b"job", token),), (), ())).output == b"job"
+
+
 def test_only_a_queued_claim_is_waiting(log):
     claim(log, b"holder")
     claim(log, b"waiter")

@@ -318,6 +318,12 @@ def test_a_session_forgets_exactly_the_acknowledged_outcomes(acknowledged):
     assert list(session.outcomes) == [number for number in (11, 12, 14, 15) if number > 10 + acknowledged]
 
 
+def test_the_cost_of_an_acknowledgement_does_not_depend_on_the_age_of_the_session():
+    session = sessions.Session(1, b"nonce", 0, acknowledged=2**60, outcomes={2**60 + 1: b"", 2**60 + 2: b""})
+    session.acknowledge(2**60 + 2)
+    assert session.outcomes == {}
+
+
 def test_acknowledging_a_gap_keeps_the_later_outcomes():
     session = sessions.Session(1, b"nonce", 0, outcomes={5: b"five", 6: b"six"})
     session.acknowledge(5)
