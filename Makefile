@@ -30,7 +30,7 @@ BENCH ?=
 FUZZ_SECONDS ?= 60
 PACKAGE ?= raft_zmq/core
 MUTANTS ?=
-REGISTRY ?=
+REGISTRY ?= $(LAB_REGISTRY)
 # A command that `make test-kind` runs before it needs Docker, for CI that starts Docker in the background
 WAIT_FOR_DOCKER ?= true
 

@@ -19,6 +19,8 @@
 
 - name: Create the cluster  # the first step that deletes, so all checks come before it
   ansible.builtin.import_playbook: playbooks/cluster.yml
+  vars:
+    lab_deploys_next: "{{ 'deploy' in lab_selected_steps and lab_server == '' }}"
 
 - name: Start the nodes
   ansible.builtin.import_playbook: playbooks/deploy.yml

@@ -27,6 +27,21 @@
         name: ../../roles/registry
       when: registry_state is not defined
 
+    - name: Check what the deployment needs, if --tags has omitted the steps that do so
+      when: lab_deploys_next | default(false) and kind_cluster_is_replaced | default(false)
+      block:
+        - name: Check the values for the chart
+          ansible.builtin.include_role:
+            name: ../../roles/raft_release
+            tasks_from: check_values
+          when: raft_release_checked is not defined
+
+        - name: Find the images
+          ansible.builtin.include_role:
+            name: ../../roles/images
+            tasks_from: find
+          when: images_tag is not defined
+
     - name: Create the kind cluster
       ansible.builtin.import_role:
         name: ../../roles/kind_cluster

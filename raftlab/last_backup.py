@@ -65,12 +65,16 @@ class Nodes:
 def local_nodes(directory: Path) -> Nodes:
     """Start each stopped node that can start. `raftctl local up` would need all of them."""
     nodes = folder.load(directory).nodes
+    problems = []
     for node in nodes:
         if not process_id(directory, node):
             try:
                 cluster.start(directory, node.node_id)
             except RaftLabError as error:
-                click.echo(error, err=True)
+                problems.append(str(error))
+
+    if len(problems) == len(nodes):
+        raise RaftLabError(f"{problems[0]}\nThe nodes must start as they did before. Correct this, and try again.")
 
     raftctl = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={directory / 'client.yaml'}"]
     return Nodes({node.node_id: raftctl for node in nodes})

@@ -47,7 +47,7 @@ class VarsModule(BaseVarsPlugin):
         self._is_searching = False
 
     def get_vars(self, loader: DataLoader, path: str, entities: list[Host | Group]) -> dict[str, Any]:
-        """Return the defaults that a host of the lab lacks."""
+        """Return the defaults that a host of the lab lacks, and the settings in the environment."""
         if self._is_searching or not entities:
             return {}
 
@@ -63,9 +63,10 @@ class VarsModule(BaseVarsPlugin):
 
         defined = self._defined_names(loader, entity)
         missing = {name: value for name, value in _defaults(loader).items() if name not in defined}
+        variables = missing | _from_environment(loader)
         if Path(path).resolve() == _PLAYBOOKS:
-            return missing | _read(loader, _CONNECTION_FILE)
-        return missing
+            return variables | _read(loader, _CONNECTION_FILE)
+        return variables
 
     def _defined_names(self, loader: DataLoader, host: Host) -> set[str]:
         """The host's variables in the inventory, and in group_vars and host_vars beside it or beside the playbook."""
@@ -87,6 +88,12 @@ def _runs_the_lab(host: Host) -> bool:
     return host.name in constants.LOCALHOST or any(group.name == "lab" for group in host.get_groups())
 
 
+def _from_environment(loader: DataLoader) -> dict[str, str]:
+    """LAB_NODES sets lab_nodes. It outranks the inventory, or a copy of lab.yml would override LAB_CONVERGE."""
+    settings = [name for name in _read(loader, _FOLDER / "lab.yml") if name.startswith("lab_")]
+    return {name: value for name in settings if (value := os.environ.get(name.upper()))}
+
+
 def _hide_from_group_vars(loader: DataLoader) -> None:
     """Empty the loader's cached copies, which Ansible uses as group variables if the lab's inventory is a source."""
     for file in _DEFAULT_FILES:
@@ -97,16 +104,12 @@ def _hide_from_group_vars(loader: DataLoader) -> None:
 
 @cache
 def _defaults(loader: DataLoader) -> dict[str, Any]:
-    """The lab's files, overridden by any that the user has added beside them, and then by the environment."""
+    """The lab's files, overridden by any that the user has added beside them."""
     added_files = sorted(set(_FOLDER.glob("[!.]*.yml")) - {*_DEFAULT_FILES, _CONNECTION_FILE})
 
     defaults: dict[str, Any] = {}
     for file in (*_DEFAULT_FILES, *added_files):
         defaults |= _read(loader, file)
-
-    for setting in _read(loader, _FOLDER / "lab.yml"):
-        if setting.startswith("lab_") and (value := os.environ.get(setting.upper())):
-            defaults[setting] = value
 
     if _COPIED_ROOT in defaults.items():
         defaults["lab_root"] = str(_ROOT)

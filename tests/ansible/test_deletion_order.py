@@ -51,8 +51,14 @@ def refusal(play, tmp_path, helm):  # noqa: F811
 def test_chart_must_accept_the_values(refusal):
     said, _ = refusal("site.yml", "--check", lab_chart_values='{"replicaCount":5}')
 
-    assert "The chart cannot be installed with these settings" in said
+    assert "The release raft cannot be installed with these settings" in said
     assert "replicaCount" in said
+
+
+def test_images_must_exist_if_no_step_builds_them(refusal):
+    said, _ = refusal("site.yml", "--tags=cluster,deploy", cases='"docker image inspect"*) exit 1 ;;')
+
+    assert "Build them with `ansible-playbook playbooks/build.yml`" in said
 
 
 def test_images_must_build(refusal):

@@ -90,10 +90,11 @@ def test_own_config_and_inventory_override_only_what_they_set(play, checkout):
 
 
 @pytest.mark.slow
-def test_each_setting_comes_from_the_environment(play, checkout):
+def test_environment_overrides_each_setting_of_a_copied_inventory(play, checkout):
+    copy = shutil.copytree(checkout / "inventory", checkout / "my")
     mine = {name: MINE[name] for name in DEFAULTS}
 
-    (lab,) = found(play(PROBE, checkout=checkout, environment={name.upper(): mine[name] for name in mine}))
+    (lab,) = found(play(f"-i{copy}", PROBE, checkout=checkout, environment={name.upper(): mine[name] for name in mine}))
 
     assert lab.items() >= mine.items()
 

@@ -6,6 +6,7 @@ import click
 
 from raft_zmq.client import command_line
 from raftlab.experiments.own_deployment.folder_checks import read_deployment
+from raftlab.experiments.plan import catalog
 from raftlab.foreign.description.reading import describes_pods, read_running, read_server
 from raftlab.foreign.pods.image import LAB_REGISTRY_INSIDE, NAME, Registry, provide
 from raftlab.foreign.pods.kind_cluster import build_image
@@ -14,8 +15,12 @@ from raftlab.foreign.pods.kind_cluster import build_image
 @click.command()
 @click.argument("file", type=click.Path(path_type=Path))
 @click.option("--build-for", "registry", default="", help="The lab's registry. With it, the images must also build.")
-def check_server(file: Path, registry: str) -> None:
+@click.option("--experiment", default="all", help="The experiment that will run.")
+def check_server(file: Path, registry: str, experiment: str) -> None:
     """Fail if the server in FILE cannot be tested on Kubernetes."""
+    if experiment != "all":
+        catalog.read(catalog.find(experiment))
+
     if not describes_pods(file):
         server = read_server(file, runs_here=False)
         if registry:

@@ -6,6 +6,7 @@
       - -m
       - raftlab.experiments.commands.check_server
       - "{{ experiment_server | realpath }}"
+      - --experiment={{ experiment_name }}
       - --build-for={{ experiment_build_for | default('') }}
   register: experiment_server_check
   changed_when: false

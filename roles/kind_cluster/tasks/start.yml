@@ -20,12 +20,14 @@
     quiet: true
   when: not kind_cluster_is_new
 
-- name: Check that a new cluster leaves the namespace to the lab
+- name: Check that the lab can create its namespace in a new cluster
   ansible.builtin.assert:
-    that: kind_cluster_namespace not in kind_cluster_own_namespaces
+    that:
+      - kind_cluster_namespace | string is match('[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$')
+      - kind_cluster_namespace not in kind_cluster_own_namespaces
     fail_msg: >-
-      lab_namespace: {{ kind_cluster_namespace }} exists in every kind cluster, but the lab deletes its namespace.
-      Choose another name.
+      lab_namespace: expected up to 63 lowercase letters, digits and '-', and none of
+      {{ kind_cluster_own_namespaces | join(', ') }}, found '{{ kind_cluster_namespace }}'.
     quiet: true
   when: kind_cluster_is_new
 

@@ -1,4 +1,8 @@
 ---
+- name: Set the time until which a starting cluster may not respond
+  ansible.builtin.set_fact:
+    last_backup_deadline_s: "{{ now().timestamp() + (0 if ansible_check_mode else last_backup_timeout_s | int) }}"
+
 - name: List the releases to back up
   ansible.builtin.command:
     argv:
@@ -11,8 +15,8 @@
       - --selector={{ last_backup_labels | select | join(',') }}
       - --output=jsonpath={{ last_backup_each_release }}
   register: last_backup_listed
-  until: last_backup_listed.rc == 0 or ansible_check_mode  # the cluster may be starting
-  retries: "{{ (last_backup_timeout_s | int) // 3 }}"
+  until: last_backup_listed.rc == 0 or now().timestamp() > last_backup_deadline_s
+  retries: "{{ last_backup_timeout_s }}"
   delay: 2
   changed_when: false
   failed_when: false

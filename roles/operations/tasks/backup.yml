@@ -1,6 +1,20 @@
 ---
-- name: Save a backup
-  ansible.builtin.import_tasks: save_backup.yml
+- name: Find the release
+  ansible.builtin.import_tasks: check_exists.yml
+
+- name: Take a backup, and check that it can be restored
+  ansible.builtin.shell:
+    cmd: |
+      set -e
+      file={{ operations_backup | quote }}
+      new=$(mktemp "$file.XXXXXX")
+      trap 'rm -f "$new"' EXIT
+      {{ (operations_exec + ['raftctl', '--timeout-s=60', 'backup', '-']) | map('quote') | join(' ') }} > "$new"
+      {{ ansible_playbook_python | quote }} -m raft_zmq.cli.ctl backup check "$new"
+      mv "$new" "$file"
+  register: operations_checked
+  changed_when: true
+  when: not ansible_check_mode
 
 - name: Show the result
   ansible.builtin.debug:

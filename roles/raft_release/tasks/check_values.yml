@@ -1,40 +1,34 @@
 ---
-- name: Check the name of the namespace  # only the cluster would
-  ansible.builtin.assert:
-    that: raft_release_namespace | string is match('[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$')
-    fail_msg: >-
-      lab_namespace: expected up to 63 lowercase letters, digits and '-', found '{{ raft_release_namespace }}'.
-    quiet: true
-
-- name: Render the chart with your values
+- name: Check the values with the chart, the nodes' own parser and the cluster
   ansible.builtin.command:
-    argv: "{{ ['helm', 'template', raft_release_name, raft_release_chart] + raft_release_options }}"
-    stdin: "{{ raft_release_chart_values | to_json }}"
-  register: raft_release_rendered
+    argv:
+      - "{{ ansible_playbook_python }}"
+      - -m
+      - raftlab.check_values
+      - --context={{ raft_release_context }}
+      - --namespace={{ raft_release_namespace }}
+      - --release={{ raft_release_name }}
+      - "{{ raft_release_chart }}"
+    stdin: "{{ raft_release_chart_values | combine(raft_release_client, recursive=true) | to_json }}"
+  register: raft_release_check
   changed_when: false
   failed_when: false
   check_mode: false
-  no_log: true  # the output has a cluster secret
   vars:
-    raft_release_options:
-      - --namespace={{ raft_release_namespace }}
-      - --values=-
-      - --set=client.enabled={{ raft_release_gets_client | default(false) | lower }}
+    raft_release_client: {client: {enabled: "{{ raft_release_gets_client | default(false) }}"}}
 
-- name: Check that the chart accepts the values
+- name: Report the problem
   ansible.builtin.assert:
-    that: raft_release_rendered.rc == 0 or (ansible_check_mode and raft_release_lacks_helm)
+    that: raft_release_check.rc == 0 or (ansible_check_mode and 'is not on PATH' in raft_release_check.stderr)
     fail_msg: |-
-      The chart cannot be installed with these settings, so nothing was changed. Check lab_chart_values and lab_release.
-      {{ 'helm is not on PATH. Run `make tools`.' if raft_release_lacks_helm else raft_release_rendered.stderr }}
+      The release {{ raft_release_name }} cannot be installed with these settings.
+      {{ raft_release_check.stderr }}
     quiet: true
-  vars:
-    raft_release_lacks_helm: "{{ raft_release_rendered.msg == 'Error executing command.' }}"
 
 - name: Say that the values are unchecked
   ansible.builtin.debug:
-    msg: Would check the chart's values, once Helm is installed.
-  when: raft_release_rendered.rc != 0
+    msg: Would check the chart's values, once the tools are installed.
+  when: raft_release_check.rc != 0
 
 - name: Remember the values that were checked
   ansible.builtin.set_fact:

@@ -51,10 +51,10 @@
           raft_release_name }} in namespace {{ raft_release_namespace }}.
       changed_when: true
       when: ansible_check_mode
-
-- name: Mark the data as disposable
-  ansible.builtin.import_tasks: mark.yml
-  when: not raft_release_converge
+  always:
+    - name: Mark the data as disposable  # also after a failure, or the next run would insist on a backup
+      ansible.builtin.import_tasks: mark.yml
+      when: not raft_release_converge
 
 - name: Wait for the nodes  # also without a change, because an earlier run may have failed here
   ansible.builtin.import_tasks: wait.yml
