@@ -186,7 +186,7 @@ MOVED_MODULES = {  # includes submodules, unless they have their own entry
     **_moved(
         "raftlab.remote",
         "kubernetes",
-        "release pods pod_log=log_stream pod_states machine=privileged_faults witness=partition_proof chart",
+        "release pods pod_log=pod_logs pod_states machine=privileged_faults witness=partition_proof chart",
     ),
     **_moved("raftlab.foreign", "manifests", "own_manifest=inspection"),
     # Programs for `python -m`

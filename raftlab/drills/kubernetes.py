@@ -22,6 +22,7 @@ from raftlab.drills.customer import HISTORY, Order, read_orders
 from raftlab.drills.situation import POLL_S, DrillState, Situation
 from raftlab.remote import programs
 from raftlab.remote.kubernetes import chart
+from raftlab.remote.kubernetes.pod_logs import log_text
 from raftlab.remote.kubernetes.pod_states import named, wait_until_ready
 from raftlab.remote.kubernetes.pods import NODES, container_of, find_nodes, forwarded, start_beside
 from raftlab.remote.kubernetes.release import KILLED, Release, lab_context
@@ -96,7 +97,8 @@ class KubernetesSituation(Situation):
     def orders(self) -> list[Order]:
         """All of the customer's acknowledged writes, including those from a deleted pod."""
         saved = self.directory / HISTORY
-        printed = self.kubectl("logs", CUSTOMER) if self.kubectl("get", "pod", CUSTOMER, "--ignore-not-found") else ""
+        has_pod = self.kubectl("get", "pod", CUSTOMER, "--ignore-not-found")
+        printed = log_text(self._release, CUSTOMER) if has_pod else ""
         return read_orders((saved.read_bytes() if saved.exists() else b"") + printed.encode())
 
     def unhealthy(self) -> list[str]:
@@ -143,7 +145,7 @@ class KubernetesSituation(Situation):
 
     def lose_the_cluster(self) -> str:
         """Delete the namespace, but keep the customer's records."""
-        (self.directory / HISTORY).write_text(self.kubectl("logs", CUSTOMER), encoding="utf-8")
+        (self.directory / HISTORY).write_text(log_text(self._release, CUSTOMER), encoding="utf-8")
         self.kubectl("delete", "namespace", self.state.namespace, timeout_s=DELETED_S)
         return f'A colleague writes: "I deleted some old namespaces: test, tmp, {self.state.namespace}."'
 

@@ -1,5 +1,6 @@
 """Read a run's events from its directory, or follow a running cluster's log files or pods."""
 
+import contextlib
 import queue
 import subprocess
 import threading
@@ -15,13 +16,13 @@ from raftlab.checker.formats.saved_logs import oldest_first, split_into_runs
 from raftlab.checker.formats.timestamps import in_utc
 from raftlab.checker.reading.gather import OUTPUT, node_files, read_faults, read_output
 from raftlab.checker.words import in_order
+from raftlab.remote.kubernetes.pod_logs import stream_command
 from raftlab.remote.kubernetes.pods import find_nodes, node_pods
 from raftlab.remote.kubernetes.release import Release
 
 Event = dict[str, Any]
 
 BATCH_S = 0.3  # events from different nodes arrive out of order, so they are sorted in batches of this length
-RETRY_S = 2.0  # a restarting pod briefly has no log
 
 
 def read_folder(folder: Path) -> list[Event]:
@@ -68,70 +69,36 @@ class LogReader:
 def follow(commands: Mapping[str, Sequence[str]]) -> Generator[list[Event]]:
     """Yield batches of new events until the generator is closed. `commands` print each node's log."""
     arrived: queue.SimpleQueue[Event] = queue.SimpleQueue()
-    followers = [_Follower(node, command, arrived) for node, command in commands.items()]
-    try:
+    with contextlib.ExitStack() as stack:
+        for node, command in commands.items():
+            process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
+            thread = threading.Thread(target=_read, args=(node, process.stdout, arrived), daemon=True)
+            thread.start()
+            stack.callback(thread.join)
+            stack.callback(process.terminate)
+
         while True:
             time.sleep(BATCH_S)
             yield sorted((arrived.get() for _ in range(arrived.qsize())), key=time_of)
-    finally:
-        for follower in followers:
-            follower.stop()
 
 
-class _Follower:
-    """Reads the log of one node in a thread."""
-
-    def __init__(self, node: str, command: Sequence[str], arrived: "queue.SimpleQueue[Event]") -> None:
-        self._reader = LogReader(node)
-        self._command = command
-        self._arrived = arrived
-        self._stopped = threading.Event()
-        self._starting = threading.Lock()  # either `stop` terminates a process, or the process never starts
-        self._process: subprocess.Popen[str] | None = None
-        self._thread = threading.Thread(target=self._run, name=f"log of {node}", daemon=True)
-        self._thread.start()
-
-    def stop(self) -> None:
-        with self._starting:
-            self._stopped.set()
-            if self._process:
-                self._process.terminate()
-        self._thread.join()
-
-    def _run(self) -> None:
-        """`kubectl logs` exits with the container, so restart it to follow the next one."""
-        while process := self._start():
-            seen = self._reader.latest
-            with process:
-                assert process.stdout is not None
-                for line in process.stdout:
-                    for event in self._reader.read(line.rstrip()):
-                        if event["ts"] > seen:  # --since-time has a resolution of one second
-                            self._arrived.put(event)
-            self._stopped.wait(RETRY_S)
-
-    def _start(self) -> "subprocess.Popen[str] | None":
-        seen = self._reader.latest
-        newer = [*self._command, f"--since-time={seen}"] if seen else self._command  # `tail` never exits
-        with self._starting:
-            if self._stopped.is_set():
-                return None
-            self._process = subprocess.Popen(
-                newer, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, encoding="utf-8", errors="replace"
-            )
-            return self._process
+def _read(node: str, lines: Iterable[bytes], arrived: queue.SimpleQueue[Event]) -> None:
+    reader = LogReader(node)
+    for line in lines:
+        for event in reader.read(line.decode(errors="replace").rstrip()):
+            arrived.put(event)
 
 
-def file_commands(folder: Path) -> dict[str, list[str]]:
+def file_commands(folder: Path) -> dict[str, Sequence[str]]:
     """Commands for the log files of a local cluster."""
     return {path.stem: ["tail", "-n", "+1", "-F", str(path)] for path in node_files(folder)}
 
 
-def pod_commands(release: Release) -> dict[str, list[str]]:
+def pod_commands(release: Release) -> dict[str, Sequence[str]]:
     """Commands for the pods that run nodes. Raises SettingsError unless there is exactly one release."""
     find_nodes(release)
     names = in_order(pod["metadata"]["name"] for pod in node_pods(release))
-    return {name: [*release.command, "logs", "--follow", name] for name in names}
+    return {name: stream_command(release, name, ["raft"], only_new=False) for name in names}
 
 
 def time_of(event: Event) -> str:

@@ -9,7 +9,7 @@ from raftlab.checker.formats.lines import event_time, once, read_lines
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
 from raftlab.evidence.containers import Container
-from raftlab.remote.kubernetes.pod_logs import read_log
+from raftlab.remote.kubernetes.pod_logs import read_runs
 from raftlab.remote.kubernetes.release import Release
 
 
@@ -50,21 +50,13 @@ def _read_runs(release: Release, container: Container) -> list[Output]:
     if container.state == "deleted":
         return []
 
-    current = _read(release, container, container.restarts)
-    if container.is_waiting or not container.restarts:  # while it waits, --previous prints the same run
-        return [current]
-
-    previous = _read(release, container, container.restarts - 1, "--previous")
-    if previous.lines and previous.lines[:1] == current.lines[:1]:  # it has exited since the pods were listed
-        return [previous._replace(restart=container.restarts)]
-    return [previous, current]
-
-
-def _read(release: Release, container: Container, restart: int, *options: str) -> Output:
     stamps = () if container.role == "history" else ("--timestamps",)
-    text, error = read_log(release, container.pod, container.name, *options, *stamps)
-    lines = text.removesuffix("\n").split("\n") if text else []
-    return Output(restart, lines, error)
+    has_previous = container.restarts > 0 and not container.is_waiting  # while it waits, there is only its last run
+    logs = read_runs(release, container.pod, container.name, *stamps, has_previous=has_previous)
+    return [
+        Output(restart, text.removesuffix("\n").split("\n") if text else [], error)
+        for restart, (text, error) in enumerate(logs, start=container.restarts + 1 - len(logs))
+    ]
 
 
 def _read_saved(path: Path, live: list[Output]) -> Output:

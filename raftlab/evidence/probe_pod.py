@@ -16,6 +16,7 @@ from raftlab.checker.words import shortened, utc
 from raftlab.evidence.containers import NODE_CONTAINER, runs_node
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.objects import Object, statuses_of
+from raftlab.remote.kubernetes.pod_logs import log_text
 from raftlab.remote.kubernetes.pod_states import PodsError, wait_until_exited
 from raftlab.remote.kubernetes.pods import (
     container_of,
@@ -134,7 +135,7 @@ def _run_pod(release: Release, pod: Object) -> str:
     try:
         create_pod(release, pod)
         wait_until_exited(release, name, [NODE_CONTAINER], POD_S)
-        return release.kubectl("logs", name, f"--container={NODE_CONTAINER}")
+        return log_text(release, name, NODE_CONTAINER)
     finally:
         with contextlib.suppress(RaftLabError):  # keep the original error; the pod has a deadline
             release.kubectl("delete", "pod", name, "--ignore-not-found")

@@ -9,6 +9,7 @@ from raft_zmq.client import command_line
 from raftlab.evidence.collect import collect
 from raftlab.evidence.progress import progress_option, show_progress
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.remote.kubernetes.pod_logs import read_log
 from raftlab.remote.kubernetes.pod_states import PodsError, wait_until_exited
 from raftlab.remote.kubernetes.pods import find_nodes
 from raftlab.remote.kubernetes.release import Release, release_options
@@ -53,7 +54,10 @@ def client(context: str, namespace: str, timeout_s: float) -> None:
     except PodsError as error:
         problem = f"The client did not run to its end.\n{error}"
 
-    click.echo(release.kubectl("logs", "client", "--container=client", accept=1), nl=False)
+    log = read_log(release, "client", "client")
+    click.echo(log.text, nl=False)
+    if log.error and not problem:
+        click.echo(f"Warning: cannot read the client's log: {log.error}", err=True)
     if problem:
         click.echo(problem, err=True)
         raise SystemExit(1)

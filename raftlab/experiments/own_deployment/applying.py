@@ -15,7 +15,7 @@ from raftlab.remote.kubernetes.diagnosis.objects import Objects
 from raftlab.remote.kubernetes.diagnosis.reading import read_objects
 from raftlab.remote.kubernetes.diagnosis.watching import watch
 from raftlab.remote.kubernetes.objects import Object, field_of, is_ready, name_of, statuses_of
-from raftlab.remote.kubernetes.pod_logs import read_log
+from raftlab.remote.kubernetes.pod_logs import read_runs
 from raftlab.remote.kubernetes.pod_states import POLL_S, START_S, get_pods
 from raftlab.remote.kubernetes.release import Release
 
@@ -84,10 +84,11 @@ class Applied:
 
     def _logs_of(self, pod: Object) -> Iterator[str]:
         for status in statuses_of(pod):
-            runs = {", previous run": ["--previous"], "": []} if status["restartCount"] else {"": []}
-            for title, options in runs.items():
-                text, error = read_log(self.release, name_of(pod), status["name"], "--timestamps", *options)
-                yield f"==> container {status['name']}{title} <==\n{text or error}\n"
+            name, has_previous = status["name"], status["restartCount"] > 0
+            runs = read_runs(self.release, name_of(pod), name, "--timestamps", has_previous=has_previous)
+            for run in runs:
+                title = name if run is runs[-1] else f"{name}, previous run"
+                yield f"==> container {title} <==\n{run.text or run.error}\n"
 
     def _replace_record(self) -> None:
         """Pods must be recreated to run a rebuilt image, and the manifests may no longer have some of the objects."""

@@ -32,6 +32,7 @@ from raftlab.history import SERVICE
 from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.watching import PodsError, watch
 from raftlab.remote.kubernetes.objects import Object, containers_of, name_of
+from raftlab.remote.kubernetes.pod_logs import log_text
 
 SERVICE_S = 10.0  # a Service reaches the leader only with some of its connections
 POLL_S = 0.5
@@ -43,7 +44,7 @@ class _Exit(NamedTuple):
 
     code: int
     at_s: float
-    logs_command: list[str]  # the arguments of kubectl
+    log: list[str]  # the pod, the container and the options that select its log
 
 
 class DeployedPods(RunningPods):
@@ -140,7 +141,7 @@ class DeployedPods(RunningPods):
         """The node's own file continues with the restarted container, whose output hides the reason for a crash."""
         with suppress(RaftLabError):
             if end := self._exits().get(name):
-                return excerpt(self._applied.release.kubectl(*end.logs_command).splitlines())
+                return excerpt(log_text(self._applied.release, *end.log).splitlines())
         return super()._last_output(name)
 
     def _pods(self) -> dict[str, Object]:
@@ -159,8 +160,8 @@ class DeployedPods(RunningPods):
             end = status["lastState"].get("terminated") if has_restarted else status["state"].get("terminated")
             if end and key in self._restarts:
                 previous = ["--previous"] if "running" in status["state"] else []
-                logs = ["logs", name_of(pod), f"--container={status['name']}", f"--tail={LOG_LINES}", *previous]
-                exits[name] = _Exit(end["exitCode"], to_unix_s(end.get("finishedAt") or ""), logs)
+                log = [name_of(pod), status["name"], f"--tail={LOG_LINES}", *previous]
+                exits[name] = _Exit(end["exitCode"], to_unix_s(end.get("finishedAt") or ""), log)
         return exits
 
     def stop_clients(self) -> None:

@@ -1,6 +1,5 @@
 """A server that is already running on Kubernetes. The lab starts only the clients and the fault injection pods."""
 
-import sys
 import time
 from collections.abc import Collection, Iterable, Sequence
 from importlib.util import find_spec
@@ -22,8 +21,9 @@ from raftlab.foreign.pods.node_pods import current_pods, list_pods, no_pods_erro
 from raftlab.history import SERVICE
 from raftlab.remote import processes
 from raftlab.remote.connection import Connection, start_process
-from raftlab.remote.kubernetes import log_stream, privileged_faults
+from raftlab.remote.kubernetes import privileged_faults
 from raftlab.remote.kubernetes.objects import Object
+from raftlab.remote.kubernetes.pod_logs import stream_command
 from raftlab.remote.kubernetes.release import Release
 
 CLIENTS = "raftlab-clients"
@@ -144,9 +144,8 @@ class RunningCluster(Cluster):
 
     def _node(self, name: str, pod: Object, folder: Path) -> NodeProgram:
         source = name if name == pod["metadata"]["name"] else workload_of(pod)  # it must also name the next pod
-        logs = [*self._release.command, "logs", source]
         address = self._address(name)
-        follow = (sys.executable, "-P", "-m", log_stream.__name__, ",".join(containers_of(pod)), *logs)
+        follow = stream_command(self._release, source, containers_of(pod), only_new=True)
         return NodeProgram(name, follow, str(folder.resolve()), listens=address, serves=address)
 
     def _address(self, name: str) -> str:

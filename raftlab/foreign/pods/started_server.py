@@ -24,6 +24,7 @@ from raftlab.foreign.network import proxy
 from raftlab.foreign.pods import generated_objects, node_process
 from raftlab.remote.connection import Broadcast, Connection, open_calls, start_process
 from raftlab.remote.kubernetes.objects import Object
+from raftlab.remote.kubernetes.pod_logs import log_text
 from raftlab.remote.kubernetes.pod_states import wait_until_ready
 from raftlab.remote.kubernetes.release import Release
 
@@ -100,7 +101,7 @@ class PodCluster(Cluster):
     def save(self) -> None:
         """Copy the pod logs and the clients' files."""
         for name in self.names:
-            printed = self._release.kubectl("logs", name, "--timestamps", f"--since-time={self._began}")
+            printed = log_text(self._release, name, "", "--timestamps", f"--since-time={self._began}")
             text = "".join(f"{line}\n" for line in in_utc(printed.splitlines()) if line > self._began)
             (self._folder / f"{name}{OUTPUT}").write_text(text, encoding="utf-8")
         for path, file in ((self._history, HISTORY), (f"{generated_objects.HISTORY}/{ERRORS}", ERRORS)):

@@ -1,12 +1,16 @@
-"""Read the logs of pods, and keep those of the nodes, because Kubernetes deletes a log with its pod."""
+"""Every call of `kubectl logs`: read a log, stream it, or keep it, because Kubernetes deletes a log with its pod."""
 
+import signal
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
+from threading import Lock, Thread
+from typing import NamedTuple
 
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
@@ -17,12 +21,42 @@ KUBELET_ERRORS = ("unable to retrieve container logs", "failed to try resolving 
 LAST_LINES_S = 5.0  # time for kubectl to print the rest of a deleted pod's log
 SILENCE_S = 1.5  # `kubectl logs --follow` can stall, for example after a rotation
 EARLY_END_S = 0.3  # a kubelet that cannot follow a log gives up right after its last line
+RETRY_S = 1.0
 
 
-def read_log(release: Release, pod: str, container: str, *options: str) -> tuple[str, str]:
-    """A container's log, and the error if it could not be read to its end."""
-    text, error = release.capture("logs", pod, f"--container={container}", *options)
-    return ("", text.strip()) if text.startswith(KUBELET_ERRORS) else (text, error)
+class Log(NamedTuple):
+    """The output of one run of a container, and the error if it could not be read to its end."""
+
+    text: str
+    error: str = ""
+
+
+def read_log(release: Release, pod: str, container: str = "", *options: str) -> Log:
+    """Without a container, kubectl takes the pod's default one."""
+    text, error = release.capture("logs", pod, *([f"--container={container}"] if container else []), *options)
+    return Log("", text.strip()) if text.startswith(KUBELET_ERRORS) else Log(text, error)
+
+
+def log_text(release: Release, pod: str, container: str = "", *options: str) -> str:
+    """Raises RaftLabError unless the log can be read to its end."""
+    text, error = read_log(release, pod, container, *options)
+    if error:
+        raise RaftLabError(f"Cannot read the log of {pod}: {error}")
+    return text
+
+
+def read_runs(release: Release, pod: str, container: str, *options: str, has_previous: bool = True) -> list[Log]:
+    """The logs of a container's previous and current run, in this order."""
+    current = read_log(release, pod, container, *options)
+    if not has_previous:
+        return [current]
+    return _distinct(read_log(release, pod, container, "--previous", *options), current)
+
+
+def _distinct(previous: Log, current: Log) -> list[Log]:
+    """From a container's exit until its restart, both logs are those of its last run."""
+    shorter, longer = sorted((current, previous), key=lambda log: len(log.text))
+    return [longer] if shorter.text and longer.text.startswith(shorter.text) else [previous, current]
 
 
 class NodeLogs:
@@ -42,11 +76,11 @@ class NodeLogs:
         return self._kept(pod) + self._follow(pod).live_text()
 
     def whole(self, pod: str) -> str:
-        return self._kept(pod) + self._with_previous(pod, self._read(pod))
+        return self._kept(pod) + _joined(read_runs(self._release, pod, "raft"))
 
     def keep(self, pod: str) -> None:
         """Save the log of a pod whose node no longer takes part in the cluster."""
-        self._append(pod, self._with_previous(pod, self._read(pod)))
+        self._append(pod, _joined(read_runs(self._release, pod, "raft")))
 
     @contextmanager
     def keeping(self, pods: Sequence[str]) -> Iterator[None]:
@@ -55,7 +89,7 @@ class NodeLogs:
         Raises RaftLabError before the body if a log would be lost.
         """
         with ThreadPoolExecutor(2 * len(pods)) as pool:
-            before_crash = pool.map(lambda pod: self._read(pod, "--previous"), pods)
+            before_crash = pool.map(lambda pod: read_log(self._release, pod, "raft", "--previous"), pods)
             list(pool.map(lambda pod: self._follow(pod).verify(), pods))
 
         is_deleted = False
@@ -67,7 +101,7 @@ class NodeLogs:
                 with closing(self._followers.pop(pod)) as follower:
                     follower.wait(LAST_LINES_S if is_deleted else 0.0)
                     if is_deleted or not follower.is_running():  # a deletion with an error may still take effect
-                        self._append(pod, _joined(previous, follower.text()))
+                        self._append(pod, _joined(_distinct(previous, Log(follower.text()))))
 
     def _follow(self, pod: str) -> "_Follower":
         if pod in self._followers and not self._followers[pod].is_running():
@@ -75,12 +109,6 @@ class NodeLogs:
         if pod not in self._followers:
             self._followers[pod] = _Follower(self._release, pod)
         return self._followers[pod]
-
-    def _read(self, pod: str, *options: str) -> str:
-        return read_log(self._release, pod, "raft", *options)[0]  # there is none if the container never started
-
-    def _with_previous(self, pod: str, current: str) -> str:
-        return _joined(self._read(pod, "--previous"), current)
 
     def _kept(self, pod: str) -> str:
         file = self._folder / f"{pod}.log"
@@ -121,7 +149,7 @@ class _Follower:
         return _whole_lines(self._known)
 
     def _read_directly(self) -> None:
-        self._known = max(self._known, read_log(self._release, self._pod, "raft")[0], key=len)
+        self._known = max(self._known, read_log(self._release, self._pod, "raft").text, key=len)
         self._known_s = time.monotonic()
 
     def verify(self) -> None:
@@ -148,10 +176,58 @@ class _Follower:
         return self._file.read_text(encoding="utf-8", errors="replace")
 
 
-def _joined(previous: str, current: str) -> str:
-    """While a container waits to restart, both logs are those of its last run."""
-    return "".join(dict.fromkeys(map(_whole_lines, (previous, current))))
+def _joined(runs: Sequence[Log]) -> str:
+    """Errors are left out, because a container that never ran or never restarted has no such log."""
+    return "".join(_whole_lines(run.text) for run in runs)
 
 
 def _whole_lines(text: str) -> str:
     return text[: text.rfind("\n") + 1]
+
+
+def stream_command(release: Release, pod: str, containers: Sequence[str], *, only_new: bool) -> tuple[str, ...]:
+    """A program that prints the logs of these containers until it is stopped, even if the pod is replaced."""
+    kubectl = (*release.command, "logs", pod)
+    return (sys.executable, "-P", "-m", __name__, "new" if only_new else "all", ",".join(containers), *kubectl)
+
+
+def follow(command: Sequence[str], only_new: bool = True) -> Iterator[bytes]:
+    """Yield each line once. kubectl exits with the container, and prints the same lines until the next one starts."""
+    began_s = time.monotonic()
+    seen: set[int] = set()
+    while True:
+        since = [f"--since={time.monotonic() - began_s + 1:.0f}s"] if only_new else []
+        arguments = [*command, "--follow", "--timestamps", *since]
+        kubectl = subprocess.Popen(arguments, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        try:
+            for line in kubectl.stdout or ():
+                if line[:1].isdigit() and hash(line) not in seen:  # the kubelet's errors have no timestamp
+                    seen.add(hash(line))
+                    yield line.partition(b" ")[2]
+        finally:
+            with kubectl:
+                kubectl.kill()
+        time.sleep(RETRY_S)
+
+
+def main(containers: Sequence[str], command: Sequence[str], only_new: bool = True) -> None:
+    """Follow each container separately, because `kubectl logs --all-containers` misses container restarts.
+
+    Lines of the second and later containers begin with the container's name: `[sentinel] +switch-master`.
+    """
+    printing = Lock()
+
+    def copy(container: str, prefix: str) -> None:
+        for line in follow([*command, f"--container={container}"], only_new):
+            with printing:
+                sys.stdout.buffer.write(prefix.encode() + line.rstrip(b"\n") + b"\n")
+                sys.stdout.buffer.flush()
+
+    for container in containers[1:]:
+        Thread(target=copy, args=(container, f"[{container}] "), daemon=True).start()
+    copy(containers[0], "")
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit())  # so that `follow` stops kubectl
+    main(sys.argv[2].split(","), sys.argv[3:], only_new=sys.argv[1] == "new")

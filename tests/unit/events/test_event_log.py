@@ -1,8 +1,9 @@
 """`raftlab log`: the events of all nodes in columns, from files and from pods."""
 
 import json
+import os
+import shutil
 import textwrap
-import threading
 from collections.abc import Callable, Generator
 from pathlib import Path
 from typing import Any
@@ -96,21 +97,23 @@ case "$*" in
   *"get statefulsets"*) echo '{"items": [{"spec": {"template": {'$spec'}}}]}' ;;
   *"get pods"*)
     echo '{"items": [{"metadata": {"name": "raft-10"}, '$spec'}, {"metadata": {"name": "raft-2"}, '$spec'}]}' ;;
-  *logs*) for pod; do :; done
-          echo '{"ts": "2026-05-04T12:00:01.000000Z", "event": "disk_usable", "node": "'$pod'", "term": 1}' ;;
+  *logs*) echo $$ >> "$0.pids"
+          echo '2026-05-04T12:00:01.000031250Z {"ts": "2026-05-04T12:00:01.000000Z", "event": "disk_usable"}'
+          exec sleep 600 ;;
 esac
 """
 
 
-def test_follow_shows_all_pods(install_kubectl: Callable[[str], None], monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(sources, "RETRY_S", 600.0)
+def test_follow_shows_all_pods(install_kubectl: Callable[[str], None]) -> None:
     install_kubectl(KUBECTL)
     commands = sources.pod_commands(Release())
     assert list(commands) == ["raft-2", "raft-10"]
     batches = sources.follow(commands)
     assert sorted(names(batches, 2)) == [("raft-10", "disk_usable"), ("raft-2", "disk_usable")]
     batches.close()
-    assert not [thread for thread in threading.enumerate() if thread.name.startswith("log of ")]
+    for pid in Path(f"{shutil.which('kubectl')}.pids").read_text(encoding="utf-8").split():
+        with pytest.raises(ProcessLookupError):
+            os.kill(int(pid), 0)
 
 
 @pytest.mark.parametrize(

@@ -76,7 +76,8 @@ def deploy_and_test():
 
 def platform_with(pods):
     platform = object.__new__(DeployedPods)
-    platform._applied = MagicMock(release=MagicMock(kubectl=lambda *_: json.dumps({"items": pods})))
+    release = MagicMock(kubectl=lambda *_: json.dumps({"items": pods}), capture=lambda *_: ("", ""))
+    platform._applied = MagicMock(release=release)
     platform._server = MagicMock(pods="app=raft")
     return platform
 
@@ -144,7 +145,8 @@ def test_crash_is_shown_with_its_time_and_the_output_before_it(monkeypatch, tmp_
     (tmp_path / "raft-0.out").write_text("2026-01-01T00:00:12Z restarted\n" * 50)
 
     platform = platform_with([])
-    platform._applied.release.kubectl = lambda *words: "entry 308 is missing" if "--previous" in words else pods
+    platform._applied.release.kubectl = lambda *_: pods
+    platform._applied.release.capture = lambda *words: ("entry 308 is missing" if "--previous" in words else "", "")
     vars(platform).update(_restarts={("1", "main"): 0}, _names=[], _ended_s=0.0, _asked_s=0.0, faults=[])
     vars(platform).update(folder=tmp_path, experiment=ALL_DELETED, _deployment=MagicMock(check_recovery=of_processes))
     vars(platform).update(_clients=MagicMock(answered=dict, acknowledged=dict), _processes=MagicMock(ended=dict))

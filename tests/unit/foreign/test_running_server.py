@@ -2,9 +2,9 @@
 
 import json
 import subprocess
-import sys
 from itertools import islice
 from pathlib import Path
+from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
@@ -24,7 +24,7 @@ from raftlab.experiments.plan.experiment_format import Step
 from raftlab.experiments.platforms import choose
 from raftlab.foreign.description.reading import describes_pods, read_running
 from raftlab.foreign.pods.running_server import containers_of, database_of, owners_of
-from raftlab.remote.kubernetes import log_stream
+from raftlab.remote.kubernetes.pod_logs import stream_command
 from raftlab.remote.kubernetes.release import Release
 from raftlab.report.foreign import moments_of, output_of, states_of
 from tests.unit.finding_samples import BEGIN_S, fault, put
@@ -180,12 +180,6 @@ def test_report_has_the_output_of_a_whole_failover(tmp_path):
     assert [line["text"] for line in output_of(run, moments_of(fault))] == ["promoted"]
 
 
-def test_log_of_an_ended_container_is_kept_once(tmp_path, monkeypatch):
-    monkeypatch.setattr(log_stream, "RETRY_S", 0)
-    kubectl = f"echo t1 same; echo t2 same; echo x >> {tmp_path}/calls; echo t3 $(grep -c x {tmp_path}/calls)"
-    assert [*islice(log_stream.follow(["sh", "-c", kubectl]), 4)] == [b"same\n", b"same\n", b"1\n", b"2\n"]
-
-
 @pytest.fixture
 def platform(tmp_path, monkeypatch):
     """Two pods of a StatefulSet, in a namespace where the user may do everything."""
@@ -259,11 +253,9 @@ def test_logs_of_all_containers_are_followed():
         "containers": [{"name": "valkey"}, {"name": "sentinel"}],
         "initContainers": [{"name": "setup"}, {"name": "proxy", "restartPolicy": "Always"}],
     }
-    containers = ",".join(containers_of({"spec": spec}))
-    kubectl = ["sh", "-c", 'echo "2030-01-01T00:00:00Z $0"']
-    with subprocess.Popen(
-        [sys.executable, "-m", log_stream.__name__, containers, *kubectl], stdout=subprocess.PIPE
-    ) as log:
+    kubectl = SimpleNamespace(command=["sh", "-c", 'echo "2030-01-01T00:00:00Z $2"'])
+    command = stream_command(kubectl, "pod", containers_of({"spec": spec}), only_new=True)
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as log:
         lines = set(islice(log.stdout, 3))
         log.kill()
     assert lines == {b"--container=valkey\n", b"[sentinel] --container=sentinel\n", b"[proxy] --container=proxy\n"}

@@ -49,7 +49,7 @@ def _list(release: Release, kinds: str, selection: str) -> list[Object]:
 def _log(release: Release, pod: str, container: str) -> str:
     """A container that has just restarted has printed nothing yet, but its previous run says why it exited."""
     read = partial(read_log, release, pod, container, f"--tail={LOG_LINES}")
-    return read()[0] or read("--previous")[0]
+    return read().text or read("--previous").text
 
 
 def _service(release: Release, selected: list[Object], name: str) -> Object | None:
