@@ -282,5 +282,7 @@ def describe_failure(task: Task, result: dict[str, Any]) -> str:
     if message == "Error executing command.":  # Ansible does not say why
         program = str(failed.get("cmd")).partition(" ")[0]
         return f"{task.name}: {program} is not on PATH. Install it. `make tools` installs kind, helm and kubectl."
-    output = str(failed.get("stderr") or failed.get("stdout") or "").splitlines()[-EVIDENCE_LINES:]
+    output = str(failed.get("stderr") or failed.get("stdout") or "").splitlines()
+    if len(output) > EVIDENCE_LINES:
+        output = [f"(the last {EVIDENCE_LINES} of {len(output)} lines)", *output[-EVIDENCE_LINES:]]
     return "\n".join([f"{task.name}: {message}", *output])

@@ -12,7 +12,7 @@ import msgspec
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.formats.evidence_file import Period
-from raftlab.checker.words import shortened, utc
+from raftlab.checker.words import utc
 from raftlab.evidence.containers import NODE_CONTAINER, runs_node
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.objects import Object, statuses_of
@@ -146,4 +146,4 @@ def read_report(output: str) -> Report:
     try:
         return msgspec.json.decode(last_line, type=Report)
     except msgspec.DecodeError:
-        raise RaftLabError(shortened(last_line) or "it exited without output.") from None
+        raise RaftLabError(output.strip() or "it exited without output.") from None

@@ -7,6 +7,7 @@ from typing import Any
 from raft_zmq.errors import SettingsError
 
 _CAPTURE_S = 60.0
+BUILD_LINES_MAX = 40
 
 
 def run(command: Sequence[str], **options: Any) -> "subprocess.CompletedProcess[str]":
@@ -29,3 +30,10 @@ def capture(command: Sequence[str]) -> tuple[str, str]:
     if done.returncode:
         return done.stdout, done.stderr.strip() or f"exit code {done.returncode}"
     return done.stdout, ""
+
+
+def end_of_build_log(lines: Sequence[str]) -> str:
+    """A failed build's error follows its progress, which can be thousands of lines long."""
+    if len(lines) > BUILD_LINES_MAX:
+        lines = [f"(the last {BUILD_LINES_MAX} of {len(lines)} lines)", *lines[-BUILD_LINES_MAX:]]
+    return "\n".join(lines)

@@ -18,8 +18,10 @@ import msgspec
 
 from raft_zmq.errors import SettingsError
 from raftlab import texts
+from raftlab.checker.words import shortened
 from raftlab.experiments.plan import catalog
 from raftlab.installed import sources
+from raftlab.remote.programs import end_of_build_log
 from raftlab.site import guide
 from raftlab.site.choices import choices
 from raftlab.site.folder import VERSION_FILE, check, replace, write_list
@@ -37,7 +39,7 @@ UNUSED = (
 )  # fmt: skip
 NOT_CODE = (".c", ".cpp", ".h", ".pyi", ".typed")  # package files that are not needed at run time
 
-LINE_MAX, ERROR_LINES = 300, 6  # limits for error output; Node.js also prints the source line, up to a megabyte
+LINE_MAX = 300  # in error output; Node.js also prints the source line, up to a megabyte
 
 
 def is_current(folder: Path, course: str = "") -> bool:
@@ -97,8 +99,8 @@ def _run(command: Sequence[str], folder: Path | None = None) -> None:
     except FileNotFoundError:
         raise SettingsError(f"Cannot find {command[0]}. Install Node.js 20 or newer.") from None
     except subprocess.CalledProcessError as error:
-        lines = [line for line in (error.stderr or error.stdout).splitlines() if line.strip() and len(line) < LINE_MAX]
-        raise SettingsError(f"{command[0]} failed while building the site: {' '.join(lines[-ERROR_LINES:])}") from None
+        lines = [shortened(line, LINE_MAX) for line in (error.stderr or error.stdout).splitlines() if line.strip()]
+        raise SettingsError(f"{command[0]} failed while building the site:\n{end_of_build_log(lines)}") from None
 
 
 def _npm_packages(scratch: Path) -> Path:

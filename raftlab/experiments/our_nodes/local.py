@@ -7,6 +7,7 @@ Only logs and results remain in the run's directory.
 import os
 import sys
 from collections.abc import Sequence
+from itertools import takewhile
 from pathlib import Path
 from typing import ClassVar
 
@@ -18,6 +19,7 @@ from raft_zmq.local import folder as files
 from raft_zmq.local.folder import LocalNode, Setting
 from raft_zmq.local.ports import HOST
 from raft_zmq.waiting import wait
+from raftlab.checker.formats.lines import event_time
 from raftlab.experiments.fault_injectors import DiskFaults, ProcessFaults, breaks_disks
 from raftlab.experiments.our_nodes.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNodes
 from raftlab.experiments.plan.experiment_format import Experiment, seconds
@@ -112,7 +114,9 @@ class Local(RaftNodes):
         """Raise RaftLabError if a node has exited."""
         for node_id in self._processes.ended():
             lines = (self._data.parent / f"{node_id}.log").read_text(encoding="utf-8", errors="replace").splitlines()
-            raise RaftLabError(f"Node {node_id} did not start: {lines[-1] if lines else 'it logged nothing'}")
+            after_events = [*takewhile(lambda line: not event_time(line), reversed(lines))][::-1]
+            problem = "\n".join(after_events or lines[-1:]) or "it logged nothing"
+            raise RaftLabError(f"Node {node_id} did not start: {problem}")
 
     def end(self, fault: Fault) -> None:
         """Clear the fault. Restarted processes count as back once they respond."""

@@ -32,7 +32,6 @@ BUILDER = {
     "BUILDX_NO_DEFAULT_ATTESTATIONS": "1",  # they hold the time of the build, so each build would get another ID
 }
 LAB_REGISTRY_INSIDE = "localhost:5001"  # valid in every cluster of the lab
-LINES = 20  # of a failed build's output
 
 
 class Registry(NamedTuple):
@@ -145,9 +144,9 @@ def run_tool(
     environment: dict[str, str] | None = None,
     stdin: IO[bytes] | None = None,
 ) -> str:
-    """Run a command and return its output. On failure, raises RaftLabError with its last lines."""
+    """Run a command and return its output. On failure, raises RaftLabError with the end of its log."""
     done = programs.run(command, cwd=folder, env=os.environ | (environment or {}), stdin=stdin)
     if done.returncode:
-        said = "\n".join((done.stderr or done.stdout).splitlines()[-LINES:])
+        said = programs.end_of_build_log((done.stderr or done.stdout).splitlines())
         raise RaftLabError(f"`{shlex.join(command)}` failed:\n{said}")
     return done.stdout

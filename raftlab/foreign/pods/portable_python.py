@@ -65,9 +65,9 @@ def check(folder: Path, further: Sequence[str] = ()) -> None:
     imports = f"import {', '.join((*PROGRAMS, *further))}"
     done = subprocess.run([*command(str(folder)), "-B", "-c", imports], capture_output=True, text=True)
     if done.returncode:
-        problem = done.stderr.strip().rpartition("\n")[2] or f"exit code {done.returncode}"
+        problem = done.stderr.strip() or f"exit code {done.returncode}"
         raise SettingsError(
-            f"The copy of {sys.executable} for the pods does not work: {problem}. Install the lab with another "
+            f"The copy of {sys.executable} for the pods does not work:\n{problem}\nInstall the lab with another "
             "Python, such as one from `uv python install`."
         )
 

@@ -186,8 +186,8 @@ class Trial:
     def _printed(self) -> str:
         """Diagnostic output from the client program, and from the first node that printed anything."""
         self._cluster.save()
-        errors = some_lines(self._folder / ERRORS)
-        client = f" The client program printed: {errors[-1]}" if errors else ""
+        errors = "\n    ".join(dict.fromkeys(some_lines(self._folder / ERRORS)))  # each attempt repeats them
+        client = f" The client program printed: {errors}" if errors else ""
         outputs = ((node.name, self._output(node.name)) for node in self._nodes)
         return client + next((f"\n{name} printed:{lines}\n{self._log(name)}" for name, lines in outputs if lines), "")
 

@@ -3,6 +3,7 @@
 import contextlib
 import copy
 import os
+import re
 import subprocess
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -17,6 +18,8 @@ from raftlab.remote import programs
 NAMESPACE = "raft"  # of the lab
 TIMEOUT_S = 60.0
 KILLED = 137  # exit code of a command whose container was killed
+# kubectl logs each failed attempt to reach the cluster before it prints that error once more.
+_REDUNDANT = re.compile(r"command terminated|E\d{4} .*couldn't get current server API group list")
 _CHECKOUT = Path(__file__).parents[3]
 _LAB = _CHECKOUT if (_CHECKOUT / "site.yml").exists() else Path()  # an installed package runs in the lab's directory
 KIND = _LAB / "build" / "kind.yaml"  # `make lab` writes it, and `make destroy` deletes it
@@ -75,9 +78,9 @@ class Release:
 
 
 def _problem(stderr: str) -> str:
-    """The error message, without kubectl's own line about the exit code."""
-    lines = [line for line in stderr.strip().splitlines() if not line.startswith("command terminated")]
-    return explain(lines[-1] if lines else "kubectl failed without a message.")
+    """The whole error message. Its cause is often in the first line, and only a hint in the last."""
+    lines = [explain(line) for line in stderr.strip().splitlines() if not _REDUNDANT.match(line)]
+    return "\n".join(lines) or stderr.strip() or "kubectl failed without a message."
 
 
 def explain(problem: str) -> str:

@@ -28,7 +28,8 @@
     that: last_backup_listed.rc == 0
     fail_msg: |-
       {{ last_backup_context }} does not respond, and it may have data that needs a backup.
-      {{ last_backup_listed.stderr_lines | default([], true) | last | default(last_backup_listed.msg) }}
+      {{ last_backup_listed.stderr_lines | default([]) | reject('search', 'current server API group list') | join(' ')
+         or last_backup_listed.msg }}
       {{ last_backup_advice }}
     quiet: true
   when: last_backup_local_dir == "" and not ansible_check_mode
