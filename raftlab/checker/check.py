@@ -9,6 +9,7 @@ from raftlab import rules
 from raftlab.checker import safety_tests
 from raftlab.checker.checks import clients, elections, fault_scenario, inputs, logs
 from raftlab.checker.checks.check_playbook import judge_period
+from raftlab.checker.checks.seen_earlier import with_seen_violations
 from raftlab.checker.explaining.fault_words import faults_before
 from raftlab.checker.explaining.promises import as_promised
 from raftlab.checker.explaining.remedy import remedies
@@ -32,9 +33,12 @@ CHECKS_OF_EVENTS: dict[Rule, Check] = {  # based on the events that nodes log
     rules.STATE_MACHINE_SAFETY: logs.state_machine_safety,
     rules.COMMITTED_ENTRIES_STAY: logs.committed_entries_stay,
 }
-CHECKS: dict[Rule, Check] = {
+CHECKS_OF_LOGS: dict[Rule, Check] = {  # need no history, so the fault scenario repeats them while it runs
     **CHECKS_OF_EVENTS,
     rules.STATE_SURVIVES_RESTARTS: fault_scenario.state_survives_restarts,
+}
+CHECKS: dict[Rule, Check] = {
+    **CHECKS_OF_LOGS,
     rules.ACKNOWLEDGED_BY_A_MAJORITY: fault_scenario.writes_need_majority,
     rules.MAJORITY_COMMITS: fault_scenario.majority_commits,
     rules.ACKNOWLEDGED_WRITES: clients.acknowledged_writes,
@@ -49,7 +53,8 @@ CHECKS: dict[Rule, Check] = {
 def check_run(run: Run) -> Verdict:
     """Run all checks. The run passes if every check passes, and is inconclusive if any check lacks evidence."""
     not_checked = tuple(CHECKS_OF_EVENTS) if run.outputs or run.has_only_history else ()
-    done = {rule: check(run) for rule, check in CHECKS.items() if rule not in not_checked}
+    applicable = {rule: check for rule, check in CHECKS.items() if rule not in not_checked}
+    done = {rule: with_seen_violations(run, rule, check(run)) for rule, check in applicable.items()}
     untested: tuple[str, ...] = ()
     if run.period:
         done, untested = judge_period(run.period, done)
@@ -60,6 +65,8 @@ def check_run(run: Run) -> Verdict:
     if run.safety_tests:
         safety_tests.add_rows(results, run.safety_tests)
     untested += _remove_untested(results)
+    if inputs.lost_lines(run):
+        _mark_as_unknown(results)
     results = {name: (as_promised(rule, run), check) for name, (rule, check) in results.items()}
     if run.primary:
         not_checked = ()  # Raft's rules do not apply
@@ -90,6 +97,13 @@ def _remove_untested(results: dict[str, tuple[Rule, Checked]]) -> tuple[str, ...
     for title in reasons:
         del results[title]
     return tuple(f"{title}: {reason}." for title, reason in reasons.items())
+
+
+def _mark_as_unknown(results: dict[str, tuple[Rule, Checked]]) -> None:
+    """Any line that is missing may be the one that shows a violation. The check of the logs says which are missing."""
+    for rule, checked in results.values():
+        if rule in CHECKS_OF_LOGS and rule != rules.NODE_LOGS and not checked.violations:
+            checked.missing.append(inputs.UNKNOWN_IN_GAPS)
 
 
 def _not_simulated(run: Run) -> list[str]:

@@ -5,7 +5,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path
-from typing import Literal, Self, TypeVar
+from typing import Any, Literal, Self, TypeVar
 
 import msgspec
 
@@ -31,6 +31,7 @@ E = TypeVar("E", bound=Event)
 
 Model = Literal["register", "counter", "set"]
 
+SITUATIONS_FILE = "situations.json"  # written by the lab's fault scenario
 ANY_VALUE = "any"  # as the initial value
 NO_EFFECT = "no effect: "  # prefix of the effect of a fault that did not work as planned
 
@@ -224,12 +225,20 @@ class Restart(msgspec.Struct, frozen=True):
         return cls(start.node, start.event.incarnation, start.term, start.event.last_log_index)
 
 
+class SeenViolation(msgspec.Struct, frozen=True):
+    """A violation that the check with this rule ID found while the lab ran, with the log lines that prove it."""
+
+    check: str
+    violation: Violation
+    lines: list[dict[str, Any]]
+
+
 class FaultScenario(msgspec.Struct):
     """The contents of situations.json: what the lab's fault scenario did from `begin` to `end`.
 
     `missed` explains the situations that should have occurred but did not, and `not_tested` those that cannot occur
-    with these nodes. `violations` are those that only the scenario can observe. `stopped_in` is the situation, without
-    a proof, that the lab was causing when the cluster broke.
+    with these nodes. `violations` are those that only the scenario can observe, and `seen_in_logs` those that it read
+    in the logs. `stopped_in` is the situation, without a proof, that the lab was causing when the cluster broke.
 
     `begin` and `end` are on the lab's clock, which does not follow a step of the nodes' clocks. The logs are therefore
     matched by `restarts`, and by `read_term`: the scenario read all its keys in that term. Runs of 0.4.0 lack both.
@@ -244,6 +253,7 @@ class FaultScenario(msgspec.Struct):
     stopped_in: Reached | None = None
     restarts: list[Restart] | None = None
     read_term: int = 0
+    seen_in_logs: list[SeenViolation] = []
 
 
 class Primary(msgspec.Struct, frozen=True):

@@ -14,7 +14,7 @@ from raftlab import rules
 from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.reading.gather import REPORT_FILE
 from raftlab.checker.times import with_run_times
-from raftlab.checker.verdict import Check, Coverage, NodeCoverage, Verdict, Violation, by_time
+from raftlab.checker.verdict import Check, Coverage, NodeCoverage, Verdict, Violation, by_time, missing_evidence
 from raftlab.checker.words import capitalized, clock, counted
 
 STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
@@ -58,9 +58,8 @@ def show(verdict: Verdict) -> None:
     _show_checks(verdict.checks, console)
     explain(verdict, console)
 
-    for check in verdict.checks:
-        for missing in check.missing:
-            print_wrapped(console, f"Inconclusive ({check.name}): {missing}", style=STYLES["inconclusive"])
+    for names, missing in missing_evidence(verdict):
+        print_wrapped(console, f"Inconclusive ({names}): {missing}", style=STYLES["inconclusive"])
     for not_tested in verdict.not_tested:
         print_wrapped(console, not_tested, "Not tested: ")
     if verdict.not_checked:

@@ -150,6 +150,15 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     remedies: tuple[Remedy, ...] = ()  # only if the result is inconclusive
 
 
+def missing_evidence(verdict: Verdict) -> list[tuple[str, str]]:
+    """Each sentence about missing evidence once, after the names of the checks that it concerns."""
+    names: dict[str, list[str]] = {}
+    for check in verdict.checks:
+        for sentence in check.missing:
+            names.setdefault(sentence, []).append(check.name)
+    return [(", ".join(checks), sentence) for sentence, checks in names.items()]
+
+
 def to_check(rule: Rule, checked: Checked, tested_by: tuple[str, ...] = ()) -> Check:
     """A violation fails the check. Without one, the check passes only if it checked something and lacks no evidence."""
     status: Status = "inconclusive"

@@ -21,6 +21,7 @@ HISTORY_FILE = "history-faults.jsonl"
 SLOWDOWNS = (1, 1, 2, 2, 4, 8)  # one for each attempt of a phase
 FAILOVER_NODES_MIN = 3
 STOPPED_EARLY = "The scenario stopped early:"
+UNFINISHED = "The scenario did not run to its end."
 
 
 def run(cluster: LabCluster, is_new: bool, say: Callable[[Reached], None]) -> FaultScenario:
@@ -32,18 +33,23 @@ def run(cluster: LabCluster, is_new: bool, say: Callable[[Reached], None]) -> Fa
     folder = cluster.evidence_folder
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir()
-    write_lines(folder / SITUATIONS_FILE, [FaultScenario(missed=["The scenario did not run to its end."])])
+    write_lines(folder / SITUATIONS_FILE, [FaultScenario(missed=[UNFINISHED])])
 
     cluster.prepare(Experiment(name="lab", lesson="", nodes=nodes, steps=(), expect=Expectations()), 0, folder)
     cluster.synchronize_clock()
     scenario.begin = utc(cluster.now_s())
     lab = Driver(cluster, scenario, say)
-    lab.watch.begin()
-    run_phases(lab, phases)
-    scenario.end = utc(cluster.now_s())
+    try:
+        lab.watch.begin()
+        run_phases(lab, phases)
+        scenario.end = utc(cluster.now_s())
+        (folder / HISTORY_FILE).write_text(cluster.history_since(0), encoding="utf-8")
+        write_faults(folder, cluster.faults, 0.0)
+    except BaseException:  # neither a lost connection nor Ctrl-C takes back a violation
+        seen = FaultScenario(missed=[UNFINISHED], violations=scenario.violations, seen_in_logs=scenario.seen_in_logs)
+        write_lines(folder / SITUATIONS_FILE, [seen])
+        raise
 
-    (folder / HISTORY_FILE).write_text(cluster.history_since(0), encoding="utf-8")
-    write_faults(folder, cluster.faults, 0.0)
     write_lines(folder / SITUATIONS_FILE, [scenario])
     return scenario
 

@@ -2,14 +2,14 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-from raft_zmq.events import NodeStarted, NodeStopped
+from raft_zmq.events import Event, NodeStarted, NodeStopped
 from raftlab import rules
-from raftlab.checker.check import CHECKS_OF_EVENTS
-from raftlab.checker.checks.fault_scenario import state_survives_restarts
-from raftlab.checker.facts import FaultScenario, NodeLog, Restart, Run
+from raftlab.checker.check import CHECKS_OF_LOGS
+from raftlab.checker.checks.seen_earlier import identity
+from raftlab.checker.facts import FaultScenario, NodeLog, Restart, Run, SeenViolation
 from raftlab.checker.formats.node_events import has
 from raftlab.checker.reading.gather import read_node_log
-from raftlab.checker.verdict import Violation, of
+from raftlab.checker.verdict import Violation, by_time, of
 from raftlab.checker.words import utc
 from raftlab.fault_scenario.clusters import LabCluster
 from raftlab.fault_scenario.proofs import Logs, Positions
@@ -32,14 +32,17 @@ class Watch:
         self._scenario = scenario
         self.positions: Positions = {}
         self._begin: Positions = {}
-        self._earlier_violations: list[tuple[str, tuple[str, ...]]] = []
+        self._known: set[tuple[str | int, ...]] = set()
 
     def begin(self) -> None:
-        """Set aside what the nodes have logged before the scenario."""
+        """Set aside what the nodes have logged before the scenario. A violation in it is kept, but stops nothing."""
         logs, _ = self._read()
         self._begin = self.positions
         self._scenario.restarts = []
-        self._earlier_violations = [(found.what, found.evidence) for found in self._violations(logs)]
+
+        # In an old log, rotation may have removed a restart, after which the applied index seems to have gone back.
+        earlier = self._new_violations(logs)
+        self._scenario.seen_in_logs += [seen for seen in earlier if seen.check != rules.COMMITTED_ENTRIES_STAY.id]
 
     def checked_logs(self) -> Logs:
         """The events of all nodes so far. Raises BrokenError if they show a new violation or a crash."""
@@ -47,11 +50,13 @@ class Watch:
         recent = (line for log in logs for line in log.events[self._begin[log.node] :])
         self._scenario.restarts = [Restart.of(line) for line in recent if has(line, NodeStarted)]
 
+        new = self._new_violations(logs)
+        self._scenario.seen_in_logs += new
+
         for log in logs:
             self._check_alive(log, texts[log.node])
-        for found in self._violations(logs):
-            if (found.what, found.evidence) not in self._earlier_violations:
-                raise BrokenError(found.what)
+        if new:
+            raise BrokenError(min((seen.violation for seen in new), key=by_time).what)
         return {log.node: log.events for log in logs}
 
     def _read(self) -> tuple[list[NodeLog], dict[str, str]]:
@@ -70,10 +75,19 @@ class Watch:
             self._scenario.violations.append(of(rules.FAULT_SCENARIO, crash))
             raise BrokenError(crash.what)
 
-    def _violations(self, logs: list[NodeLog]) -> list[Violation]:
+    def _new_violations(self, logs: list[NodeLog]) -> list[SeenViolation]:
+        """Copy their lines too, because Kubernetes deletes the log of a container that restarts twice."""
         run = Run(logs=logs, fault_scenario=self._scenario)
-        results = (check(run) for check in (state_survives_restarts, *CHECKS_OF_EVENTS.values()))
-        return [found for checked in filter(None, results) for found in checked.violations]
+        new = []
+        for rule, check in CHECKS_OF_LOGS.items():
+            checked = check(run)
+            for found in checked.violations if checked else ():
+                if identity(rule.id, found) not in self._known:
+                    lines = [line.raw for line in run.of(Event) if line.place in found.evidence]
+                    new.append(SeenViolation(rule.id, found, lines))
+
+        self._known.update(identity(seen.check, seen.violation) for seen in new)
+        return new
 
 
 def _parse(node: str, text: str) -> NodeLog:

@@ -12,6 +12,7 @@ from raftlab.checker.times import to_utc, utc_offset_s
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import counted
 
+UNKNOWN_IN_GAPS = "It is unknown what the nodes did where their logs are incomplete."
 _QUOTE_LENGTH_MAX = 400  # enough for an error with its fix
 
 
@@ -19,12 +20,7 @@ def node_logs(run: Run) -> Checked:
     """Find missing logs, and events that are missing or invalid."""
     missing = [run.manifest.diagnosis.summary] if run.manifest and run.manifest.diagnosis else []
     missing += run.period.problems if run.period else []
-    missing += [problem for log in run.logs if _is_needed(run, log.node) for problem in _problems(log)]
-    missing += _gaps(run)
-    present = {log.node for log in run.logs}
-    for node, place in sorted(members(run).items()):
-        if node not in present:
-            missing.append(f"{node}.log is missing, although {place} lists {node} as a member.")
+    missing += lost_lines(run)
 
     processes = {(line.node, line.process) for line in run.of(Event)}
     counts = {"node": len(run.logs), "process run": len(processes), "line": sum(log.lines for log in run.logs)}
@@ -34,6 +30,18 @@ def node_logs(run: Run) -> Checked:
         others = counted(len(other_lines), "line is not an event", "lines are not events")
         detail += f"; {others}, the first at {other_lines[0]}"
     return Checked(len(run.logs), detail, missing=missing)
+
+
+def lost_lines(run: Run) -> list[str]:
+    """Describe each part of a node's log that the checks need and cannot read."""
+    lost = [problem for log in run.logs if _is_needed(run, log.node) for problem in _problems(log)]
+    lost += _gaps(run)
+
+    present = {log.node for log in run.logs}
+    for node, place in sorted(members(run).items()):
+        if node not in present:
+            lost.append(f"{node}.log is missing, although {place} lists {node} as a member.")
+    return lost
 
 
 def simulator(run: Run) -> Checked | None:

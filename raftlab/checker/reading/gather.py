@@ -11,6 +11,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.events import Message, NodeStarted, StorageRepaired, name_of
 from raft_zmq.text_file import read_text
 from raftlab.checker.explaining.fault_words import between_responses
+from raftlab.checker.facts import SITUATIONS_FILE as SITUATIONS_FILE
 from raftlab.checker.facts import Expectation, Fault, FaultScenario, NodeLog, Primary, Promises, Run, Simulated
 from raftlab.checker.formats.evidence_file import Manifest, read_manifest
 from raftlab.checker.formats.lines import TextLine, event_time, json_object, matching, read_lines, text_problem
@@ -33,8 +34,7 @@ PRIMARY_FILE = "primary.json"  # only for a server with a primary
 PROMISES_FILE = "promises.json"  # only for a server that guarantees less than linearizability
 EXPERIMENT_FILE = "experiment.json"
 EXPECTATIONS_FILE = "expectations.jsonl"
-SITUATIONS_FILE = "situations.json"  # written by the lab's fault scenario
-FAULTS_FOLDER = "faults"  # holds the files of that scenario until the logs are collected
+FAULTS_FOLDER = "faults"  # holds the files of the fault scenario until the logs are collected
 REPEAT_FILE = "repeat.txt"  # the command that produced the run and can repeat it
 SIMULATOR_FILE = "simulator.json"  # only simulated runs have this file and the next one
 MESSAGES_FILE = "messages.jsonl"

@@ -17,6 +17,7 @@ from raft_zmq.wire.client_messages import DISK_FAULTS, NETWORK_FAULTS, PROCESS_F
 from raftlab.checker.command import check_folder
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import unix_s
+from raftlab.checker.verdict import missing_evidence
 from raftlab.checker.words import counted, listed
 from raftlab.experiments import run_folder
 from raftlab.experiments.judging.expectations import Evidence
@@ -219,7 +220,7 @@ class RaftNodes(LivePlatform):
             installs=[Install(unix_s(line), line.node) for line in run.of(SnapshotInstalled)],
             voters=self._voters,
             violations=verdict.violations,
-            missing=[f"{check.name}: {what}" for check in verdict.checks for what in check.missing],
+            missing=[f"{names}: {what}" for names, what in missing_evidence(verdict)],
             rules_checked_on=f"{sum(log.lines for log in run.logs):,} log lines from {len(run.logs)} nodes",
         )
 

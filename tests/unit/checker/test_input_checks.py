@@ -2,6 +2,7 @@
 
 import pytest
 
+from raftlab.checker.check import check_run
 from raftlab.checker.checks.clients import scenario
 from raftlab.checker.checks.inputs import expectations, members, node_logs, simulator
 from raftlab.checker.facts import Expectation, Histories, Run, Simulated
@@ -9,7 +10,7 @@ from raftlab.checker.findings import NodeCrashed
 from raftlab.checker.formats.evidence_file import MANIFEST_FILE, Diagnosis, Manifest, Period
 from raftlab.checker.reading.gather import read_node_log
 from raftlab.checker.words import utc
-from tests.unit.checker.logged import applies, event, follows, log, logs, started
+from tests.unit.checker.logged import applies, event, follows, leads, log, logs, started, votes
 from tests.unit.experiments.operations import put
 
 
@@ -147,3 +148,18 @@ def test_client_scenario_without_a_result_has_checked_nothing(lines):
 
 def test_log_of_a_workload_is_no_client_scenario():
     assert scenario(Run(client=["300 operations"])) is None
+
+
+@pytest.mark.parametrize(
+    ("log_of_b", "status"),
+    [
+        ([started(), votes(1, "a")], "pass"),
+        ([votes(1, "a")], "inconclusive"),
+        ([started(), event("log_lines_dropped", 0, lines=3), votes(1, "a")], "inconclusive"),
+        ([votes(1, "a"), votes(1, "c")], "fail"),
+    ],
+)
+def test_rule_does_not_pass_on_a_log_that_may_have_lost_its_violation(log_of_b, status):
+    verdict = check_run(logs(a=[started(), leads(1)], b=log_of_b))
+    check = next(check for check in verdict.checks if check.name == "One vote per term")
+    assert (check.status, bool(check.missing)) == (status, status == "inconclusive")

@@ -10,12 +10,15 @@ import pytest
 from click.testing import CliRunner, Result
 
 from raftlab.checker import printed_verdict
+from raftlab.checker.check import CHECKS_OF_EVENTS
 from raftlab.checker.command import check_folder, verify
 from raftlab.checker.verdict import Violation, of
 from raftlab.rules import LEADER_COMMITS_ITS_OWN_TERM, RULES
 from tests.released import extract
 from tests.unit.histories import operation
 from tests.unit.verify_samples import Sample
+
+NEED_THE_LOGS = {rule.title for rule in CHECKS_OF_EVENTS}
 
 
 def run(folder: Path) -> Result:
@@ -86,7 +89,7 @@ def test_log_with_dropped_lines_is_inconclusive(tmp_path: Path) -> None:
     lines = sample.logs["raft-1"]
     lines.insert(-2, {**lines[-3], "event": "log_lines_dropped", "lines": 12})
     assert "dropped 12 lines" in unwrapped(run(sample.write(tmp_path)).output)
-    assert not_passed(tmp_path) == {"Node logs": "inconclusive"}
+    assert not_passed(tmp_path) == dict.fromkeys(NEED_THE_LOGS, "inconclusive")
 
 
 def cut_leader_log(sample: Sample) -> None:
@@ -290,23 +293,23 @@ def test_history_that_ends_before_an_election_is_inconclusive(tmp_path: Path) ->
 
 
 @pytest.mark.parametrize(
-    ("manipulate", "check", "message"),
+    ("manipulate", "checks", "message"),
     [  # Kubernetes keeps only the end of a long log
         (
             lambda sample: sample.logs["raft-1"].pop(0),
-            "Node logs",
+            NEED_THE_LOGS,
             "raft-1.log does not begin with a node_started event",
         ),
-        (lambda sample: sample.logs.pop("raft-2"), "Node logs", "raft-2.log is missing"),
-        (lambda sample: sample.logs.update({"raft-2": sample.logs["raft-1"]}), "Node logs", "raft-2.log is missing"),
-        (lambda sample: sample.change("raft-2", "became_follower", {}, leader_id=5), "Node logs", "`$.leader_id`"),
-        (lambda sample: setattr(sample, "client_log", "Step 1"), "Client scenario", "the scenario had not finished"),
+        (lambda sample: sample.logs.pop("raft-2"), NEED_THE_LOGS, "raft-2.log is missing"),
+        (lambda sample: sample.logs.update({"raft-2": sample.logs["raft-1"]}), NEED_THE_LOGS, "raft-2.log is missing"),
+        (lambda sample: sample.change("raft-2", "became_follower", {}, leader_id=5), NEED_THE_LOGS, "`$.leader_id`"),
+        (lambda sample: setattr(sample, "client_log", "Step 1"), {"Client scenario"}, "the scenario had not finished"),
     ],
 )
-def test_unusable_log_is_inconclusive(tmp_path, manipulate, check, message):
+def test_unusable_log_is_inconclusive(tmp_path, manipulate, checks, message):
     sample = Sample()
     manipulate(sample)
-    assert_inconclusive(sample.write(tmp_path), {check}, message)
+    assert_inconclusive(sample.write(tmp_path), checks, message)
 
 
 def test_lines_without_events_are_counted(tmp_path: Path) -> None:

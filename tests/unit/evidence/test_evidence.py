@@ -6,6 +6,7 @@ import pytest
 from raft_zmq.errors import SettingsError
 from raftlab.checker import printed_verdict
 from raftlab.checker.check import check_run
+from raftlab.checker.checks.inputs import UNKNOWN_IN_GAPS
 from raftlab.checker.formats.evidence_file import Observation, Period, read_manifest
 from raftlab.checker.reading.gather import gather
 from raftlab.evidence.probe import Probe
@@ -27,7 +28,7 @@ def release(tmp_path, monkeypatch):
 
 def missing(verdict):
     assert verdict.result == "inconclusive"
-    return [text for check in verdict.checks for text in check.missing]
+    return [text for check in verdict.checks for text in check.missing if text != UNKNOWN_IN_GAPS]
 
 
 def test_release_with_any_name_passes(release):

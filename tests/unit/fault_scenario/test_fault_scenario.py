@@ -214,7 +214,8 @@ def run_with(restart):
     applied = event(3, "applied", index=9, entry_term=2, digest="00")
     reached = Reached("power failure", "proof", (rules.STATE_SURVIVES_RESTARTS.id,))
     return Run(
-        logs=[log("n1", started(1), vote, applied, restart)],
+        repeat="make lab",
+        logs=[log("n1", started(1, last_log_index=0), vote, applied, restart)],
         faults=[Fault(ts=utc(11), end_ts=utc(13), action="power_failure", nodes=("n1",))],
         fault_scenario=FaultScenario(begin=utc(10), end=utc(20), reached=[reached], not_tested=["Pods."]),
     )
