@@ -1,7 +1,9 @@
 """Lay out events for a terminal: time, then a column for each node."""
 
 import contextlib
+import math
 import os
+import re
 import shutil
 import sys
 import textwrap
@@ -12,14 +14,18 @@ from typing import Any
 import click
 
 from raft_zmq.sentences import sentence as describe_event
+from raftlab.checker.times import seconds, to_unix_s, with_run_times
 from raftlab.checker.words import clock
 
 Event = Mapping[str, Any]  # a log line; its `node` is "" if it is about the whole cluster
 
 PLAIN_WIDTH = 160  # used if there is no terminal and COLUMNS is unset
 TIME_WIDTH = 12
+SECONDS_WIDTH = 9
 GAP = 2
+HEADER_ROWS_MIN = 10  # faults come in bursts, and a header this close is still in sight
 COLUMN_WIDTH_MIN = 20  # below this width, each row is prefixed with its node's name instead
+_TRAILING_SPACE = re.compile(r" +(?=(?:\x1b\[[\d;]*m| )*$)")  # also between the codes for colors
 
 STYLES: dict[str, dict[str, Any]] = {
     "became_leader": {"fg": "green", "bold": True},
@@ -39,11 +45,16 @@ STYLES: dict[str, dict[str, Any]] = {
 
 
 class Columns:
-    """Formats events as one column per node. If the columns do not fit, each row starts with its node's name."""
+    """Formats events as one column per node. If the columns do not fit, each row starts with its node's name.
 
-    def __init__(self, nodes: Sequence[str], width: int) -> None:
+    With `zero_s`, times are seconds since this Unix time, as in the report.
+    """
+
+    def __init__(self, nodes: Sequence[str], width: int, zero_s: float | None = None) -> None:
         self.nodes = list(nodes)
-        space = width - TIME_WIDTH
+        self.zero_s = zero_s
+        self.time = TIME_WIDTH if zero_s is None else SECONDS_WIDTH
+        space = width - self.time
         self.name = max(map(len, self.nodes), default=0)
         self.column = space // max(1, len(self.nodes)) - GAP
         self.has_columns = self.column >= COLUMN_WIDTH_MIN
@@ -53,13 +64,20 @@ class Columns:
 
     def header(self) -> str:
         names = self.nodes if self.has_columns else ["node"]
-        return click.style(self._line("time (UTC)", [name.ljust(self.column) for name in names]), bold=True)
+        time = "time (UTC)" if self.zero_s is None else "time"
+        return self._line(time, [click.style(name.ljust(self.column), bold=True) for name in names])
+
+    def heading(self, situation: Event) -> Iterator[str]:
+        width = self.time + GAP + self.whole
+        for line in textwrap.wrap(f"== {situation['text']}", width):
+            yield click.style(f"{line} ".ljust(width, "=")[:width], bold=True)
+        yield from textwrap.wrap(situation["about"].strip(), width)
 
     def rows(self, events: Iterable[Event]) -> Iterator[str]:
         for event in events:
             node, text = str(event["node"]), sentence(event)
             if not node:
-                cells = [(text, self.whole)]
+                cells = [(with_run_times(text, event["ts"], self._run_time_s(event)), self.whole)]
             elif self.has_columns:
                 cells = [(text if name == node else "", self.column) for name in self.nodes]
             else:
@@ -69,24 +87,54 @@ class Columns:
     def _block(self, event: Event, cells: Sequence[tuple[str, int]]) -> Iterator[str]:
         """Wrap each text in its column."""
         style = STYLES.get(str(event["event"]), {})
-        wrapped = [textwrap.wrap(text, width) for text, width in cells]
+        wrapped = [_wrap(text, width) for text, width in cells]
+        at_s = self._run_time_s(event)
+        time = clock(str(event["ts"])) if at_s is None else seconds(at_s)
         for number, texts in enumerate(zip_longest(*wrapped, fillvalue="")):
             parts = [click.style(text.ljust(width), **style) for text, (_, width) in zip(texts, cells, strict=True)]
-            yield self._line("" if number else clock(str(event["ts"])), parts)
+            yield self._line("" if number else time, parts)
+
+    def _run_time_s(self, event: Event) -> float | None:
+        return None if self.zero_s is None else to_unix_s(event["ts"]) - self.zero_s
 
     def _line(self, time: str, parts: Sequence[str]) -> str:
-        return (" " * GAP).join([click.style(time.ljust(TIME_WIDTH), dim=True), *parts])
+        line = (" " * GAP).join([click.style(time.ljust(self.time), dim=True), *parts])
+        return _TRAILING_SPACE.sub("", line)
+
+
+def _wrap(text: str, width: int) -> list[str]:
+    """Keep a node's name, and a time with its unit, on one line."""
+    glued = re.sub(r"(?<=\d) (?=s\b)", "\N{NO-BREAK SPACE}", text)
+    return [line.replace("\N{NO-BREAK SPACE}", " ") for line in textwrap.wrap(glued, width, break_on_hyphens=False)]
 
 
 def show(nodes: Sequence[str], events: Iterable[Event]) -> None:
-    """Print the events. On a terminal, repeat the header once per screen."""
+    for line in lines(nodes, events):
+        click.echo(line)
+
+
+def lines(nodes: Sequence[str], events: Iterable[Event], zero_s: float | None = None) -> Iterator[str]:
+    """Repeat the header at each situation and fault, and on a terminal at least once per screen."""
     size = _terminal_size()
-    columns = Columns(nodes, size.columns)
-    page = max(5, size.lines - 1) if sys.stdout.isatty() else 0
-    for number, row in enumerate(columns.rows(events)):
-        if number == 0 or (page and number % page == 0):
-            click.echo(columns.header())
-        click.echo(row.rstrip())
+    columns = Columns(nodes, size.columns, zero_s)
+    page = max(5, size.lines - 2) if sys.stdout.isatty() else math.inf
+
+    rows = math.inf  # since the last header
+    for number, event in enumerate(events):
+        if event["event"] == "situation":
+            if number:
+                yield ""
+            yield from columns.heading(event)
+            rows = math.inf
+            continue
+
+        block = list(columns.rows([event]))
+        is_due = rows + len(block) > page or (event["event"] == "fault" and rows >= HEADER_ROWS_MIN)
+        if is_due or rows == math.inf:
+            yield columns.header()
+            rows = 0
+        yield from block
+        rows += len(block)
 
 
 def _terminal_size() -> os.terminal_size:

@@ -16,7 +16,7 @@ from raftlab.checker.formats.saved_logs import oldest_first, split_into_runs
 from raftlab.checker.formats.timestamps import in_utc
 from raftlab.checker.reading.gather import OUTPUT, node_files, read_faults, read_output
 from raftlab.checker.words import in_order
-from raftlab.remote.kubernetes.pod_logs import stream_command
+from raftlab.remote.kubernetes.pod_logs import read_runs, stream_command
 from raftlab.remote.kubernetes.pods import find_nodes, node_pods
 from raftlab.remote.kubernetes.release import Release
 
@@ -95,10 +95,25 @@ def file_commands(folder: Path) -> dict[str, Sequence[str]]:
 
 
 def pod_commands(release: Release) -> dict[str, Sequence[str]]:
-    """Commands for the pods that run nodes. Raises SettingsError unless there is exactly one release."""
+    """Commands for the pods that run nodes."""
+    return {name: stream_command(release, name, ["raft"], only_new=False) for name in _pod_names(release)}
+
+
+def save_pod_logs(release: Release, folder: Path) -> list[str]:
+    """Write a file for each pod that runs a node. Returns a sentence for each current log that cannot be read."""
+    problems = []
+    for name in _pod_names(release):
+        runs = read_runs(release, name, "raft")
+        (folder / f"{name}.log").write_text("\n".join(run.text for run in runs), encoding="utf-8")
+        if runs[-1].error:
+            problems.append(f"Cannot read the log of {name}: {runs[-1].error}")
+    return problems
+
+
+def _pod_names(release: Release) -> list[str]:
+    """Raises SettingsError unless there is exactly one release."""
     find_nodes(release)
-    names = in_order(pod["metadata"]["name"] for pod in node_pods(release))
-    return {name: stream_command(release, name, ["raft"], only_new=False) for name in names}
+    return in_order(pod["metadata"]["name"] for pod in node_pods(release))
 
 
 def time_of(event: Event) -> str:

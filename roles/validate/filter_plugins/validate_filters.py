@@ -1,5 +1,6 @@
 """The filters for the end of a run that has passed: its verdict, and what the user can do next."""
 
+import json
 import re
 import shlex
 from collections.abc import Callable, Iterator, Mapping
@@ -10,6 +11,7 @@ Lab = Mapping[str, Any]  # `validate_lab` in tasks/main.yml
 Step = tuple[str, str]  # the label and the command
 
 LABEL_COLUMNS = 18
+FAILOVER = "writes at an isolated leader"  # a situation in raftlab/fault_scenario/situations.py
 # In the output of `raftlab verify`, with the indented lines that continue them
 LIMITS_AND_VERDICT = re.compile(r"^(?:Not tested: |Not checked, |Warning: |VERDICT: ).*(?:\n .*)*", re.MULTILINE)
 
@@ -29,7 +31,7 @@ def _steps(lab: Lab) -> Iterator[Step]:
     yield "Open the report", lab["report_file"]
     if lab["path_command"]:
         yield "Get the commands", lab["path_command"]
-    yield "Read the logs", f"raftlab log {shlex.quote(str(Path(lab['report_file']).parent))}"
+    yield "Read the logs", _log_command(lab)
 
     if lab["context"]:
         yield from _steps_on_kubernetes(lab)
@@ -39,6 +41,18 @@ def _steps(lab: Lab) -> Iterator[Step]:
         yield "Start the nodes", "raftctl local up --dir build/local"
 
     yield "Remove the lab", lab["destroy_command"]
+
+
+def _log_command(lab: Lab) -> str:
+    """One failover fits on two screens, and the output ends with a list of the other situations."""
+    file = Path(lab["folder"], "situations.json")
+    reached = json.loads(file.read_text(encoding="utf-8"))["reached"] if file.exists() else []
+    titles = [situation["title"] for situation in reached if situation.get("begin")]
+
+    command = f"raftlab log {shlex.quote(str(Path(lab['report_file']).parent))}"
+    if titles:
+        command += f" -s {titles.index(FAILOVER) + 1 if FAILOVER in titles else 1}"
+    return f"{command} --elections"
 
 
 def _steps_on_kubernetes(lab: Lab) -> Iterator[Step]:

@@ -14,6 +14,7 @@
       namespace: "{{ validate_namespace }}"
       release: "{{ validate_release }}"
       nodes_run: "{{ validate_nodes_run | bool }}"
+      folder: "{{ validate_dir }}"
       report_file: "{{ validate_report_file }}"
       path_command: "{{ validate_path_command }}"
       destroy_command: "{{ validate_destroy_command }}"

@@ -58,7 +58,7 @@ def test_folder_of_a_run(tmp_path: Path) -> None:
     shown = CliRunner().invoke(log, [str(tmp_path)])
     assert shown.exit_code == 0, shown.output
     assert shown.output.split()[:5] == ["time", "(UTC)", "raft-0", "raft-1", "raft-2"]
-    assert "12:00:04.000  raft-0 was killed at 12:00:04.000." in shown.output
+    assert "12:00:04.000  Fault: raft-0 was killed at 12:00:04.000." in shown.output
     assert "was killed or crashed" in shown.output
 
 
@@ -119,7 +119,7 @@ def test_follow_shows_all_pods(install_kubectl: Callable[[str], None]) -> None:
 @pytest.mark.parametrize(
     ("arguments", "problem"),
     [
-        ([], "Specify a run directory, or use --follow"),
+        ([], "Specify a run directory, or --namespace"),
         (["."], "contains no node events"),
     ],
 )
