@@ -1,4 +1,5 @@
-"""An HTML report for a run: the verdict, and a timeline of faults, nodes and client operations.
+"""An HTML report for a run: the verdict, a short story for each situation, and a timeline of the whole run.
 
-`timeline.py` puts the logs and histories on one time axis. The scripts in `page/` draw it on a canvas.
+`timeline.py` puts the logs and histories on one time axis. `situations.py` tells parts of it as stories, and the
+scripts in `page/` draw all of it on a canvas.
 """

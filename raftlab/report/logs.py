@@ -1,11 +1,11 @@
-"""The nodes' Raft logs at a violation, side by side and aligned by index."""
+"""The nodes' Raft logs, aligned by index as in Figure 7."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from raftlab.checker.facts import RaftLog
 
-COLUMNS = 16
+COLUMNS = 12
 
 
 class Cell(NamedTuple):
@@ -14,19 +14,30 @@ class Cell(NamedTuple):
     term: int | None
     command: str
     is_committed: bool
+    is_deleted: bool = False  # by the time of the next table
 
 
 UNKNOWN = Cell(None, "", is_committed=False)
 
 
-class Table(NamedTuple):
-    """One row per node. A cell is None where the node is known to have no entry."""
+class Row(NamedTuple):
+    """A node's log. A cell is None where the node is known to have no entry."""
 
-    indexes: Sequence[int]
-    rows: list[tuple[RaftLog, list[Cell | None]]]
-    # Set only if the table is built from log events, in which case indexes are skipped and cells can be UNKNOWN.
-    rule: str = ""  # the violated one
-    later_s: Mapping[str, float] = {}  # by node: how long after the violation its row applies
+    node: str
+    state: str
+    cells: list[Cell | None]
+
+
+class Table(NamedTuple):
+    """Each column is a range of indexes whose cells are alike. Indexes between two columns are left out."""
+
+    title: str
+    columns: Sequence[range]
+    rows: list[Row]
+
+
+def describe_state(role: str, term: int) -> str:
+    return f"{role.replace('_', '-')}, term {term}" if term else role
 
 
 def side_by_side(logs: Sequence[RaftLog]) -> Table | None:
@@ -39,8 +50,10 @@ def side_by_side(logs: Sequence[RaftLog]) -> Table | None:
     middle = next(conflicts, max(log.commit_index for log in logs))
     first = max(known[0], min(middle - COLUMNS // 2, known[-1] - COLUMNS + 1))
     indexes = range(first, min(first + COLUMNS, known[-1] + 1))
-    rows = [
-        (log, [Cell(*own[index], index <= log.commit_index) if index in own else None for index in indexes])
-        for log, own in zip(logs, entries, strict=True)
-    ]
-    return Table(indexes, rows)
+
+    rows = []
+    for log, own in zip(logs, entries, strict=True):
+        cells = [Cell(*own[index], index <= log.commit_index) if index in own else None for index in indexes]
+        ends = f", log ends at {max(own)}" if own and max(own) < first else ""
+        rows.append(Row(log.node, describe_state(log.role, log.term) + ends, cells))
+    return Table("Logs at the violation", [range(index, index + 1) for index in indexes], rows)

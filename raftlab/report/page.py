@@ -1,4 +1,4 @@
-"""Assemble the report: the verdict and tables as HTML, and the timeline as data plus the scripts that draw it.
+"""Assemble the report: the verdict, stories and tables as HTML, and the timeline as data plus the scripts that draw it.
 
 The report is self-contained, because it is often read offline on another machine.
 """
@@ -16,9 +16,9 @@ from raftlab.checker.facts import Run
 from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.reading.gather import REPORT_FILE
 from raftlab.checker.times import seconds, to_unix_s, with_run_times
-from raftlab.checker.verdict import Verdict
+from raftlab.checker.verdict import Verdict, Violation
 from raftlab.checker.words import capitalized, clock, counted, utc
-from raftlab.report import experiment, failovers, foreign, latency, logs, reported_logs, situations, violations
+from raftlab.report import experiment, failovers, foreign, latency, situations, violations
 from raftlab.report.deployment import describe_deployment
 from raftlab.report.timeline import begin_s, build_timeline
 from raftlab.rules import ACKNOWLEDGED_WRITES
@@ -43,26 +43,26 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
     tried = experiment.read(folder)
     faults_begin = run.fault_scenario.begin if run.fault_scenario else ""  # the logs may begin in an earlier run
     timeline = build_timeline(folder, run, verdict, tried.zero_ts or faults_begin)
+    lesson = tried.lesson if run.logs else ""  # another server need not work as Raft does
     gaps = [gap for node in verdict.coverage.nodes for gap in node.gaps]
     zero_s = begin_s(verdict) + timeline.zero
     script = join_scripts()
-    simulated_logs = logs.side_by_side(run.simulated.logs if run.simulated else ())
     return fill(
         SOURCES / "page.html",
         title=folder.resolve().name,
         tried=tried,
         deployment=describe_deployment(folder, run),
         fault_rows=failovers.rows_of(run, zero_s, gaps),
-        stories=situations.stories_of(run, verdict, zero_s),
+        stories=situations.stories_of(run, verdict, timeline, lesson),
         scenario=run.fault_scenario,
         safety_tests=run.safety_tests,
         verdict=verdict,
-        raft_logs=simulated_logs or reported_logs.at_first_violation(run, verdict.violations),
-        headline=headline(verdict, counts_losses=run.primary is not None),
+        headline=headline(
+            verdict, counts_losses=run.primary is not None, first=violations.first_violation(run, verdict)
+        ),
         leads=foreign.leads(run) if run.outputs or run.has_only_history else "",
         broken=violations.broken_rules(run, verdict),
         timeline=timeline,
-        seconds=lambda at: seconds(at - timeline.zero),
         run_time=lambda ts: seconds(to_unix_s(ts) - zero_s),
         data=msgspec.json.encode(timeline, enc_hook=str)
         .decode()
@@ -92,6 +92,7 @@ def fill(template: Path, **values: object) -> str:
         lstrip_blocks=True,
     )
     environment.filters["code"] = _with_code
+    environment.filters["seconds"] = seconds
     return environment.get_template(template.name).render(**values)
 
 
@@ -107,14 +108,17 @@ def join_scripts() -> str:
     return "".join(_IMPORT_OR_EXPORT.sub("", (SOURCES / f"{name}.js").read_text(encoding="utf-8")) for name in SCRIPTS)
 
 
-def headline(verdict: Verdict, counts_losses: bool = False) -> str:
-    """The verdict in one sentence. With `counts_losses`, it states how many writes the database lost."""
+def headline(verdict: Verdict, counts_losses: bool = False, first: Violation | None = None) -> str:
+    """The verdict in one sentence, which names the `first` violation.
+
+    With `counts_losses`, it states how many writes the database lost.
+    """
     count = len(verdict.checks)
     writes = next((check for check in verdict.checks if check.rule_id == ACKNOWLEDGED_WRITES.id), None)
     if counts_losses and writes and (writes.status == "fail" or verdict.result == "passed"):
         return f"{writes.detail}."
     if verdict.violations:
-        first = verdict.violations[0]
+        first = first or verdict.violations[0]
         others = len({violation.rule for violation in verdict.violations}) - 1
         more = f" {counted(others, 'other check')} failed too." if others else ""
         section = f" ({first.section})" if "§" in first.section else ""

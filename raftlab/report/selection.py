@@ -23,12 +23,6 @@ def choose(
     drawn = dict.fromkeys(range(0, len(operations), every), True)
     for place in _around(operations, explanations):
         drawn.setdefault(place, False)
-    following: dict[str | int, int] = {}  # by client: the next operation, which ends the bar of an unanswered one
-    for place in range(len(operations) - 1, -1, -1):
-        one = operations[place]
-        if place in drawn and one.return_ is None and one.client in following:
-            drawn.setdefault(following[one.client], False)
-        following[one.client] = place
     return [(operations[place], drawn[place]) for place in sorted(drawn)], every
 
 

@@ -25,6 +25,7 @@ from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, NodeLog
 from raftlab.checker.formats.node_events import Line
 from raftlab.checker.times import to_unix_s, unix_s
+from raftlab.checker.verdict import Gap, Verdict
 
 TOLERANCE_S = 0.1  # a process may log its last line shortly after the recorded start of the fault that kills it
 
@@ -32,8 +33,8 @@ TOLERANCE_S = 0.1  # a process may log its last line shortly after the recorded 
 class NodeState(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
     """A node's state from `at`, in seconds since the start of the run.
 
-    `role` is follower, pre_candidate, candidate, leader, stopped or down. `applied` is a lower bound, because nodes
-    log only some indexes.
+    `role` is follower, pre_candidate, candidate, leader, stopped, down, or unknown in a gap of the log. `applied` is a
+    lower bound, because nodes log only some indexes.
     """
 
     at: float = 0.0
@@ -44,23 +45,37 @@ class NodeState(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
     applied: int = 0
 
 
-def states_of(log: NodeLog, faults: Sequence[Fault], begin_s: float) -> list[NodeState]:
+def gaps_of(verdict: Verdict, node: str) -> list[Gap]:
+    return [gap for covered in verdict.coverage.nodes if covered.node == node for gap in covered.gaps]
+
+
+def states_of(log: NodeLog, faults: Sequence[Fault], begin_s: float, gaps: Sequence[Gap] = ()) -> list[NodeState]:
     kills = [fault for fault in faults if action_named(fault.action).ends_process and log.node in fault.nodes]
     ends = [to_unix_s(fault.ts) - begin_s for fault in kills]
-    states = [NodeState()]
-    started = -math.inf
     lines = [*log.earlier_events, *log.events]  # a role may date from before the period that is judged
+    known_until = min((gap.begin for gap in gaps if not gap.end), default="later")  # a word sorts after every timestamp
+    lines = [line for line in lines if line.ts <= known_until]
+
+    states = []
+    if any(not gap.begin for gap in gaps) or (gaps and not lines):
+        states.append(NodeState(at=min(0.0, unix_s(lines[0]) - begin_s) if lines else 0.0, role="unknown"))
+    started = -math.inf
     for line, following in zip_longest(lines, lines[1:]):
-        states.append(_next(states[-1], log.node, line, unix_s(line) - begin_s))
+        states.append(_next(states[-1] if states else NodeState(), log.node, line, unix_s(line) - begin_s))
+        if any(line.ts <= gap.begin < (following.ts if following else "later") for gap in gaps):
+            states.append(NodeState(at=states[-1].at, role="unknown"))
+            started = unix_s(following) - begin_s if following else math.inf
+            continue
         if following and following.process == line.process:
             continue
+
         last, until = states[-1], unix_s(following) - begin_s if following else math.inf
         earliest = started if following else last.at - TOLERANCE_S  # a restart proves that the process had ended
         killed = [at for at in ends if earliest <= at < until]
         started = until
         if killed and last.role != "stopped":
             states.append(msgspec.structs.replace(last, at=max(killed[0], last.at), role="down", leader=""))
-    return states[1:]
+    return states
 
 
 def _next(state: NodeState, node: str, line: Line[Event], at: float) -> NodeState:
@@ -72,6 +87,8 @@ def _next(state: NodeState, node: str, line: Line[Event], at: float) -> NodeStat
             changes = {"role": "follower", "leader": leader}
         case LeaderElected(leader_id=leader):
             changes = {"leader": leader}
+            if state.role == "unknown":
+                changes["role"] = "leader" if leader == node else "follower"
         case BecamePreCandidate():
             changes = {"role": "pre_candidate", "leader": ""}
         case BecameCandidate():

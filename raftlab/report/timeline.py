@@ -13,6 +13,7 @@ import msgspec
 
 from raft_zmq.events import Applied
 from raft_zmq.sentences import HEAD, sentence
+from raftlab.actions import action_named
 from raftlab.checker.explaining.client_words import describe, successive_clients
 from raftlab.checker.explaining.fault_words import describe as describe_fault
 from raftlab.checker.explaining.fault_words import faults_of
@@ -24,7 +25,8 @@ from raftlab.checker.words import in_order
 from raftlab.history import Operation
 from raftlab.report import foreign
 from raftlab.report.selection import choose
-from raftlab.report.states import NodeState, states_of
+from raftlab.report.states import NodeState, gaps_of, states_of
+from raftlab.report.violations import broken_rules
 
 
 class Event(msgspec.Struct, array_like=True):
@@ -37,6 +39,7 @@ class Event(msgspec.Struct, array_like=True):
     text: str
     fields: dict[str, Any]
     is_evidence: bool  # of a violation
+    place: str = ""  # file and line number
 
 
 class Period(msgspec.Struct):
@@ -46,6 +49,7 @@ class Period(msgspec.Struct):
     end: float
     action: str
     nodes: tuple[str, ...]
+    label: str
     text: str
 
 
@@ -54,6 +58,9 @@ class Lane(msgspec.Struct):
 
     name: str
     states: list[NodeState]
+
+    def state_at(self, at: float) -> NodeState:
+        return next((state for state in reversed(self.states) if state.at <= at), NodeState(role="unknown"))
 
 
 class Moment(msgspec.Struct):
@@ -82,6 +89,7 @@ class Timeline(msgspec.Struct, kw_only=True):
     events: list[Event]
     faults: list[Period]
     violations: list[Moment]
+    first_violation: int | None  # the one that the report opens on
     clients: list[str]  # the first client in each row of operations
     keys: list[str]
     operations: list[tuple[float, float | None, int, int, str, str, str, bool]]  # see _operation
@@ -107,7 +115,7 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
     if run.outputs:
         lanes = [Lane(name, foreign.states_of(run, name, begin)) for name in run.outputs]
     else:
-        lanes = [Lane(log.node, states_of(log, faults, begin)) for log in run.logs]
+        lanes = [Lane(log.node, states_of(log, faults, begin, gaps_of(verdict, log.node))) for log in run.logs]
     nodes = [lane.name for lane in lanes]
     events = [*_events(run.logs, begin, evidence), *_unlogged(verdict.violations, violations, nodes)]
     events += _output(run, faults, violations, begin, nodes)
@@ -123,6 +131,7 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
         events=sorted(events, key=lambda event: event.at),
         faults=[_period(fault, begin, zero, end) for fault in faults],
         violations=violations,
+        first_violation=broken_rules(run, verdict).causes[0].first if violations else None,
         clients=[names[0] for names in client_rows],
         keys=list(keys),
         operations=[
@@ -135,6 +144,17 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
     )
 
 
+def fault_label(fault: Fault) -> str:
+    """A few words, such as "partition raft-1 from raft-2"."""
+    label = f"{fault.action.replace('_', ' ')} {', '.join(fault.nodes)}".strip()
+    if not action_named(fault.action).cuts_links:
+        return label
+
+    peers = f" from {', '.join(fault.peers)}" if fault.peers else ""
+    one_way = {"to": " (incoming)", "from": " (outgoing)"}
+    return label + peers + one_way.get(fault.direction, "")
+
+
 def begin_s(verdict: Verdict) -> float:
     """The Unix time at which the time axis starts."""
     first_ts = verdict.coverage.begin or verdict.coverage.clients_begin
@@ -142,13 +162,13 @@ def begin_s(verdict: Verdict) -> float:
 
 
 def _events(logs: Sequence[NodeLog], begin: float, evidence: set[str]) -> Iterator[Event]:
-    """Yield all events except `applied`, which is covered by the states."""
+    """Yield all events except `applied`, which the states cover unless it is evidence."""
     for number, log in enumerate(logs):
         for line in log.events:
-            if not isinstance(line.event, Applied):
+            if line.place in evidence or not isinstance(line.event, Applied):
                 fields = {name: value for name, value in line.raw.items() if name not in HEAD}
                 at, proves = unix_s(line) - begin, line.place in evidence
-                yield Event(at, number, line.raw["event"], line.term, sentence(line.raw), fields, proves)
+                yield Event(at, number, line.raw["event"], line.term, sentence(line.raw), fields, proves, line.place)
 
 
 def _output(
@@ -196,7 +216,7 @@ def _period(fault: Fault, begin: float, zero: float, run_end: float) -> Period:
     end = to_unix_s(fault.end_ts) - begin if fault.end_ts else run_end
     effect = f" Effect: {fault.effect}." if fault.effect else ""
     text = with_run_times(describe_fault(fault), fault.ts, at - zero)
-    return Period(at, end, fault.action, fault.nodes, text + effect)
+    return Period(at, end, fault.action, fault.nodes, fault_label(fault), text + effect)
 
 
 def _moment(violation: Violation, begin: float, zero: float, proofs: dict[str, float]) -> Moment:

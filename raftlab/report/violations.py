@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 from raftlab.checker.explaining.finding_text import by_severity
 from raftlab.checker.facts import Run
-from raftlab.checker.verdict import Verdict, by_time
+from raftlab.checker.verdict import Verdict, Violation, by_time
 
 
 class Broken(NamedTuple):
@@ -22,16 +22,24 @@ class BrokenRules(NamedTuple):
     consequences: dict[str, list[Broken]]
 
 
+def first_violation(run: Run, verdict: Verdict) -> Violation | None:
+    """The violation that the report opens on."""
+    return verdict.violations[broken_rules(run, verdict).causes[0].first] if verdict.violations else None
+
+
 def broken_rules(run: Run, verdict: Verdict) -> BrokenRules:
-    """The lab stops at the first violation, so one bug usually explains them all."""
+    """The lab stops at the first violation, so one bug usually explains them all.
+
+    A violation on the deployed nodes is preferred to a simulated one, because the run can show it.
+    """
     if not (verdict.violations and (run.fault_scenario or run.safety_tests)):
         return BrokenRules(_by_rule(verdict, by_severity(verdict.violations)), {})
 
-    cause, *others = _by_rule(verdict, list(range(len(verdict.violations))))
-    on_nodes = "On the deployed nodes" if verdict.violations[cause.first].simulated else "Probable consequences"
+    by_rule = _by_rule(verdict, list(range(len(verdict.violations))))
+    cause, *others = sorted(by_rule, key=lambda broken: verdict.violations[broken.first].simulated)
     consequences: dict[str, list[Broken]] = {}
     for broken in sorted(others, key=lambda broken: by_time(verdict.violations[broken.first])):
-        heading = "Also in the simulator" if verdict.violations[broken.first].simulated else on_nodes
+        heading = "Also in the simulator" if verdict.violations[broken.first].simulated else "Probable consequences"
         consequences.setdefault(heading, []).append(broken)
     return BrokenRules([cause], consequences)
 

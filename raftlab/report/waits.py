@@ -44,15 +44,6 @@ def idle_s_around(elected_s: float, requests: Sequence[_Request]) -> float:
     return 0.0
 
 
-def longest_wait(requests: Sequence[_Request]) -> str:
-    """Empty without requests."""
-    waits = [wait_s for operation, wait_s in requests if not _is_probe(operation)]
-    served = [wait_s for wait_s in waits if wait_s is not None]
-    if len(served) < len(waits):
-        return "not served"
-    return duration(max(served)) if served else ""
-
-
 def describe_waits(requests: Sequence[_Request], idle_s: float) -> list[str]:
     """Sentences about these requests. `idle_s` is how much of an outage they may have missed."""
     probes = [operation for operation, _ in requests if _is_probe(operation)]
@@ -61,7 +52,7 @@ def describe_waits(requests: Sequence[_Request], idle_s: float) -> list[str]:
 
     sentences = []
     if served:
-        sentences.append(f"Up to {duration(max(served))} ({counted(len(served), 'request')}).")
+        sentences.append(f"Waited up to {duration(max(served))} ({counted(len(served), 'request')}).")
     if served and idle_s > max(served):
         idle = f"Clients sent nothing for {duration(idle_s)} before they reached the new leader"
         sentences.append(f"{idle}, so the outage may have been longer.")

@@ -17,24 +17,22 @@ from raftlab.rules import FAULT_SCENARIO
 from raftlab.simulator.known_bugs import BUGS
 from raftlab.simulator.run import Result, run_plan
 from raftlab.simulator.run_folder import write_run
-from raftlab.simulator.world import World
 from tests.browser import Browser
-from tests.unit.report.faulty_samples import ts
+from tests.unit.report.faulty_samples import put, ts
 from tests.unit.verify_samples import Sample
 
 pytestmark = pytest.mark.browser
 
-# The strip at the top of the timeline, which marks the visible period.
+# The strip at the bottom of the timeline, which marks the visible period.
 OVERVIEW = """(() => {
     const strip = Object.assign(document.createElement("canvas"), { width: timeline.width, height: 18 });
-    strip.getContext("2d").drawImage(timeline, 0, 0);
+    strip.getContext("2d").drawImage(timeline, 0, 22 - timeline.height);
     return strip.toDataURL();
 })()"""
 
 
-def fits_the_window(result: Result, world: World) -> bool:
-    """Whether the run has this violation and few nodes, so that the operations are visible without scrolling."""
-    return bool(result.violation and result.violation.rule == "Leader Completeness" and len(world.servers) < 7)
+def elects_incomplete_leader(result: Result) -> bool:
+    return bool(result.violation and result.violation.rule == "Leader Completeness")
 
 
 @pytest.fixture(scope="module")
@@ -48,7 +46,7 @@ def pages(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
     bug = next(bug for bug in BUGS if bug.name == "counts_votes_by_message")
     with bug.planted():
         seeds = range(24, 200)  # the first one that fits today
-        result, world = next(run for seed in seeds if fits_the_window(*(run := run_plan(bug.plan(seed)))))
+        result, world = next(run for seed in seeds if elects_incomplete_leader((run := run_plan(bug.plan(seed)))[0]))
     write_run(folders["simulated"], world, result.violation)
     for folder in folders.values():
         written = CliRunner().invoke(report, [str(folder)])
@@ -66,6 +64,11 @@ def started_browser() -> Iterator[Browser]:
 def browser(started_browser: Browser) -> Iterator[Browser]:
     yield started_browser
     assert started_browser.problems == []
+
+
+def open_timeline(browser: Browser, page: Path) -> None:
+    browser.open(page)
+    browser.evaluate("document.querySelector('[data-view=run]').click()")
 
 
 def moment(browser: Browser) -> str:
@@ -90,7 +93,7 @@ def drawing(browser: Browser) -> str:
 
 @pytest.mark.parametrize(("run", "result"), [("passed", "Passed"), ("failed", "Failed"), ("simulated", "Failed")])
 def test_page_opens_and_zooms(browser: Browser, pages: dict[str, Path], run: str, result: str) -> None:
-    browser.open(pages[run])
+    open_timeline(browser, pages[run])
     assert browser.evaluate("document.documentElement.dataset.ready") == "true"
     assert result in browser.evaluate("document.querySelector('h1').textContent")
     browser.press("0")
@@ -108,7 +111,7 @@ def test_page_begins_with_the_clients_in_an_old_cluster(browser: Browser, tmp_pa
     call_ns = round((started_s + 7) * 1e9)
     sample.operations = [msgspec.structs.replace(sample.operations[0], call=call_ns, return_=call_ns + 10**6)]
     assert CliRunner().invoke(report, [str(sample.write(tmp_path))]).exit_code == 0
-    browser.open(tmp_path / "report.html")
+    open_timeline(browser, tmp_path / "report.html")
     shown = drawing(browser)
     browser.press("0")
     assert drawing(browser) != shown
@@ -121,7 +124,7 @@ def test_page_opens_at_the_fault(browser: Browser, tmp_path: Path) -> None:
     (sample.write(tmp_path) / "faults.jsonl").write_bytes(msgspec.json.encode(fault))
     (tmp_path / "experiment.json").write_bytes(msgspec.json.encode({"zero_ts": killed}))
     assert CliRunner().invoke(report, [str(tmp_path)]).exit_code == 0
-    browser.open(tmp_path / "report.html")
+    open_timeline(browser, tmp_path / "report.html")
     assert moment(browser).startswith("0.000 s")
     assert moment(browser).endswith("pause raft-1")
     shown = drawing(browser)
@@ -137,7 +140,7 @@ def test_page_opens_after_the_faults_of_earlier_labs(browser: Browser, tmp_path:
     (tmp_path / "faults.jsonl").write_bytes(msgspec.json.Encoder().encode_lines([earlier, own]))
     assert CliRunner().invoke(report, [str(tmp_path)]).exit_code == 0
 
-    browser.open(tmp_path / "report.html")
+    open_timeline(browser, tmp_path / "report.html")
     assert moment(browser).endswith("pause raft-2")
 
 
@@ -145,11 +148,11 @@ def test_simulated_violation_shows_the_logs_and_no_date(browser: Browser, pages:
     browser.open(pages["simulated"])
     text = browser.evaluate("document.body.innerText")
     assert ("2000-01-01" in text, "UTC" in text, "Simulated run" in text) == (False, False, True)
-    assert browser.evaluate("document.querySelectorAll('#logs .entry.committed').length") > 0
+    assert browser.evaluate("document.querySelectorAll('.logs td.committed').length") > 0
 
 
 def test_arrow_keys_select_neighboring_events(browser: Browser, pages: dict[str, Path]) -> None:
-    browser.open(pages["passed"])
+    open_timeline(browser, pages["passed"])
     browser.press("ArrowLeft")  # from the fault to an event
     first = moment(browser)
     browser.press("ArrowRight")
@@ -159,21 +162,17 @@ def test_arrow_keys_select_neighboring_events(browser: Browser, pages: dict[str,
 
 
 def test_button_jumps_to_first_violation(browser: Browser, pages: dict[str, Path]) -> None:
-    browser.open(pages["simulated"])
+    open_timeline(browser, pages["simulated"])
     browser.press("ArrowLeft")
     assert browser.evaluate("scrollY") == 0
     browser.evaluate("document.querySelector('[data-action=violation]').click()")
     shown = moment(browser)
     assert first_violation(pages["simulated"]) in shown
     assert shown.startswith(f"{float(browser.evaluate('location.hash').removeprefix('#t=')):.3f} s")
-    assert browser.evaluate("document.querySelector('.label .soft').textContent") == f"at {shown[: shown.index(' (')]}"
-    assert abs(browser.evaluate("document.querySelector('.bar').getBoundingClientRect().top")) < 1
-    button = browser.evaluate("document.querySelector('[data-violation]').textContent")
-    assert button.removeprefix("Show at ") in shown
 
 
 def test_link_zooms_to_the_violation(browser: Browser, pages: dict[str, Path]) -> None:
-    browser.open(pages["simulated"])
+    open_timeline(browser, pages["simulated"])
     browser.evaluate("document.querySelector('[data-action=violation]').click()")
     jumped = drawing(browser)
     at = float(browser.evaluate("location.hash").removeprefix("#t="))
@@ -189,7 +188,7 @@ def test_link_zooms_to_the_violation(browser: Browser, pages: dict[str, Path]) -
 
 def test_arrow_keys_reach_the_violation(browser: Browser, pages: dict[str, Path]) -> None:
     """It is the last event of the run, though no node logs it."""
-    browser.open(pages["simulated"])
+    open_timeline(browser, pages["simulated"])
     browser.evaluate("document.querySelector('[data-action=violation]').click()")
     current = "document.querySelector('#around [aria-current]')"
     assert browser.evaluate(f"{current}.className") == "evidence"
@@ -201,26 +200,30 @@ def test_arrow_keys_reach_the_violation(browser: Browser, pages: dict[str, Path]
 
 
 def test_toolbar_stays_visible_beside_the_events(browser: Browser, pages: dict[str, Path]) -> None:
-    browser.open(pages["failed"])
-    browser.evaluate("document.getElementById('around').scrollIntoView()")
+    open_timeline(browser, pages["failed"])
+    browser.evaluate("document.body.style.paddingBottom = '100vh'; document.getElementById('around').scrollIntoView()")
     assert browser.evaluate("scrollY") > 0
     assert abs(browser.evaluate("document.querySelector('.bar').getBoundingClientRect().top")) < 1
 
 
 def test_filter_limits_events_to_a_node(browser: Browser, pages: dict[str, Path]) -> None:
-    browser.open(pages["passed"])
+    open_timeline(browser, pages["passed"])
     browser.evaluate("document.getElementById('filter-node').value = '1'")
     browser.evaluate("document.getElementById('filter-node').dispatchEvent(new Event('change'))")
     listed = "[...new Set([...document.querySelectorAll('#around strong')].map(one => one.textContent))]"
     assert browser.evaluate(listed) == ["raft-1"]
 
 
-def test_click_selects_an_operation(browser: Browser, pages: dict[str, Path]) -> None:
-    browser.open(pages["simulated"])
+def test_click_selects_an_operation(browser: Browser, tmp_path: Path) -> None:
+    sample = Sample()
+    sample.operations = [put("a", 1.5, 7.5)]
+    assert CliRunner().invoke(report, [str(sample.write(tmp_path))]).exit_code == 0
+    open_timeline(browser, tmp_path / "report.html")
+    browser.evaluate("document.getElementById('more').click()")
     place = (
         "(() => { const box = document.getElementById('timeline').getBoundingClientRect();"
-        " const label = [...document.querySelectorAll('.label')].find(one => one.textContent.startsWith('Operations'));"
-        " return [box.left, box.width, label.getBoundingClientRect().top + 10]; })()"
+        " const label = [...document.querySelectorAll('.label')].find(one => one.textContent.startsWith('Requests'));"
+        " return [box.left, box.width, label.getBoundingClientRect().top + 28]; })()"
     )
     browser.evaluate("document.getElementById('timeline').scrollIntoView()")
     details = "document.getElementById('details').textContent"
@@ -230,17 +233,14 @@ def test_click_selects_an_operation(browser: Browser, pages: dict[str, Path]) ->
     drawing(browser)
     visible = browser.evaluate(OVERVIEW)
     left, width, top = browser.evaluate(place)
-    for share in range(5, 100, 5):  # until there is an operation
-        browser.click(left + width * share / 100, top)
-        if "invoked at" in browser.evaluate(details):
-            break
+    browser.click(left + width / 4, top)
     assert "invoked at" in browser.evaluate(details)
     drawing(browser)
     assert browser.evaluate(OVERVIEW) == visible
 
 
 def test_all_sections_are_open_only_while_printing(browser: Browser, pages: dict[str, Path]) -> None:
-    browser.open(pages["passed"])
+    open_timeline(browser, pages["passed"])
     for event, is_shown in (("beforeprint", True), ("afterprint", False)):
         browser.evaluate(f"dispatchEvent(new Event('{event}'))")
         text = browser.evaluate("document.body.innerText")
@@ -259,11 +259,19 @@ def test_situation_leads_to_its_period_and_fits_on_a_phone(tmp_path: Path) -> No
         phone.resize(360, 740)
         phone.open(tmp_path / "report.html")
         assert phone.evaluate("document.documentElement.scrollWidth") == 360
-        assert phone.evaluate("document.querySelector('#situations tbody th').offsetWidth") > 300
+        assert phone.evaluate("document.querySelector('.picture').getBoundingClientRect().bottom") < 740
 
-        phone.evaluate("document.querySelector('#situations button').click()")
+        phone.evaluate("document.querySelector('.stories button').click()")
         assert moment(phone).startswith("2.000 s")  # after the scenario began
         assert phone.problems == []
+
+
+def test_one_story_is_shown_at_a_time(browser: Browser, pages: dict[str, Path]) -> None:
+    shown = "[...document.querySelectorAll('.title, canvas')].filter(one => one.offsetWidth).map(one => one.innerText)"
+    browser.open(pages["passed"])
+    assert browser.evaluate(shown) == ["Delay raft-2"]
+    browser.evaluate("document.querySelector('[for=choice-2]').click()")
+    assert browser.evaluate(shown) == ["Kill raft-0"]
 
 
 def test_selected_violation_shows_code_and_no_markup(browser: Browser, tmp_path: Path) -> None:
@@ -272,7 +280,7 @@ def test_selected_violation_shows_code_and_no_markup(browser: Browser, tmp_path:
     (Sample().write(tmp_path) / "situations.json").write_bytes(msgspec.json.encode(scenario))
     assert CliRunner().invoke(report, [str(tmp_path)]).exit_code == 0
 
-    browser.open(tmp_path / "report.html")
+    open_timeline(browser, tmp_path / "report.html")
     assert moment(browser).endswith("It printed <b>x</b> and a`b`c.")
     assert browser.evaluate("document.querySelector('#moment code').textContent") == "<b>x</b>"
 
@@ -281,6 +289,7 @@ def test_labels_fit_on_a_phone(pages: dict[str, Path]) -> None:
     clipped = "[...labels.children].filter(label => label.scrollHeight > label.clientHeight).map(row => row.innerText)"
     with Browser() as phone:
         phone.resize(360, 740)
-        phone.open(pages["passed"])
+        open_timeline(phone, pages["passed"])
         assert phone.evaluate(clipped) == []
+        assert phone.evaluate("timeline.clientWidth") > 300
         assert phone.evaluate("document.documentElement.scrollWidth") == 360

@@ -1,14 +1,18 @@
-"""The verdict of a deployment, in the terminal and as the page that leads to each stage's timeline."""
+"""The verdict of a deployment, in the terminal and as the page that tells each stage's story."""
 
 import re
 from collections.abc import Sequence
 from pathlib import Path
 
 import click
+import msgspec
 
-from raftlab.checker.reading.gather import REPORT_FILE
+from raftlab.checker.command import VERDICT_FILE
+from raftlab.checker.reading.gather import REPORT_FILE, gather
+from raftlab.checker.verdict import Verdict
 from raftlab.experiments.show import NOT_RUN, Row, fill, overall
-from raftlab.report import page
+from raftlab.report import experiment, page, situations
+from raftlab.report.timeline import build_timeline
 
 LOGS = "logs"
 MARKUP = re.compile(r"(?m)^`{3,}\w*\n?|^<details><summary>|</summary>$|^</details>$")  # of a row's evidence
@@ -34,6 +38,7 @@ def write_summary(folder: Path, rows: Sequence[Row], untested: Sequence[str], re
         decisive=next((row.name for row in rows if row.status == result != "passed"), ""),
         rows=rows,
         timelines={row.name: f"{Path(row.folder).name}/{REPORT_FILE}" for row in rows if row.folder},
+        told={row.name: told for row in rows if row.folder and (told := _story_of(Path(row.folder)))},
         plain=lambda evidence: MARKUP.sub("", evidence).strip(),
         logs=sorted(path.relative_to(folder) for path in folder.glob(f"{LOGS}/*.log")),
         untested=untested,
@@ -41,3 +46,16 @@ def write_summary(folder: Path, rows: Sequence[Row], untested: Sequence[str], re
         style=(page.SOURCES / "style.css").read_text(encoding="utf-8"),
     )
     (folder / REPORT_FILE).write_bytes(html.encode("utf-8", "replace"))
+
+
+def _story_of(folder: Path) -> tuple[situations.Story, float] | None:
+    """A stage's story, and the time displayed as 0 s. None if it has nothing to show."""
+    try:
+        verdict = msgspec.json.decode((folder / VERDICT_FILE).read_bytes(), type=Verdict)
+    except (OSError, msgspec.DecodeError):
+        return None
+
+    run = gather(folder)
+    timeline = build_timeline(folder, run, verdict, experiment.read(folder).zero_ts)
+    story = situations.whole_story(run, verdict, timeline)
+    return (story, timeline.zero) if story else None

@@ -1,23 +1,18 @@
 // The overview of the whole run, the time axis, the faults, and the violations.
 
-import { end, faults, nodes, violations } from "./run.js";
-import { lanes, rowOf, rows } from "./rows.js";
-import { hatching } from "./palette.js";
+import { end, faults, violations } from "./run.js";
+import { bottom, lanes, rowOf, rows } from "./rows.js";
 import { seconds } from "./view.js";
 
 const MOMENT_WIDTH = 55; // pixels from the selected moment to the next label of the axis
 
-/** The whole run in one strip: terms with a leader, faults, violations, and the visible range. */
+/** The whole run in one strip: faults, violations, and the visible range. */
 export function drawOverview({ context, view, colors }) {
   const { y, height } = rowOf("overview");
   const x = (at) => (at / end) * view.width;
   context.fillStyle = colors.line;
   context.fillRect(0, y + 4, view.width, height - 8);
-  context.fillStyle = colors.leader;
-  for (const { at, until, role } of nodes.flatMap(({ periods }) => periods)) {
-    if (role === "leader" || role === "primary") context.fillRect(x(at), y + 7, Math.max(0.5, x(until) - x(at) - 1), height - 14);
-  }
-  context.fillStyle = hatching(context, colors.fault, 4);
+  context.fillStyle = colors.fault;
   for (const fault of faults) context.fillRect(x(fault.begin), y + 4, Math.max(2, x(fault.end) - x(fault.begin)), height - 8);
   context.fillStyle = colors.failed;
   for (const { at } of violations) if (at !== null) context.fillRect(x(at) - 1.5, y, 3, height);
@@ -30,53 +25,63 @@ export function drawOverview({ context, view, colors }) {
 /** `moment` has its own label, which must not overlap the others. */
 export function drawAxis({ context, view, colors }, moment) {
   const { y, height } = rowOf("axis");
-  const bottom = rows.at(-1).y + rows.at(-1).height;
   context.textAlign = "center";
   for (const { at, label } of view.ticks(110)) {
     const x = Math.round(view.x(at)) + 0.5;
     context.fillStyle = colors.line;
-    context.fillRect(x - 0.5, y + height - 4, 1, bottom - y - height + 4);
+    context.fillRect(x - 0.5, y + height - 4, 1, bottom() - y - height + 4);
     context.fillStyle = colors.soft;
     if (Math.abs(view.x(moment) - x) > MOMENT_WIDTH) context.fillText(label, Math.min(Math.max(x, 20), view.width - 20), y + 12);
   }
   context.textAlign = "left";
   context.fillStyle = colors.line;
-  for (const row of rows.slice(2)) context.fillRect(0, row.y, view.width, 1);
+  for (const row of rows.slice(1)) context.fillRect(0, row.top, view.width, 1);
 }
 
-/** A fault is a labeled bar in its own row and a hatched background in the lanes of its nodes. */
+/** A fault is a labeled bar in its own row, and a tint in the lanes of its nodes. */
 export function drawFaults({ context, view, colors }) {
   const row = rowOf("faults");
   if (!row) return;
-  const pattern = hatching(context, colors.fault, 8);
-  let labeledUntil = 0;
-  for (const fault of faults) {
+
+  const visible = faults.filter((fault) => view.x(fault.begin) <= view.width && view.x(fault.end) >= 0);
+  context.fillStyle = colors.fault;
+  for (const fault of visible) {
     const left = view.x(fault.begin);
     const width = Math.max(3, view.x(fault.end) - left);
-    if (left > view.width || left + width < 0) continue;
-    context.fillStyle = pattern;
-    context.globalAlpha = 0.35;
+    context.fillRect(left, row.y + 17, width, 4);
+    context.globalAlpha = 0.14;
     for (const lane of lanes) {
-      if (fault.nodes.includes(lane.node.name)) context.fillRect(left, lane.y + 1, width, lane.height - 1);
+      if (fault.nodes.includes(lane.node.name)) context.fillRect(left, lane.y - 2, width, lane.height);
     }
     context.globalAlpha = 1;
-    context.fillStyle = colors.fault;
-    context.fillRect(left, row.y + 19, width, 3);
-    const text = `${fault.action.replaceAll("_", " ")} ${fault.nodes.join(", ")}`;
-    const length = context.measureText(text).width;
-    const from = Math.max(2, Math.min(left, view.width - length - 2));
-    if (from >= labeledUntil) {
-      context.fillStyle = colors.text;
-      context.fillText(text, from, row.y + 10);
-      labeledUntil = from + length + 10;
-    }
   }
+
+  context.fillStyle = colors.text;
+  for (const { left, text } of faultLabels(context, view, visible)) context.fillText(text, left, row.y + 8);
+}
+
+/** Faults that are too close for a label each share one, such as "3 faults". */
+function faultLabels(context, view, visible) {
+  const made = [];
+  for (const fault of visible) {
+    let next = { at: view.x(fault.begin), count: 1, text: fault.label };
+    for (;;) {
+      const length = context.measureText(next.text).width;
+      next.left = Math.max(2, Math.min(next.at, view.width - length - 2));
+      next.right = next.left + length + 8;
+      if (!made.length || made.at(-1).right <= next.left) break;
+
+      const last = made.pop();
+      next = { at: last.at, count: last.count + next.count, text: `${last.count + next.count} faults` };
+    }
+    made.push(next);
+  }
+  return made;
 }
 
 /** A flag and a red line through all rows where a rule was violated. */
 export function drawViolations({ context, view, colors }) {
   const top = rowOf("axis").y;
-  const bottom = rows.at(-1).y + rows.at(-1).height;
   for (const { at, node } of violations) {
     if (at === null || view.x(at) < -20 || view.x(at) > view.width + 20) continue;
     const x = view.x(at);
@@ -84,7 +89,7 @@ export function drawViolations({ context, view, colors }) {
     context.lineWidth = 1.5;
     context.beginPath();
     context.moveTo(x, top + 18);
-    context.lineTo(x, bottom);
+    context.lineTo(x, bottom());
     context.stroke();
     context.beginPath();
     context.moveTo(x - 7, top + 7);
@@ -94,7 +99,7 @@ export function drawViolations({ context, view, colors }) {
     const lane = lanes.find((one) => one.node.name === node);
     if (lane) {
       context.lineWidth = 2.5;
-      context.strokeRect(x - 9, lane.y + 4, 18, 30);
+      context.strokeRect(x - 9, lane.y - 3, 18, 28);
     }
   }
 }
@@ -109,10 +114,10 @@ export function drawMoment({ context, view, colors }, at) {
   const left = Math.min(Math.max(x - width / 2, 0), view.width - width);
   const violated = violations.some((one) => one.at !== null && Math.abs(view.x(one.at) - x) < 1);
   context.fillStyle = violated ? colors.failed : colors.text; // the label covers the flag
-  context.fillRect(x - 0.75, y + height - 4, 1.5, rows.at(-1).y + rows.at(-1).height - y - height + 4);
+  context.fillRect(x - 0.75, y + height - 4, 1.5, bottom() - y - height + 4);
   context.beginPath();
   context.roundRect(left, y + 2, width, 18, 4);
   context.fill();
-  context.fillStyle = colors.page;
+  context.fillStyle = colors.card;
   context.fillText(label, left + 6, y + 12);
 }

@@ -2,7 +2,6 @@
 
 import { every, firstAfter, operations } from "./run.js";
 import { rowOf } from "./rows.js";
-import { hatching } from "./palette.js";
 import { duration, roundStep } from "./view.js";
 
 const BIN_PIXELS = 6;
@@ -20,14 +19,14 @@ export const operationY = (row, client) => row.y + 6 + client * row.each;
 export function drawOperations({ context, view, colors }, visible) {
   const row = rowOf("operations");
   if (!row) return;
-  const unknown = hatching(context, colors.failed, 4);
   const height = Math.max(1, row.each - 1.5);
   for (const one of visible) {
     const x = view.x(one.call);
     const width = Math.max(1, view.x(one.end) - x - 0.5);
-    context.fillStyle = one.result === "unknown" ? unknown : colors[one.op === "get" ? "read" : "write"];
+    context.fillStyle = one.result === "unknown" ? colors.failed : colors[one.op === "get" ? "read" : "write"];
     const y = operationY(row, one.client);
-    if (one.result === "fail") context.fillRect(x, y + height / 2 - 0.5, width, 1);
+    if (one.result === "unknown") context.fillText("✕", x - 4, y + height / 2);
+    else if (one.result === "fail") context.fillRect(x, y + height / 2 - 0.5, width, 1);
     else context.fillRect(x, y, width, height);
   }
 }
@@ -82,7 +81,7 @@ export function drawLatency({ context, view, colors }, { length, found }) {
 }
 
 function scaleLabel(context, colors, row, text) {
-  context.fillStyle = colors.page;
+  context.fillStyle = colors.card;
   context.fillRect(0, row.y + 2, context.measureText(text).width + 10, 14);
   context.fillStyle = colors.soft;
   context.fillText(text, 4, row.y + 10);

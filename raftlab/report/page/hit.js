@@ -24,7 +24,7 @@ export function describeEvent(event) {
 }
 
 function eventAt(view, filter, row, x, y) {
-  if (y < row.y + BAR + 4) return null;
+  if (y < row.y + BAR) return null;
   let best = null;
   for (let number = firstAfter(events, view.time(x - NEAR)); number < events.length; number += 1) {
     const event = events[number];
@@ -92,6 +92,5 @@ function faultAt(view, x) {
 }
 
 export function describeFault(fault) {
-  const what = `${fault.action.replaceAll("_", " ")} ${fault.nodes.join(", ")}`;
-  return { at: fault.begin, title: what, text: fault.text, fields: null };
+  return { at: fault.begin, title: fault.label, text: fault.text, fields: null };
 }

@@ -1,17 +1,17 @@
 // The entry point: draws the timeline and handles the pointer, keyboard, buttons and URL.
 
-import { end, events, faults, firstAfter, messages, scenarioBegin, violations } from "./run.js";
+import { end, events, faults, firstAfter, firstViolation, messages, scenarioBegin, violations } from "./run.js";
 import { View } from "./view.js";
 import { readPalette } from "./palette.js";
-import { height } from "./rows.js";
+import { arrange, height } from "./rows.js";
 import { drawAxis, drawFaults, drawMoment, drawOverview, drawViolations } from "./draw_axis.js";
-import { drawNodes } from "./draw_nodes.js";
+import { drawEvents, drawNodes } from "./draw_nodes.js";
 import { drawMessages } from "./draw_messages.js";
 import { bins, drawLatency, drawOperations, drawThroughput, visibleOperations } from "./draw_clients.js";
 import { describeEvent, describeFault, find } from "./hit.js";
 import { Filter } from "./filter.js";
 import { connectPointer } from "./pointer.js";
-import { connectViolations, labelRows, showAround, showDetails, showStates, words } from "./panels.js";
+import { connectViolations, showAround, showDetails, showHeadings, words } from "./panels.js";
 
 const JUMP_SPAN_S = messages.length ? 0.4 : 4; // the longest period to show around a moment that was jumped to
 const VIOLATION_SPAN_S = 0.02; // the shortest period to show around a violation
@@ -21,6 +21,8 @@ const PAN = 0.2; // fraction of the visible period
 
 const canvas = document.getElementById("timeline");
 const tooltip = document.getElementById("tooltip");
+const runView = document.getElementById("run-view");
+const more = document.getElementById("more");
 const view = new View();
 let colors = readPalette();
 let moment = 0;
@@ -36,10 +38,12 @@ function draw() {
 function drawNow() {
   cancelAnimationFrame(planned);
   planned = 0;
+  if (runView.hidden) return;
+
   const ratio = Math.max(window.devicePixelRatio, 1);
   view.width = canvas.clientWidth;
   canvas.width = view.width * ratio;
-  canvas.height = height * ratio;
+  canvas.height = height() * ratio;
   const context = canvas.getContext("2d");
   context.scale(ratio, ratio);
   context.font = `12px ${getComputedStyle(document.body).fontFamily}`;
@@ -51,12 +55,32 @@ function drawNow() {
   drawFaults(surface);
   document.getElementById("too-many-messages").hidden = drawMessages(surface, filter);
   drawNodes(surface, filter);
+  if (more.checked) drawEvents(surface, filter);
   drawOperations(surface, operations);
   drawThroughput(surface, grouped);
   drawLatency(surface, grouped);
   drawViolations(surface);
   drawMoment(surface, moment);
   drawOverview(surface);
+}
+
+function layOut() {
+  arrange(more.checked);
+  canvas.style.height = `${height()}px`;
+  document.getElementById("more-legend").hidden = !more.checked;
+  showHeadings(moment);
+  draw();
+}
+
+/** Show the "stories" or the whole "run". */
+function showView(name) {
+  for (const button of document.querySelectorAll("button[data-view]")) {
+    const isChosen = button.dataset.view === name;
+    button.setAttribute("aria-pressed", isChosen);
+    document.getElementById(`${button.dataset.view}-view`).hidden = !isChosen;
+  }
+  if (name === "stories") history.replaceState(null, "", "#");
+  drawNow();
 }
 
 // -- the selected moment ----------------------------------------------------------------------------------------------
@@ -67,7 +91,7 @@ function select(at, found = null, span = view.span) {
   selected = found?.event ?? null;
   view.reveal(moment, span);
   history.replaceState(null, "", `#t=${+moment.toFixed(6)}`);
-  showStates(moment);
+  showHeadings(moment);
   showDetails(moment, found);
   showAround(moment, selected, filter, selectEvent);
   draw();
@@ -97,21 +121,23 @@ function describeViolation({ at, rule, section, what, why }) {
 
 const showViolation = (violation) => select(violation.at, describeViolation(violation), spanAround(violation));
 
-/** Show a violation, and scroll to the timeline: the explanations above it can fill the window. */
 function jumpTo(violation) {
+  showView("run");
   showViolation(violation);
-  document.getElementById("run-view").scrollIntoView();
+  scrollTo(0, 0);
 }
 
 function jumpToPeriod(begin, until) {
+  showView("run");
   view.show(begin - AROUND_FAULT_S, until + AROUND_FAULT_S);
   select(begin);
-  document.getElementById("run-view").scrollIntoView();
+  scrollTo(0, 0);
 }
 
 function followAddress() {
   const at = Number.parseFloat(new URLSearchParams(location.hash.slice(1)).get("t"));
   const violation = violations.find((one) => one.at !== null && Math.abs(one.at - at) < 0.001); // links have milliseconds
+  if (Number.isFinite(at)) showView("run");
   if (violation) showViolation(violation);
   else if (Number.isFinite(at)) select(at, null, JUMP_SPAN_S);
 }
@@ -130,7 +156,7 @@ function change(action) {
   };
 }
 
-const firstViolation = violations.find(({ at }) => at !== null);
+const timedViolation = [firstViolation, ...violations].find((one) => Number.isFinite(one?.at));
 const ACTIONS = {
   previous: () => step(-1),
   next: () => step(1),
@@ -139,14 +165,14 @@ const ACTIONS = {
   "whole-run": change(() => view.showAll()),
   left: change(() => view.pan(-PAN * view.span)),
   right: change(() => view.pan(PAN * view.span)),
-  violation: () => firstViolation && jumpTo(firstViolation),
+  violation: () => timedViolation && jumpTo(timedViolation),
 };
 const KEYS = {
   ArrowLeft: "previous", ArrowRight: "next", "+": "zoom-in", "=": "zoom-in", "-": "zoom-out", 0: "whole-run", v: "violation",
 };
 
 document.addEventListener("keydown", (event) => {
-  if (event.target.closest("select, input") || event.ctrlKey || event.metaKey || event.altKey) return;
+  if (runView.hidden || event.target.closest("select") || event.ctrlKey || event.metaKey || event.altKey) return;
   const pans = { ArrowLeft: "left", ArrowRight: "right" };
   const action = (event.shiftKey && pans[event.key]) || KEYS[event.key];
   if (!action) return;
@@ -159,6 +185,14 @@ for (const button of document.querySelectorAll("button[data-action]")) {
 for (const button of document.querySelectorAll("button[data-begin]")) {
   button.addEventListener("click", () => jumpToPeriod(Number(button.dataset.begin), Number(button.dataset.end)));
 }
+for (const button of document.querySelectorAll("button[data-view]")) {
+  button.addEventListener("click", () => showView(button.dataset.view));
+}
+for (const choice of document.querySelectorAll(".stories > input")) {
+  // On a phone, the story that closes moves the list.
+  choice.addEventListener("change", () => choice.labels[0].scrollIntoView({ block: "nearest" }));
+}
+more.addEventListener("change", layOut);
 connectViolations(jumpTo);
 
 connectPointer(canvas, view, {
@@ -194,11 +228,14 @@ matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => reco
 addEventListener("beforeprint", () => {
   const closed = document.querySelectorAll("details:not([open])");
   for (const section of closed) section.open = true;
+  const hidden = document.querySelector("#stories-view[hidden], #run-view[hidden]");
+  hidden.hidden = false;
   root.classList.add("printing"); // the canvas must have its printed width before it is drawn
   recolor("light");
 
   const restore = () => {
     for (const section of closed) section.open = false;
+    hidden.hidden = true;
     root.classList.remove("printing");
     recolor("");
   };
@@ -207,20 +244,18 @@ addEventListener("beforeprint", () => {
 addEventListener("hashchange", followAddress);
 new ResizeObserver(draw).observe(canvas);
 
-canvas.style.height = `${height}px`;
-labelRows();
 const ownFaults = faults.filter(({ begin }) => begin >= scenarioBegin); // the logs may also have those of earlier labs
 const [fault] = ownFaults;
 if (fault) {
-  const moments = firstViolation ? [fault.begin, fault.end, firstViolation.at] : [fault.begin, ...ownFaults.map((each) => each.end)];
+  const moments = timedViolation ? [fault.begin, fault.end, timedViolation.at] : [fault.begin, ...ownFaults.map((each) => each.end)];
   view.show(Math.min(...moments) - AROUND_FAULT_S, Math.max(...moments) + AROUND_FAULT_S);
 }
 const visible = events.filter(({ at }) => view.shows(at));
 const start = visible.find(({ kind }) => kind === "became_leader") ?? visible[0];
-const first = firstViolation ? describeViolation(firstViolation) : fault ? describeFault(fault) : start && describeEvent(start);
+const first = timedViolation ? describeViolation(timedViolation) : fault ? describeFault(fault) : start && describeEvent(start);
 moment = first?.at ?? 0;
 selected = first?.event ?? null;
-showStates(moment);
+layOut();
 showDetails(moment, first);
 showAround(moment, selected, filter, selectEvent);
 followAddress();

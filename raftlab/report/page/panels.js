@@ -1,7 +1,7 @@
 // The panels around the timeline: each node's state, the selected element, and nearby events.
 
 import { clients, events, firstAfter, nodes, operationsTotal, stateAt, unixBegin, violations } from "./run.js";
-import { lanes, rowOf } from "./rows.js";
+import { rows } from "./rows.js";
 import { describeRole } from "./hit.js";
 import { seconds, wholeMs } from "./view.js";
 
@@ -22,43 +22,30 @@ export function words(found, text) {
 }
 
 const labels = document.getElementById("labels");
-const stateTexts = lanes.map((lane) => {
-  const [time, state] = [element("span", { className: "soft" }), element("span", { className: "soft" })];
-  labels.append(placed(lane, element("strong", {}, `${lane.node.name} `, time), state));
-  return { time, state };
-});
-
-function placed(row, ...children) {
-  const made = element("div", { className: "label" }, ...children);
-  made.style.top = `${row.y}px`;
-  made.style.height = `${row.height}px`;
-  return made;
-}
-
 const count = (number, noun) => `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;
+const HEADINGS = {
+  overview: ["Whole run", "the frame is the part shown above"],
+  faults: ["Faults", "zoom in to tell close ones apart"],
+  operations: ["Requests", `${operationsTotal.toLocaleString("en")}, by up to ${count(clients.length, "client")} at a time`],
+  throughput: ["Clients", "successful requests"],
+  latency: ["Latency", "from the median (line) to the maximum"],
+};
 
-export function labelRows() {
-  const texts = {
-    overview: ["Whole run", ""],
-    faults: ["Faults", ""],
-    operations: ["Operations", `${operationsTotal.toLocaleString("en")}, by up to ${count(clients.length, "client")} at a time`],
-    throughput: ["Throughput", "successful operations"],
-    latency: ["Latency", "median to maximum"],
-  };
-  for (const [kind, [title, text]] of Object.entries(texts)) {
-    const row = rowOf(kind);
-    if (row) labels.append(placed(row, element("strong", {}, title), element("span", { className: "soft" }, text)));
-  }
+/** Write the heading of each row. That of a node has its state at this moment. */
+export function showHeadings(at) {
+  const headings = rows.slice(1).map((row) => {
+    const [title, text] = HEADINGS[row.kind] ?? [row.node.name, stateText(stateAt(row.node, at))];
+    const made = element("div", { className: "label" }, element("strong", {}, title), " ", element("span", { className: "soft" }, text));
+    made.style.top = `${row.top}px`;
+    return made;
+  });
+  labels.replaceChildren(...headings);
 }
 
-/** Show each node's state at this moment. */
-export function showStates(at) {
-  nodes.forEach((node, number) => {
-    const state = stateAt(node, at);
-    const lines = state ? [describeRole(state), logText(state)] : ["not started", ""];
-    stateTexts[number].time.textContent = `at ${seconds(at)}`;
-    stateTexts[number].state.replaceChildren(lines[0], element("br"), lines[1]);
-  });
+function stateText(state) {
+  if (!state) return "not started";
+  if (state.role === "unknown") return "unknown: gap in its log";
+  return [describeRole(state), logText(state)].filter(Boolean).join(", ");
 }
 
 function logText({ role, term, leader, vote, applied }) {
@@ -75,13 +62,13 @@ export function showDetails(at, found) {
   const clock = unixBegin === null ? "simulated" : `${new Date(wholeMs(unixBegin + at)).toISOString().slice(11, 23)} UTC`;
   const title = () => words(found, found?.title ?? "");
   document.getElementById("moment").replaceChildren(element("strong", {}, seconds(at)), ` (${clock})  `, ...title());
-  const rows = Object.entries(found?.fields ?? {}).map(([name, value]) =>
+  const fields = Object.entries(found?.fields ?? {}).map(([name, value]) =>
     element("tr", {}, element("th", {}, name), element("td", {}, ...words(found, plain(value)))),
   );
   document.getElementById("details").replaceChildren(
     element("p", {}, element("strong", {}, ...(found ? title() : ["Select an event, an operation or a message."]))),
     element("p", { className: "soft" }, found?.text ?? ""),
-    element("table", {}, ...rows),
+    element("table", {}, ...fields),
   );
 }
 

@@ -20,7 +20,7 @@ export function connectPointer(canvas, view, actions) {
 
   canvas.addEventListener("pointerdown", (event) => {
     const [x, y] = place(event);
-    const overview = y < rowOf("axis").y;
+    const overview = y >= rowOf("overview").top;
     drag = { x, startX: x, overview, moved: false };
     canvas.setPointerCapture(event.pointerId);
     if (overview) moveOverview(x);

@@ -15,6 +15,7 @@ export const events = data.events.map(([at, node, kind, term, text, fields, isEv
 }));
 export const faults = data.faults;
 export const violations = data.violations;
+export const firstViolation = violations[data.first_violation]; // the one that the report opens on
 export const clients = data.clients;
 export const keys = data.keys;
 export const messages = data.messages.map(([sent, received, from, to, kind, text]) => ({
@@ -26,12 +27,7 @@ export const operations = data.operations.map(([call, returned, client, key, op,
 export const operationsTotal = data.operations_total;
 export const every = data.every; // only every n-th operation counts, if there are many
 
-// An operation without a response may take effect at any later time. Its bar ends where the client's next one begins.
-const nextCall = new Map();
-for (const one of operations.toReversed()) {
-  one.end = one.returned ?? nextCall.get(one.client) ?? end;
-  nextCall.set(one.client, one.call);
-}
+for (const one of operations) one.end = one.returned ?? one.call; // without a response, only its start is known
 
 /** Position of the first element whose `time` is greater than `at`; the elements are in order. */
 export function firstAfter(list, at, time = (one) => one.at) {

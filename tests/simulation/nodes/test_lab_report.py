@@ -15,9 +15,10 @@ from raftlab.checker.verdict import Violation, of
 from raftlab.checker.words import utc
 from raftlab.fault_scenario import situations
 from raftlab.report.page import render
+from raftlab.report.reported_logs import before_and_after
 from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
 from tests.simulation.nodes.simulated_lab import SimulatedLab
-from tests.unit.report.pages import rows_of, text_of
+from tests.unit.report.pages import by_index, stories_of, text_of
 
 MS = 0.0011  # the page rounds to milliseconds
 
@@ -44,7 +45,7 @@ class Report:
         return [line for line in self.lines if line["event"] == event]
 
     def row(self, situation):
-        [row] = [row for row in rows_of(self.page, "situations") if situation.title in row.lower()]
+        [row] = [f"{label} {text}" for label, text in stories_of(self.page).items() if situation.title in label.lower()]
         return row
 
 
@@ -67,35 +68,43 @@ def test_situations_come_before_the_collapsed_faults(passed):
     for situation in passed.run.fault_scenario.reached:
         row = passed.row(situation)
         assert row.startswith("✓")
-        assert f"{situation.action} Raft's duty {situation.duty}" in row
+        assert f"{situation.action} What Raft must do {situation.duty}" in row
         assert situation.proof[1:] in row
         period = [passed.at(situation.begin), passed.at(situation.end)]
         assert numbers(r"([\d.]+) s to ([\d.]+) s", row) == pytest.approx(period, abs=MS)
 
-    assert re.search(r'id="situations".*id="faults">\s*<details><summary>', passed.page, re.DOTALL)
+    assert re.search(r'class="stories".*id="faults">\s*<details><summary>', passed.page, re.DOTALL)
 
 
 def test_each_election_is_told_once_with_its_logged_time(passed):
-    told = re.findall(r"(\S+) won term (\d+) at ([\d.]+) s", text_of(passed.page, "situations"))
+    told = re.findall(r"(\S+) won term (\d+) at ([\d.]+) s", " ".join(stories_of(passed.page).values()))
     logged = passed.logged("became_leader")[1:]
 
     assert [(node, int(term)) for node, term, _ in told] == [(line["node"], line["term"]) for line in logged]
     assert [float(at) for _, _, at in told] == pytest.approx([passed.at(line["ts"]) for line in logged], abs=MS)
 
 
-def test_leaders_and_commits_are_those_of_the_logs(passed):
+def test_leaders_are_those_of_the_logs(passed):
     reached = {situation.title: situation for situation in passed.run.fault_scenario.reached}
     slow = reached[situations.SLOW_SYNCS.title]
     leader = [line for line in passed.logged("became_leader") if line["ts"] < slow.begin][-1]
     assert f"{leader['node']} led term {leader['term']} throughout." in passed.row(slow)
 
-    repair = reached[situations.LOG_REPAIR.title]
-    applied = [line for line in passed.lines if line["event"] in ("applied", "write_applied")]
-    commits = [max(line["index"] for line in applied if line["ts"] <= ts) for ts in (repair.begin, repair.end)]
-    assert numbers(r"from entry (\d+) to (\d+)", passed.row(repair)) == commits
-
     assert "no leader at the end" in passed.row(situations.CONFLICTING_CANDIDATE)
-    assert "no leader at first" in passed.row(situations.LOG_REPAIR)
+
+
+def test_repair_shows_which_entries_were_lost_and_why_that_was_safe(passed):
+    line = passed.logged("log_truncated")[0]
+    node, first, last = line["node"], line["first_index"], line["last_index"]
+    row = passed.row(situations.LOG_REPAIR)
+    assert f"was never committed (its commit index was {line['commit_index']})" in row
+    assert f"{passed.at(line['ts']):.3f} s {node} deleted entries {first} to {last}" in row
+
+    [repair] = [each for each in passed.run.fault_scenario.reached if each.title == situations.LOG_REPAIR.title]
+    before, after = map(by_index, before_and_after(passed.run, passed.verdict, repair.begin, repair.end))
+    assert [index for index, cell in before[node].items() if cell and cell.is_deleted] == [*range(first, last + 1)]
+    assert not before[node][first].is_committed
+    assert before[node][first].term < after[node][first].term
 
 
 def test_wait_is_that_of_the_slowest_request(passed):
@@ -104,7 +113,7 @@ def test_wait_is_that_of_the_slowest_request(passed):
     history = passed.read("history*.jsonl")
     waits_ms = [(line["return"] - line["call"]) / 1e6 for line in history if begin_ns <= line["call"] <= end_ns]
 
-    assert numbers(r"Up to ([\d.]+) ms", passed.row(slow)) == pytest.approx([max(waits_ms)], abs=0.1)
+    assert numbers(r"Waited up to ([\d.]+) ms", passed.row(slow)) == pytest.approx([max(waits_ms)], abs=0.1)
     assert "0 of 12 direct requests" in passed.row(situations.ISOLATED_LEADER_WRITES)
 
 
@@ -112,7 +121,7 @@ def test_wait_at_an_isolated_leader_includes_the_failover(passed):
     row = passed.row(situations.ISOLATED_LEADER_WRITES)
     [begin_s] = numbers(r"([\d.]+) s to", row)
     [elected_s] = numbers(r"won term \d+ at ([\d.]+) s", row)
-    [wait_ms] = numbers(r"Up to ([\d.]+) ms", row)
+    [wait_ms] = numbers(r"Waited up to ([\d.]+) ms", row)
     assert wait_ms / 1000 > elected_s - begin_s - 0.05  # the fault takes a moment to inject
 
 
@@ -143,18 +152,16 @@ def test_partition_from_one_node_names_that_node(passed):
 
 def test_failure_leads_with_the_earliest_rule_and_marks_its_situation(failed):
     cause, consequences = text_of(failed.page, "violations"), text_of(failed.page, "other-violations")
-    assert (
-        failed.page.index('id="violations"') < failed.page.index('id="timeline"') < failed.page.index("consequences:")
-    )
-    assert cause.startswith(rules.ACKNOWLEDGED_BY_A_MAJORITY.title)
+    assert next(iter(stories_of(failed.page))) == f"✕ First violation: {rules.ACKNOWLEDGED_BY_A_MAJORITY.title}"
+    assert f"What the lab did {situations.ISOLATED_LEADER_WRITES.action}" in cause
     assert "Usual causes" in cause
     assert rules.LEADER_COMPLETENESS.title in consequences
 
     row = failed.row(situations.ISOLATED_LEADER_WRITES)
     assert f"Failed: {rules.ACKNOWLEDGED_BY_A_MAJORITY.title}" in row
     assert "12 of 12 direct requests" in row
-    assert text_of(failed.page, "situations").count("✕") == 1
-    assert "✓" not in text_of(failed.page, "situations")
+    assert row.startswith("✕")
+    assert not any(label.startswith("✓") for label in stories_of(failed.page))
 
 
 def test_consequences_are_in_chronological_order(failed, capsys):
@@ -169,7 +176,7 @@ def test_consequences_are_in_chronological_order(failed, capsys):
         assert consequences.index(earlier.failure.lower()) < consequences.index(later.failure.lower())
 
 
-def test_simulated_violation_is_marked_and_has_its_replay_command(failed):
+def test_simulated_violation_follows_those_on_the_deployed_nodes(failed):
     found = Violation(what="n9 lacks <entry> 3.", simulated=True, repeat="raftlab safety --only X", function="f()")
     tests = SafetyTests(
         code="mine.py", passed=["Y"], violations=[of(rules.LEADER_COMPLETENESS, found)], not_tested=["Snapshots."]
@@ -178,9 +185,8 @@ def test_simulated_violation_is_marked_and_has_its_replay_command(failed):
     page = render(failed.folder, run, check_run(run))
 
     simulated = "on nodes n1, n2, … n9 lacks <entry> 3. Look at: f() Replay: raftlab safety --only X"
-    assert simulated in text_of(page, "violations")
-    deployed = text_of(page, "other-violations").partition("On the deployed nodes:")[2]
-    assert rules.LEADER_COMPLETENESS.title in deployed
-    assert "simulated" not in deployed
+    assert simulated in text_of(page, "other-violations").partition("Also in the simulator:")[2]
+    assert text_of(page, "violations").startswith(f"First violation: {rules.ACKNOWLEDGED_BY_A_MAJORITY.title}")
+    assert f"Failed:</span> {rules.ACKNOWLEDGED_BY_A_MAJORITY.failure}" in page
     assert "mine.py passed 1 scenario and broke 1 rule" in text_of(page, "coverage")
     assert text_of(page, "coverage").endswith("Not tested Snapshots.")

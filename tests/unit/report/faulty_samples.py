@@ -1,8 +1,10 @@
-"""Add faults to the sample run."""
+"""Add faults and operations to the sample run."""
 
 import msgspec
 
 from raftlab.checker.reading.gather import gather
+from raftlab.checker.times import to_unix_s
+from raftlab.history import Operation
 
 
 def ts(seconds: float) -> str:
@@ -16,6 +18,14 @@ def add(sample, node, seconds, event, /, **fields):
 
 def inject(sample, node, seconds, kind, peers=(), **fields):
     add(sample, node, seconds, "fault_injected", kind=kind, peers=peers, share=1.0, seconds=0.0, **fields)
+
+
+def put(client, call_s, return_s):
+    call, return_ = (at_s and round(to_unix_s(ts(at_s)) * 1e9) for at_s in (call_s, return_s))
+    result = "ok" if return_ else "unknown"
+    return Operation(
+        client=client, id=call, op="put", key="k", value=str(call), call=call, return_=return_, result=result
+    )
 
 
 def read(sample, folder, *recorded):

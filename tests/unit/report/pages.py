@@ -9,8 +9,18 @@ def text_of(page: str, section: str) -> str:
     return _plain(_section(page, section))
 
 
-def rows_of(page: str, section: str) -> list[str]:
-    return [_plain(row) for row in re.findall(r"<tr.*?</tr>", _section(page, section), re.DOTALL)]
+def stories_of(page: str) -> dict[str, str]:
+    """The text of each story, by its entry in the list, such as "✓ Slow syncs"."""
+    found = re.findall(r'<label for="choice.*?>(.*?)</label>\s*(<section.*?</section>)', page, re.DOTALL)
+    return {_plain(label): _plain(story) for label, story in found}
+
+
+def by_index(table):
+    """The cells of a table of logs, by node and index."""
+    return {
+        row.node: {index: cell for column, cell in zip(table.columns, row.cells, strict=True) for index in column}
+        for row in table.rows
+    }
 
 
 def _section(page: str, name: str) -> str:

@@ -18,8 +18,9 @@ from raftlab.checker.times import seconds, with_run_times
 from raftlab.checker.verdict import Violation
 from raftlab.report.command import report
 from raftlab.report.latency import duration, percentile
-from raftlab.report.logs import side_by_side
+from raftlab.report.logs import Cell, side_by_side
 from raftlab.rules import ACKNOWLEDGED_BY_A_MAJORITY, EXPECTATION, FAULT_SCENARIO, SIMULATOR, STATE_SURVIVES_RESTARTS
+from tests.unit.report.pages import text_of
 from tests.unit.verify_samples import Sample
 
 OF_OTHER_RUNS = (SIMULATOR, EXPECTATION, FAULT_SCENARIO, STATE_SURVIVES_RESTARTS, ACKNOWLEDGED_BY_A_MAJORITY)
@@ -81,7 +82,7 @@ def test_violation_is_explained_and_placed(tmp_path: Path) -> None:
     page = page_of(sample.write(tmp_path))
     assert "1 other check failed too." in page
     assert "raft-1 applied different entries up to entry" in page
-    assert 'data-violation="0"' in page
+    assert "raft-1 applied up to" in text_of(page, "violations"), "its evidence is quoted"
     assert data_of(page)["violations"][0]["at"] > 0
 
 
@@ -99,9 +100,9 @@ def test_page_names_violations_that_it_leaves_out(tmp_path: Path) -> None:
     for term in 25 * (9, 8):
         sample.logs["raft-2"].append({**last, "event": "fault_cleared", "term": term})
     page = page_of(sample.write(tmp_path))
-    assert page.count('<p class="rule">') == 1
+    assert "other-violations" not in page
     assert "<summary>24 more cases (19 listed here)</summary>" in page
-    assert page.count("data-violation=") == 20
+    assert page.count("data-violation=") == 19
 
 
 def test_explanation_and_events_have_equal_times(tmp_path: Path) -> None:
@@ -119,13 +120,13 @@ def test_explanation_and_events_have_equal_times(tmp_path: Path) -> None:
         "raft-0 counted this vote and became leader at 1.002 s.",
         "raft-1 was killed at 1.010 s.",
     ]
-    assert "Show at 1.013 s" in page
+    assert "1.013 s raft-2 voted for raft-1" in text_of(page, "violations")
     proofs = [(seconds(event[0]), event[2]) for event in data_of(page)["events"] if event[6]]
     assert ("1.010 s", "vote_granted") in proofs
     assert ("1.013 s", "vote_granted") in proofs
 
 
-def test_page_first_says_what_was_tried_in_the_time_of_the_terminal(tmp_path: Path) -> None:
+def test_page_says_what_was_tried_in_the_time_of_the_terminal(tmp_path: Path) -> None:
     sample = Sample()
     killed = next(line for line in sample.logs["raft-2"] if line["event"] == "vote_granted")["ts"]
     (sample.write(tmp_path) / "faults.jsonl").write_text(
@@ -134,9 +135,9 @@ def test_page_first_says_what_was_tried_in_the_time_of_the_terminal(tmp_path: Pa
     assert "raft-1 was killed at 1.010 s." in page_of(tmp_path)
     tried = {"name": "mine", "lesson": "<b>", "zero_ts": killed, "reached": {"a failover": True, "a restart": False}}
     (tmp_path / "experiment.json").write_text(json.dumps(tried))
-    header = page_of(tmp_path).partition("</header>")[0]
+    page = page_of(tmp_path)
     for text in ("<strong>mine</strong>: &lt;b&gt;", "✓ a failover", "not reached: a restart"):
-        assert text in header
+        assert text in page
     assert "raft-1 was killed at 0.000 s." in page_of(tmp_path)
 
 
@@ -146,12 +147,12 @@ def test_logs_are_shown_around_a_conflict_or_the_commit_index() -> None:
         return RaftLog(node, "follower", 2, commit_index, first_index, entries)
 
     table = side_by_side([log("n1", 1, 29, [1] * 60), log("n2", 20, 30, [1] * 10 + [2])])
-    (_, first), (_, second) = table.rows
-    assert table.indexes[6:11] == range(28, 33)
-    assert first[7:10] == [(1, "put", True), (1, "put", False), (1, "put", False)]
-    assert second[7:10] == [(1, "put", True), (2, "put", True), None]
+    first, second = (row.cells for row in table.rows)
+    assert [column.start for column in table.columns[4:9]] == [28, 29, 30, 31, 32]
+    assert first[5:8] == [Cell(1, "put", True), Cell(1, "put", False), Cell(1, "put", False)]
+    assert second[5:8] == [Cell(1, "put", True), Cell(2, "put", True), None]
     lagging = side_by_side([log("n1", 200, 219, [1] * 40), log("n2", 1, 9, [1] * 9)])
-    assert 219 in lagging.indexes
+    assert range(219, 220) in lagging.columns
     assert side_by_side([log("n1", 1, 0, [])]) is None
 
 

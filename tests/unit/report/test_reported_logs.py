@@ -3,20 +3,23 @@
 import re
 
 import pytest
+from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
 from raftlab.checker.reading.gather import gather
-from raftlab.report.logs import UNKNOWN
+from raftlab.report.logs import UNKNOWN, Cell
 from raftlab.report.page import render
-from raftlab.report.reported_logs import at_first_violation
+from raftlab.report.reported_logs import at_violation, before_and_after
+from tests.unit.report.faulty_samples import ts
+from tests.unit.report.pages import by_index
 from tests.unit.verify_samples import Sample, digest
 
 
 def cells_of(sample, folder):
     """By node and index."""
     run = gather(sample.write(folder))
-    table = at_first_violation(run, check_run(run).violations)
-    return table and {log.node: dict(zip(table.indexes, cells, strict=True)) for log, cells in table.rows}
+    verdict = check_run(run)
+    return by_index(at_violation(run, verdict, verdict.violations[0]))
 
 
 def elected_without_entry_32():
@@ -34,31 +37,34 @@ def diverged_at_entry_64():
     return sample
 
 
-def test_passed_run_has_no_table(tmp_path):
-    assert cells_of(Sample(), tmp_path) is None
+@pytest.mark.parametrize(("is_ok", "term"), [(True, 1), (False, None)])
+def test_only_a_pass_infers_the_terms_between_reported_entries(tmp_path, is_ok, term):
+    run = gather(Sample().write(tmp_path))
+    _, after = before_and_after(run, replace(check_run(run), ok=is_ok), ts(1.1), ts(4.2))
+    assert by_index(after)["raft-0"][12].term == term
 
 
 def test_entry_is_absent_only_if_the_node_has_just_reported_the_end_of_its_log(tmp_path):
     cells = cells_of(elected_without_entry_32(), tmp_path)
     assert list(cells["raft-1"]) == [1, 2, 4, 8, 16, 31, 32], "later reports do not count"
-    assert [cells["raft-1"][index] for index in (16, 31, 32)] == [(1, digest(16), True), (1, "", False), None]
+    assert [cells["raft-1"][index] for index in (16, 31, 32)] == [Cell(1, digest(16), True), Cell(1, "", False), None]
     # raft-0 started with an empty log, and has entry 31 in fact.
-    assert [cells["raft-0"][index] for index in (31, 32)] == [UNKNOWN, (1, digest(32), True)]
+    assert [cells["raft-0"][index] for index in (31, 32)] == [UNKNOWN, Cell(1, digest(32), True)]
 
 
 def test_node_is_shown_at_its_evidence_if_that_came_later(tmp_path):
     sample = elected_without_entry_32()
     sample.logs["raft-2"] = [line for line in sample.logs["raft-2"] if line.get("index") != 32]
     sample.change("raft-0", "applied", {"index": 32}, ts="2026-05-04T12:00:05.860000Z")
-    assert [row[32] for row in cells_of(sample, tmp_path).values()] == [(1, digest(32), True), None, UNKNOWN]
+    assert [row[32] for row in cells_of(sample, tmp_path).values()] == [Cell(1, digest(32), True), None, UNKNOWN]
     run = gather(tmp_path)
     assert "term 1, 1.5 s later" in render(tmp_path, run, check_run(run))
 
 
 def test_digests_differ_and_truncated_entry_is_unknown(tmp_path):
     cells = cells_of(diverged_at_entry_64(), tmp_path)
-    assert [row[64] for row in cells.values()] == [*[(2, digest(64), True)] * 2, (2, "0123456789abcdef", True)]
-    assert [row[40] for row in cells.values()] == [UNKNOWN, (1, "", True), UNKNOWN]
+    assert [row[64] for row in cells.values()] == [*[Cell(2, digest(64), True)] * 2, Cell(2, "0123456789abcdef", True)]
+    assert [row[40] for row in cells.values()] == [UNKNOWN, Cell(1, "", True), UNKNOWN]
     assert 42 not in cells["raft-0"]
 
 
@@ -84,9 +90,9 @@ def test_entries_that_a_node_may_have_lost_are_unknown(fields, kept, tmp_path):
 
 def test_page_marks_unknown_entries_and_skipped_indexes(tmp_path):
     run = gather(elected_without_entry_32().write(tmp_path))
-    table = render(tmp_path, run, check_run(run)).partition('<table id="logs">')[2].partition("</table>")[0]
+    table = render(tmp_path, run, check_run(run)).partition('<figure class="logs">')[2].partition("</table>")[0]
     rows = [" ".join(re.sub("<[^>]+>", " ", row).split()) for row in table.split("<tr>")[1:]]
-    assert rows[0] == "1 2 … 4 … 8 … 16 … 31 32"
+    assert rows[0] == "index 1 2 … 4 … 8 … 16 … 31 32"
     assert rows[2].startswith("raft-1 leader, term 2 ")
-    assert rows[2].endswith(f"1 {digest(16)[:6]} 1")
-    assert rows[3].endswith(f"1 {digest(16)[:6]} ? 1 {digest(32)[:6]}")
+    assert rows[2].endswith(f"term 1 {digest(16)[:6]} term 1")
+    assert rows[3].endswith(f"term 1 {digest(16)[:6]} ? term 1 {digest(32)[:6]}")

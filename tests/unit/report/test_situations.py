@@ -1,26 +1,23 @@
 """Situations in made-up runs and in those of released versions. test_lab_report.py has the lab's own."""
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import FaultScenario, Reached
 from raftlab.checker.reading.gather import gather
-from raftlab.checker.times import to_unix_s
-from raftlab.history import Operation
+from raftlab.checker.verdict import Gap, NodeCoverage
+from raftlab.experiments.own_deployment.summary import write_summary
+from raftlab.experiments.show import Row
+from raftlab.fault_scenario.phases import PHASES
 from raftlab.report.page import render
+from raftlab.report.quotes import BY_SITUATION
+from raftlab.report.situations import ABOUT_LOGS
 from tests.released import extract
-from tests.unit.report.faulty_samples import ts
-from tests.unit.report.pages import rows_of, text_of
+from tests.unit.report.faulty_samples import add, put, ts
+from tests.unit.report.pages import stories_of, text_of
 from tests.unit.verify_samples import Sample
-
-
-def put(client, call_s, return_s):
-    call, return_ = (at_s and round(to_unix_s(ts(at_s)) * 1e9) for at_s in (call_s, return_s))
-    result = "ok" if return_ else "unknown"
-    return Operation(
-        client=client, id=call, op="put", key="k", value=str(call), call=call, return_=return_, result=result
-    )
 
 
 def page_of(folder, operations, **scenario):
@@ -33,45 +30,84 @@ def page_of(folder, operations, **scenario):
 def test_client_that_retries_is_still_waiting(tmp_path):
     operations = [put("a", 2.1, None), put("b", 2.2, None), put("a", 3.1, 3.4)]
     page = page_of(tmp_path, operations, reached=[Reached("x", "y", (), ts(2), ts(3))])
-    assert rows_of(page, "situations")[1].endswith("Up to 1.3 s (1 request). 1 request never succeeded. not served")
+    assert text_of(page, "story-1").endswith("Waited up to 1.3 s (1 request). 1 request never succeeded.")
 
 
 def test_client_scenario_follows_with_its_fault(tmp_path):
     operations = [put("a", 3.6, 3.7), put("a", 4.0, 4.4)]
     page = page_of(tmp_path, operations, reached=[Reached("x", "y", (), ts(2), ts(3))])
 
-    _, idle, client = rows_of(page, "situations")
-    assert idle.endswith("No requests began. –")  # noqa: RUF001
+    *_, idle, client = stories_of(page).values()
+    assert idle.endswith("No requests began.")
     assert client.startswith("The client's scenario 1.600 s to 2.400 s")  # counted from the first fault
     assert "Ran the steps in the client log. raft-0 was killed at 2.300 s" in client
-    assert client.endswith("raft-1 won term 2 at 2.360 s. Waits Up to 400.0 ms (2 requests). 400.0 ms")
+    assert "raft-1 won term 2 at 2.360 s." in client
+    assert client.endswith("Waited up to 400.0 ms (2 requests).")
 
 
-def test_timeline_comes_before_the_situations(tmp_path):
+def test_situations_come_before_the_hidden_timeline(tmp_path):
     page = page_of(tmp_path, [], reached=[Reached("x", "y", (), ts(2), ts(3))])
-    assert page.index("<h1>") < page.index('id="timeline"') < page.index('id="situations"') < page.index('id="faults"')
+    assert page.index("<h1>") < page.index('id="story-1"') < page.index('id="run-view" class="card" hidden')
+
+
+def test_report_knows_the_titles_of_the_labs_situations():
+    titles = {situation.title for phase in PHASES for situation in phase.situations}
+    assert set(BY_SITUATION) == titles >= ABOUT_LOGS
+
+
+def test_run_without_situations_tells_each_fault(tmp_path):
+    run = gather(Sample().write(tmp_path))
+    stories = stories_of(render(tmp_path, run, check_run(run)))
+
+    assert list(stories) == ["✓ Delay raft-2", "✓ Kill raft-0"]
+    assert "What the lab did raft-0 was killed at 4.300 s" in stories["✓ Kill raft-0"]
+    assert "4.360 s raft-1 became leader of term 2" in stories["✓ Kill raft-0"]
+
+
+def test_stage_of_a_deployment_has_its_story(tmp_path):
+    (stage := tmp_path / "stage").mkdir()
+    (stage / "verdict.json").write_bytes(msgspec.json.encode(check_run(gather(Sample().write(stage)))))
+    write_summary(tmp_path, [Row("nodes", "passed"), Row("kill", "passed", folder=str(stage))], [], "make lab")
+
+    stories = stories_of((tmp_path / "report.html").read_text())
+    assert "raft-0 was killed at 4.300 s" in stories["✓ kill"]
+    assert "What the lab did" not in stories["✓ nodes"]
+
+
+def test_gap_in_a_log_is_unknown_and_not_stopped(tmp_path):
+    sample = Sample()
+    sample.logs["raft-2"] = [line for line in sample.logs["raft-2"] if line["ts"] < ts(3)]
+    add(sample, "raft-2", 3, "node_stopped", reason="SIGTERM")
+    run = gather(sample.write(tmp_path))
+    verdict = check_run(run)
+    covered = NodeCoverage(node="raft-2", begin=ts(0), end=ts(3), gaps=(Gap(ts(3), "", "its pod is gone"),))
+    verdict = replace(verdict, coverage=replace(verdict.coverage, nodes=(covered,)))
+
+    *_, kill = stories_of(render(tmp_path, run, verdict)).values()
+    assert "raft-2 unknown" in kill
+    assert "The state of raft-2 is unknown: no log after 3.000 s (its pod is gone)." in kill
+    assert "stopped" not in kill
 
 
 def test_request_after_an_election_does_not_hide_the_outage(tmp_path):
     operations = [put("a", 3.6, 3.7), put("a", 4.5, 4.51)]
     page = page_of(tmp_path, operations, reached=[Reached("x", "y", (), ts(4), ts(5))])
-    assert "Up to 10.0 ms (1 request). Clients sent nothing for 800.0 ms before" in rows_of(page, "situations")[1]
+    assert "up to 10.0 ms (1 request). Clients sent nothing for 800.0 ms before" in text_of(page, "story-1")
 
 
 def test_scenario_that_reached_nothing_says_why(tmp_path):
     page = page_of(tmp_path, [], missed=["The scenario did not run to its end."])
-    assert text_of(page, "situations").endswith("The scenario did not run to its end.")
+    assert text_of(page, "missed").endswith("The scenario did not run to its end.")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("version", ["ec09934", "ea85944", "23e9ff46", "a5a3668f", "fb44c36f"])
-def test_released_run_shows_its_faults_uncollapsed(tmp_path, version):
+def test_released_run_tells_its_faults(tmp_path, version):
     folder = extract(f"{version}-run", tmp_path)
     run = gather(folder)
     page = render(folder, run, check_run(run))
 
-    assert text_of(page, "faults").startswith("Faults and leader changes")
+    stories = stories_of(page)
+    assert any("was killed at" in story and "log line" in story for story in stories.values())
     if version == "fb44c36f":  # it has situations, but not their times
-        assert "Repair of a diverged log raft-1 deleted its entries 5735 to 5747." in text_of(page, "situations")
-    else:
-        assert 'id="situations"' not in page
+        assert stories["✓ Repair of a diverged log"].endswith("raft-1 deleted its entries 5735 to 5747.")

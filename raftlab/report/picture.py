@@ -1,0 +1,128 @@
+"""A few seconds of the timeline as a still picture. Positions are percentages of its width, so it fits any screen."""
+
+import math
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+from typing import NamedTuple
+
+from raftlab.report.quotes import Quote
+from raftlab.report.states import NodeState
+from raftlab.report.timeline import Timeline
+
+MARGIN = 0.04  # of the period, on both sides
+SPAN_MIN_S = 0.01
+TICKS_MAX = 6
+TICK_LEFT_MAX = 96  # in percent; leaves room for the label
+FAULTS_MAX = 6
+MARKS_APART = 6  # in percent; closer log lines of a node share a mark
+
+
+class Bar(NamedTuple):
+    """`kind` is a role, or the action of a fault."""
+
+    left: float
+    width: float
+    kind: str = ""
+    term: int = 0
+    text: str = ""
+
+
+class Mark(NamedTuple):
+    """A label at a point in time."""
+
+    left: float
+    text: str
+
+
+class Row(NamedTuple):
+    """A node's roles, and the numbers of its quoted log lines."""
+
+    node: str
+    bars: list[Bar]
+    marks: list[Mark]
+
+
+class Picture(NamedTuple):
+    """`served` has a bar for each percent of the time in which a request succeeded; None if the run had no clients."""
+
+    ticks: list[Mark]
+    rows: list[Row]
+    faults: list[Bar]
+    more_faults: int
+    served: list[Bar] | None
+    violation: float | None
+
+
+class _Scale(NamedTuple):
+    begin: float
+    end: float
+
+    def left(self, at: float) -> float:
+        return round(100 * min(max((at - self.begin) / (self.end - self.begin), 0), 1), 2)
+
+    def place(self, begin: float, end: float) -> tuple[float, float]:
+        return self.left(begin), round(self.left(end) - self.left(begin), 2)
+
+
+def draw(timeline: Timeline, period: tuple[float, float], quotes: Sequence[Quote], violated: float | None) -> Picture:
+    """Draw the period. All times are on the timeline's axis."""
+    begin, end = period
+    margin_s = max(MARGIN * (end - begin), SPAN_MIN_S)
+    scale = _Scale(begin - margin_s, end + margin_s)
+
+    rows = [
+        Row(lane.name, list(_roles(lane.states, scale, timeline.end)), _marks(lane.name, quotes, scale))
+        for lane in timeline.nodes
+    ]
+    faults = [
+        Bar(*scale.place(fault.begin, fault.end), fault.action, text=fault.label)
+        for fault in timeline.faults
+        if fault.begin < end and begin <= fault.end
+    ]
+    return Picture(
+        ticks=_ticks(scale, timeline.zero),
+        rows=rows,
+        faults=faults[:FAULTS_MAX],
+        more_faults=len(faults[FAULTS_MAX:]),
+        served=_served(timeline, scale) if timeline.operations else None,
+        violation=None if violated is None else scale.left(violated),
+    )
+
+
+def _roles(states: Sequence[NodeState], scale: _Scale, run_end: float) -> Iterator[Bar]:
+    changes = [next(same) for _, same in groupby(states, lambda state: (state.role, state.term))]
+    ends = [*(state.at for state in changes[1:]), max(run_end, scale.end)]
+    for state, until in zip(changes, ends, strict=False):
+        if state.at < scale.end and scale.begin < until:
+            yield Bar(*scale.place(state.at, until), state.role, state.term)
+
+
+def _marks(node: str, quotes: Sequence[Quote], scale: _Scale) -> list[Mark]:
+    marks: list[Mark] = []
+    for number, quote in enumerate(quotes, 1):
+        if quote.node != node or not scale.begin <= quote.at <= scale.end:
+            continue
+
+        left = scale.left(quote.at)
+        if marks and left - marks[-1].left < MARKS_APART:
+            marks[-1] = Mark(marks[-1].left, f"{marks[-1].text},{number}")
+        else:
+            marks.append(Mark(left, str(number)))
+    return marks
+
+
+def _served(timeline: Timeline, scale: _Scale) -> list[Bar]:
+    times = (returned for _, returned, _, _, _, result, *_ in timeline.operations if result == "ok" and returned)
+    percents = {int(scale.left(at)) for at in times if scale.begin <= at < scale.end}
+    return [Bar(percent, 1) for percent in sorted(percents - {100})]
+
+
+def _ticks(scale: _Scale, zero: float) -> list[Mark]:
+    """Round times, counted from `zero`."""
+    least_s = (scale.end - scale.begin) / TICKS_MAX
+    power = 10 ** math.floor(math.log10(least_s))
+    step_s = next(factor * power for factor in (1, 2, 5, 10) if factor * power >= least_s)
+
+    numbers = range(math.ceil((scale.begin - zero) / step_s), math.floor((scale.end - zero) / step_s) + 1)
+    ticks = [Mark(scale.left(zero + number * step_s), f"{round(number * step_s, 3):g} s") for number in numbers]
+    return [tick for tick in ticks if tick.left < TICK_LEFT_MAX]
