@@ -22,6 +22,7 @@ RESULT_STYLES = {"passed": "green", "failed": "bold red", "inconclusive": "bold 
 PLAIN_WIDTH = 80  # columns, if the output is not a terminal
 TEXT_WIDTH_MIN = 20  # next to a label, in a very narrow terminal
 UNIT = re.compile(r"(?<=\d) s\b")  # keeps a unit on the same line as its number
+QUOTED = re.compile("'[^']*'|\"[^\"]*\"")
 GLUE = "\N{NO-BREAK SPACE}"
 CONTINUED = " \\"
 
@@ -34,10 +35,10 @@ def new_console(*, soft_wrap: bool = False) -> Console:
 
 def print_wrapped(console: Console, text: str, label: Text | str = "", style: str = "") -> None:
     """Print the text next to the label. Lines break only between words, so paths and URLs stay intact."""
-    _print_lines(console, _wrap(text, console.width - len(label)), label, style)
+    _print_lines(console, wrap(text, console.width - len(label)), label, style)
 
 
-def _wrap(text: str, width: int) -> list[str]:
+def wrap(text: str, width: int) -> list[str]:
     glued = UNIT.sub(f"{GLUE}s", text)
     lines = textwrap.wrap(glued, max(width, TEXT_WIDTH_MIN), break_long_words=False, break_on_hyphens=False)
     return [line.replace(GLUE, " ") for line in lines]
@@ -48,9 +49,13 @@ def _print_lines(console: Console, lines: list[str], label: Text | str, style: s
         console.print(Text.assemble(" " * len(label) if number else label, (line, style)), soft_wrap=True)
 
 
-def show(verdict: Verdict) -> None:
-    """Print everything, the result last."""
+def show(verdict: Verdict, is_brief: bool = False) -> None:
+    """Print everything, the result last. If `is_brief`, a pass shows only its limits and the result."""
     console = new_console()
+    if is_brief and verdict.ok:
+        _show_limits(verdict, console)
+        print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
+        return
     if verdict.violations and _is_of_the_lab(verdict):
         _show_cause_and_consequences(verdict, console)
         return
@@ -60,17 +65,21 @@ def show(verdict: Verdict) -> None:
 
     for names, missing in missing_evidence(verdict):
         print_wrapped(console, f"Inconclusive ({names}): {missing}", style=STYLES["inconclusive"])
-    for not_tested in verdict.not_tested:
-        print_wrapped(console, not_tested, "Not tested: ")
-    if verdict.not_checked:
-        print_wrapped(console, f"Not checked, because the nodes logged no events: {', '.join(verdict.not_checked)}")
+    _show_limits(verdict, console)
 
     for line in covered(verdict.coverage):
         print_wrapped(console, line)
     for remedy in verdict.remedies:
         print_wrapped(console, f"{remedy.purpose}:")
-        _print_lines(console, _wrap_command(remedy.command, console.width - 2), "  ")
+        _print_lines(console, wrap_command(remedy.command, console.width - 2), "  ")
     print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
+
+
+def _show_limits(verdict: Verdict, console: Console) -> None:
+    for not_tested in verdict.not_tested:
+        print_wrapped(console, not_tested, "Not tested: ")
+    if verdict.not_checked:
+        print_wrapped(console, f"Not checked, because the nodes logged no events: {', '.join(verdict.not_checked)}")
 
 
 def _is_of_the_lab(verdict: Verdict) -> bool:
@@ -159,16 +168,18 @@ def show_violation(violation: Violation, begin: str, console: Console, zero: str
     width = max((len(label) for label, _ in rows), default=0)
     for label, text in rows:
         padded = Text.assemble((f"  {label:<{width}}  ", "dim"))
-        wrap = _wrap_command if label == "Repeat" else _wrap
-        _print_lines(console, wrap(text, console.width - len(padded)), padded)
+        breaks = wrap_command if label == "Repeat" else wrap
+        _print_lines(console, breaks(text, console.width - len(padded)), padded)
     console.print()
 
 
-def _wrap_command(command: str, width: int) -> list[str]:
-    """Wrap a command with shell line continuations. Commands with quotes stay on one line, to keep their meaning."""
-    if len(command) <= width or any(quote in command for quote in "'\"\\"):
+def wrap_command(command: str, width: int) -> list[str]:
+    """Wrap a command with shell line continuations. To keep its meaning, no line ends inside quotes or an escape."""
+    if len(command) <= width or "\\" in command or not command.isprintable():
         return [command]
-    *first, last = _wrap(command, width - len(CONTINUED))
+
+    glued = QUOTED.sub(lambda quoted: quoted[0].replace(" ", GLUE), command)
+    *first, last = wrap(glued, width - len(CONTINUED))
     return [*(line + CONTINUED for line in first), last]
 
 

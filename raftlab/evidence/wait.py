@@ -6,6 +6,7 @@ from pathlib import Path
 import click
 
 from raft_zmq.client import command_line
+from raftlab.checker.formats.client_log import summary_of_pass
 from raftlab.evidence.collect import collect
 from raftlab.evidence.progress import progress_option, show_progress
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
@@ -45,8 +46,9 @@ def nodes(context: str, namespace: str, name: str, dump: Path, progress: Path | 
 @wait.command()
 @release_options
 @TIMEOUT
-def client(context: str, namespace: str, timeout_s: float) -> None:
-    """Wait until the pod `client` has exited, and print its log."""
+@click.option("--verbosity", default=0, help="Above 0, list the steps of a pass.")
+def client(context: str, namespace: str, timeout_s: float, verbosity: int) -> None:
+    """Wait until the pod `client` has exited. Print a summary if it has passed, and otherwise its log."""
     release = Release(context, namespace)
     try:
         code = wait_until_exited(release, "client", ("client", "history"), timeout_s)
@@ -55,7 +57,7 @@ def client(context: str, namespace: str, timeout_s: float) -> None:
         problem = f"The client did not run to its end.\n{error}"
 
     log = read_log(release, "client", "client")
-    click.echo(log.text, nl=False)
+    click.echo(log.text if problem else summary_of_pass(log.text, verbosity > 0))
     if log.error and not problem:
         click.echo(f"Warning: cannot read the client's log: {log.error}", err=True)
     if problem:

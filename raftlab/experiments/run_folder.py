@@ -2,6 +2,7 @@
 
 import datetime
 import math
+import os
 from collections.abc import Collection, Iterable
 from pathlib import Path
 
@@ -44,6 +45,16 @@ def create(name: str, repeat: str, parent: Path | None = None) -> Path:
             f"Cannot create {folder}: {error.strerror}. Run the command in a writable directory."
         ) from None
     return folder
+
+
+def link_to(folder: Path, link: Path | None) -> None:
+    """The link is relative, so that it still works in a copy of `artifacts`. It replaces only another link."""
+    if link is None:
+        return
+
+    if link.is_symlink():
+        link.unlink()
+    link.symlink_to(os.path.relpath(folder.resolve(), link.parent.resolve()))
 
 
 def write_faults(folder: Path, faults: Iterable[Fault], utc_offset_s: float) -> None:

@@ -1,7 +1,5 @@
 """Run the test client beside local nodes, for the Ansible role `scenario`, and stop it as soon as a node has crashed.
 
-    python -m raftlab.fault_scenario.local_client DIR COMMAND…
-
 The client waits for a silent node, because a pod may be slow to return. Nothing restarts a local node.
 """
 
@@ -10,11 +8,26 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
+import click
+
 from raft_zmq.local import folder
 from raft_zmq.local.processes import process_id
+from raftlab.checker.formats.client_log import summary_of_pass
 from raftlab.fault_scenario.watch import crash_in
 
 POLL_S = 0.5
+
+
+@click.command(context_settings={"allow_interspersed_args": False})
+@click.option("--verbosity", default=0, help="Above 0, list the steps of a pass.")
+@click.argument("directory", type=click.Path(path_type=Path))
+@click.argument("command", nargs=-1, required=True)
+def main(verbosity: int, directory: Path, command: Sequence[str]) -> None:
+    """Run COMMAND beside the nodes in DIRECTORY. Print a summary if it passes, and otherwise its output."""
+    exit_code = run_client(directory, command)
+    log = (directory / "client.log").read_text(encoding="utf-8", errors="replace")
+    click.echo(log if exit_code else summary_of_pass(log, verbosity > 0))
+    sys.exit(exit_code)
 
 
 def run_client(directory: Path, command: Sequence[str]) -> int:
@@ -39,4 +52,4 @@ def _first_crash(directory: Path) -> str:
 
 
 if __name__ == "__main__":
-    sys.exit(run_client(Path(sys.argv[1]), sys.argv[2:]))
+    main()

@@ -3,7 +3,6 @@
 import textwrap
 import time
 from collections import Counter
-from multiprocessing import Pool
 
 import click
 
@@ -25,8 +24,7 @@ COLUMNS = 80
 @click.option("--first-seed", type=int, default=1, help="First seed.")
 @click.option("--jobs", type=click.IntRange(min=1), default=2, help="Number of worker processes.")
 @click.option("--core", is_flag=True, help="Simulate only the Raft core, and check its rules after every step.")
-@click.pass_context
-def simulate(context: click.Context, seeds: int, first_seed: int, jobs: int, core: bool) -> None:
+def simulate(seeds: int, first_seed: int, jobs: int, core: bool) -> None:
     """Run simulated clusters with random faults.
 
     Real nodes and clients run on simulated clocks, disks and networks, so a given seed always produces the same run.
@@ -37,11 +35,12 @@ def simulate(context: click.Context, seeds: int, first_seed: int, jobs: int, cor
     (2,000 with --core).
     """
     if core:
-        context.invoke(core_command.simulate, seeds=seeds, first_seed=first_seed, jobs=jobs)
+        core_command.simulate(seeds, first_seed, jobs)
         return
 
     began_s = time.monotonic()
-    results = _replay(first_seed) if seeds == 1 else _run(range(first_seed, first_seed + seeds), jobs)
+    all_seeds = range(first_seed, first_seed + seeds)
+    results = _replay(first_seed) if seeds == 1 else core_command.run_seeds(run_seed, all_seeds, jobs)
     missing = _show_counts(sum((result.counts for result in results), Counter[str]()))
 
     failed = [result for result in results if result.failure]
@@ -60,13 +59,6 @@ def simulate(context: click.Context, seeds: int, first_seed: int, jobs: int, cor
         click.echo(textwrap.fill(f"Inconclusive. Never occurred: {'; '.join(missing)}.", COLUMNS))
     if failed or is_inconclusive:
         raise SystemExit(1)
-
-
-def _run(seeds: range, jobs: int) -> list[Result]:
-    if jobs == 1:
-        return list(map(run_seed, seeds))
-    with Pool(jobs) as pool:
-        return pool.map(run_seed, seeds, chunksize=1)
 
 
 def _replay(seed: int) -> list[Result]:

@@ -9,6 +9,7 @@ from raftlab.checker.printed_verdict import new_console, print_wrapped, show_vio
 from raftlab.checker.safety_tests import SafetyTests
 from raftlab.checker.words import counted
 from raftlab.safety.run import run_tests
+from raftlab.safety.summary import summary
 
 
 @click.command()
@@ -23,19 +24,23 @@ def safety(file: Path | None, only: str, as_json: bool) -> None:
     """
     tests = run_tests(file, only)
     if as_json:
-        click.echo(msgspec.json.encode(tests))
+        click.echo(msgspec.json.encode({**msgspec.structs.asdict(tests), "summary": summary(tests)}))
     else:
         _show(tests)
     raise SystemExit(0 if tests.passed and not tests.violations and not tests.missing else 1)
 
 
 def _show(tests: SafetyTests) -> None:
+    """Print the root cause last, where it cannot scroll off the screen."""
     console = new_console()
-    for violation in tests.violations:
-        show_violation(violation, "", console)
-    for missing in tests.missing:
-        print_wrapped(console, missing, "Inconclusive: ")
     for not_tested in tests.not_tested:
         print_wrapped(console, not_tested, "Not tested: ")
     if tests.passed:
         print_wrapped(console, f"{', '.join(tests.passed)}.", f"Passed {counted(len(tests.passed), 'scenario')}: ")
+    for missing in tests.missing:
+        print_wrapped(console, missing, "Inconclusive: ")
+
+    if tests.violations:
+        console.print()
+    for violation in reversed(tests.violations):
+        show_violation(violation, "", console)

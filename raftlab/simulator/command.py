@@ -2,7 +2,9 @@
 
 import time
 from collections import Counter
+from collections.abc import Callable
 from multiprocessing import Pool
+from typing import TypeVar
 
 import click
 
@@ -13,29 +15,25 @@ from raftlab.simulator.run import Result, run_plan, run_seed
 from raftlab.simulator.shrink import shrink
 from raftlab.simulator.trace import as_text
 
+T = TypeVar("T")
+
 LAST_EVENTS = 60  # number of trace lines printed for a failed seed
 FAILURES_SHOWN = 5
 LARGE_BATCH = 2000  # in a batch of this size, every kind of fault must occur
 
 
-@click.command()
-@click.option("--seeds", type=click.IntRange(min=1), default=200, help="Number of seeds.")
-@click.option("--first-seed", type=int, default=1, help="First seed.")
-@click.option("--jobs", type=click.IntRange(min=1), default=2, help="Number of worker processes.")
-def simulate(seeds: int, first_seed: int, jobs: int) -> None:
-    """Run the Raft core in simulated clusters with random faults.
-
-    A given seed always produces the same run. The command prints how often each kind of fault occurred and how to
-    replay each failed seed. With `--seeds 1`, it prints every event and minimizes the plan of a failed run. It exits
-    with code 1 if a seed failed or a kind of fault never occurred.
-    """
-    began_s = time.monotonic()
-    all_seeds = range(first_seed, first_seed + seeds)
+def run_seeds(run: Callable[[int], T], seeds: range, jobs: int) -> list[T]:
+    """Run either simulator once for each seed, in `jobs` processes."""
     if jobs == 1:
-        results = list(map(run_seed, all_seeds))
-    else:
-        with Pool(jobs) as pool:
-            results = pool.map(run_seed, all_seeds, chunksize=4)
+        return list(map(run, seeds))
+    with Pool(jobs) as pool:
+        return pool.map(run, seeds, chunksize=1)
+
+
+def simulate(seeds: int, first_seed: int, jobs: int) -> None:
+    """Run the Raft core with random faults. For a single seed, print every event, and minimize a failed plan."""
+    began_s = time.monotonic()
+    results = run_seeds(run_seed, range(first_seed, first_seed + seeds), jobs)
     failed = [result for result in results if result.failure]
     counts = sum((result.counts for result in results), Counter[str]())
     click.echo("counts of faults, operations, events and messages:")

@@ -1,15 +1,10 @@
 """The roles' filter plugins, as plain functions."""
 
-import click
 import pytest
 
-from client.scenario_log import ScenarioLog
 from roles.images.filter_plugins.images_filters import builds, content_hash
 from roles.lab_platform.filter_plugins.lab_platform_filters import abandoned_labs, select_lab
 from roles.operations.filter_plugins.operations_filters import newest_leader, only_nodes, unready_voters
-from roles.scenario.filter_plugins import scenario_filters
-from roles.simulate.filter_plugins.simulate_filters import parse, summary
-from roles.validate.filter_plugins import validate_filters
 
 pytestmark = pytest.mark.smoke
 
@@ -69,41 +64,6 @@ def test_voters_are_those_of_the_newest_leader():
     assert newest_leader([old, new]) == newest_leader([new, old]) == new
     assert unready_voters([old, new]) == ["a", "silent"]
     assert newest_leader([{**new, "role": "candidate"}]) == {}
-
-
-def test_steps_of_the_client_are_shown_only_on_request(capsys):
-    with ScenarioLog("client", "", "").step("kill the leader", ""):
-        pass
-    output = click.unstyle(capsys.readouterr().out) + "RESULT: passed, 1 of 1 steps passed\n"
-
-    step, result = scenario_filters.summary(output, verbosity=1).splitlines()
-
-    assert step.startswith("1: kill the leader ")
-    assert step.endswith("s")
-    assert scenario_filters.summary(output, verbosity=0) == result == "1 of 1 steps passed"
-
-
-def test_summary_of_a_pass_has_its_limits_and_the_verdict():
-    limits = "Not tested: Most faults, because\n            only a few seeds ran."
-    checks = "pass  Election Safety  3 terms\n                       were led"
-    details = f"{checks}\n\n{limits}\nThe logs cover 1 s.\nVERDICT: passed"
-
-    assert validate_filters.summary(details) == f"{limits}\nVERDICT: passed"
-
-
-def test_safety_tests_without_a_result_are_inconclusive():
-    result = parse({"stdout": "printed by the student", "stderr": "Traceback:\nMemoryError"})
-
-    assert summary(result) == "Inconclusive: `raftlab safety` ended without a result: Traceback: MemoryError"
-
-
-@pytest.mark.parametrize(
-    ("causes", "printed"),
-    [(["One."], "Usual cause: One."), (["One.", "Two."], "Usual causes:\n- One.\n- Two.")],
-)
-def test_simulated_failure_names_every_usual_cause(causes, printed):
-    found = {"failure": "F", "rule": "R", "what": "W.", "function": "", "usual_causes": causes, "repeat": "raftlab"}
-    assert f"W.\n{printed}\nTo repeat" in summary({"violations": [found]})
 
 
 def test_operations_take_no_other_charts_statefulset_and_do_not_guess():

@@ -8,6 +8,7 @@ from click.testing import CliRunner
 
 from raftlab.checker.reading.gather import MESSAGES_FILE
 from raftlab.checker.verdict import Violation
+from raftlab.node_simulator.command import simulate
 from raftlab.simulator import command
 from raftlab.simulator.known_bugs import BUGS, find
 from raftlab.simulator.network import NORMAL
@@ -68,6 +69,6 @@ def test_long_explanation_is_wrapped_between_words(monkeypatch):
     why = f"n4 became leader of term 4 with the votes of {', '.join(f'n{number}' for number in range(1, 15))}."
     failed = Result(1, Counter(), "InvariantError", Violation(what="-", why=(why,)))
     monkeypatch.setattr(command, "run_seed", lambda _: failed)
-    found = CliRunner().invoke(command.simulate, ["--seeds", "2", "--jobs", "1"])
+    found = CliRunner().invoke(simulate, ["--core", "--seeds", "2", "--jobs", "1"])
     assert why not in found.output
     assert why in " ".join(found.output.split())

@@ -53,7 +53,7 @@ def test_undecided_history_does_not_pass():
 def test_batch_prints_counts_and_replay_command(capsys, monkeypatch):
     monkeypatch.setattr("raft_zmq.core.quorum.reached_by_majority", lambda membership, match: max(match.values()))
     with pytest.raises(SystemExit, match="1"):
-        simulate.main(["--seeds", "6", "--jobs", "1"], standalone_mode=False)
+        simulate(seeds=6, first_seed=1, jobs=1)
     printed = capsys.readouterr().out
     assert "core_step" in printed
     assert "replay with: raftlab simulate --core --seeds 1 --first-seed " in printed

@@ -24,7 +24,7 @@ from raftlab.experiments.plan.experiment_format import Experiment, seconds
 from raftlab.experiments.plan.random_steps import drawn
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.platforms import PLACES, choose, options_of
-from raftlab.experiments.run_folder import recorded_experiment
+from raftlab.experiments.run_folder import link_to, recorded_experiment
 from raftlab.experiments.runner import Runner, possible_jobs
 from raftlab.experiments.show import Coverage, Row, coverage, exit_code, json_output, overall, show_coverage, show_table
 from raftlab.foreign.description.reading import describes_pods, read_running
@@ -114,6 +114,7 @@ def show(name: str) -> None:
     help="With --server: registry that the cluster pulls images from (default: the lab's registry on kind).",
 )
 @click.option("--yes", is_flag=True, help="Inject faults into existing pods without asking for confirmation.")
+@click.option("--link", type=click.Path(path_type=Path), help="Point this symbolic link to the newest run's directory.")
 @click.option(
     "--json",
     "as_json",
@@ -142,6 +143,7 @@ def _run(
     duration: float | None,
     time_limit: float | None,
     jobs: int | None,
+    link: Path | None,
     **options: Any,
 ) -> None:
     """Run the selected experiments, and add their rows to the results."""
@@ -154,7 +156,8 @@ def _run(
         check_file(options["raft"])
 
     if is_running and name == "all" and not duration and read_running(options["server"]).manifests:
-        DeploymentRun(options["server"], options["context"], results.rows, results.untested).run(seed or 1, time_limit)
+        deployment = DeploymentRun(options["server"], options["context"], results.rows, results.untested)
+        link_to(deployment.run(seed or 1, time_limit), link)
         return
 
     options = {option: value for option, value in options.items() if value and option in options_of(kind)}
@@ -176,7 +179,11 @@ def _run(
     with platform:
         if duration:
             click.echo(f"Seed {seed}. To repeat the same faults: {_command(name, repeated_options)}")
-        runner.run_all(commands, jobs or possible_jobs(platform.cores))
+        try:
+            runner.run_all(commands, jobs or possible_jobs(platform.cores))
+        finally:
+            if folders := [row.folder for row in results.rows if row.folder]:
+                link_to(Path(folders[-1]), link)
 
     if "bug" in options and overall(results.rows) == "passed":
         click.echo("This run did not expose the injected bug. Try another experiment or --seed.")

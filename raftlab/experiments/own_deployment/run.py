@@ -42,8 +42,8 @@ class DeploymentRun:
         if not self._server.service:
             self._untested.append("the Service: the server file names none")
 
-    def run(self, seed: int, limit_s: float | None) -> None:
-        """Add a row for each step, and report them all. The pods keep running."""
+    def run(self, seed: int, limit_s: float | None) -> Path:
+        """Add a row for each step, and return the directory with their report. The pods keep running."""
         self._folder = run_folder.create("deployment", self._repeat)
         with suppress(_StoppedError):
             self._build()
@@ -63,6 +63,7 @@ class DeploymentRun:
             )
         click.echo(f"Report: {self._folder / REPORT_FILE}")
         click.echo(f"VERDICT: {overall(self._rows)}")
+        return self._folder
 
     @contextmanager
     def _step(self, name: str) -> Iterator[None]:

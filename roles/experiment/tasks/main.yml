@@ -21,6 +21,7 @@
       - run
       - "{{ experiment_name }}"
       - --on={{ 'local' if experiment_platform == 'local' else 'kubernetes' }}
+      - --link=artifacts/latest
     experiment_own: >-
       {{ ['--server', experiment_server | realpath, '--registry', experiment_registry,
           '--time-limit', experiment_time_limit] if experiment_server else [] }}
@@ -28,17 +29,6 @@
       {{ [] if experiment_platform == 'local'
          else ['--context=' ~ experiment_context, '--namespace=' ~ experiment_namespace,
                '--release=' ~ ('' if experiment_server else experiment_release_name)] }}
-
-- name: Link the newest run
-  ansible.builtin.file:
-    src: "{{ experiment_folders | last | relpath('artifacts') }}"
-    dest: "{{ experiment_source_dir }}/artifacts/latest"
-    state: link
-  when: experiment_folders | length > 0
-  vars:
-    experiment_folders: >-
-      {{ lookup('ansible.builtin.file', experiment_source_dir ~ '/' ~ experiment_output)
-         | regex_findall('(artifacts/experiments/[^ ]+)/report[.]html') }}
 
 - name: Check that the experiment passed
   ansible.builtin.assert:

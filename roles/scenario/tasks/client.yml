@@ -18,7 +18,7 @@
 
 - name: Show the client's result  # or the end of its log after a failure
   ansible.builtin.debug:
-    msg: "{{ scenario_end if scenario_client_failure else scenario_output | scenario_summary(ansible_verbosity) }}"
+    msg: "{{ scenario_end if scenario_client_failure else scenario_output }}"
   vars:
     scenario_end: "{{ scenario_output.splitlines()[-(scenario_lines_shown | int) :] | join('\n') }}"
 

@@ -29,6 +29,7 @@
       - --context={{ scenario_context }}
       - --namespace={{ scenario_namespace }}
       - --timeout-s={{ scenario_timeout_s }}
+      - --verbosity={{ ansible_verbosity }}
   register: scenario_waited
   changed_when: false
   failed_when: false

@@ -5,6 +5,7 @@
       - "{{ ansible_playbook_python }}"
       - -m
       - raftlab.fault_scenario.local_client
+      - --verbosity={{ ansible_verbosity }}
       - "{{ scenario_local_dir }}"
       - "{{ ansible_playbook_python }}"
       - -m
@@ -28,7 +29,7 @@
 
 - name: Store the result
   ansible.builtin.set_fact:
-    scenario_output: "{{ lookup('ansible.builtin.file', scenario_local_dir ~ '/client.log') }}"
+    scenario_output: "{{ scenario_run.stdout }}"
     scenario_client_failure: >-
       {{ '' if scenario_run.rc == 0 else scenario_run.stderr or
          'The client failed with exit code ' ~ scenario_run.rc ~

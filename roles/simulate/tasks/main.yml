@@ -11,12 +11,24 @@
 
 - name: Store the result
   ansible.builtin.set_fact:
-    simulate_result: "{{ simulate_output | simulate_parse }}"
-    simulate_has_failed: "{{ simulate_output | simulate_parse | simulate_is_failure }}"
+    simulate_result: "{{ simulate_found }}"
+    simulate_has_failed: "{{ (simulate_found.violations + simulate_found.missing) | length > 0 }}"
+  vars:
+    simulate_json: "{{ simulate_output.stdout_lines[-1] | default('') }}"  # the tested code may print too
+    simulate_error: >-
+      `raftlab safety` ended without a result: {{ simulate_output.stderr or simulate_output.stdout or 'no output' }}
+    simulate_crash:
+      code: the code
+      passed: []
+      violations: []
+      missing: ["{{ simulate_error }}"]
+      not_tested: []
+      summary: "Inconclusive: {{ simulate_error }}"
+    simulate_found: "{{ simulate_json | from_json if simulate_json.startswith('{\"code\":') else simulate_crash }}"
 
 - name: Show the result  # now, because a broken Raft may end the run before the verdict
   ansible.builtin.debug:
-    msg: "{{ simulate_result | simulate_summary }}"
+    msg: "{{ simulate_result.summary }}"
 
 - name: Report the failure  # noqa: ignore-errors
   ansible.builtin.fail:

@@ -1,7 +1,6 @@
-"""The filters for the end of a run that has passed: its verdict, and what the user can do next."""
+"""The filter for the end of a run that has passed: what the user can do next."""
 
 import json
-import re
 import shlex
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
@@ -12,13 +11,6 @@ Step = tuple[str, str]  # the label and the command
 
 LABEL_COLUMNS = 18
 FAILOVER = "writes at an isolated leader"  # a situation in raftlab/fault_scenario/situations.py
-# In the output of `raftlab verify`, with the indented lines that continue them
-LIMITS_AND_VERDICT = re.compile(r"^(?:Not tested: |Not checked, |Warning: |VERDICT: ).*(?:\n .*)*", re.MULTILINE)
-
-
-def summary(details: str) -> str:
-    """What the run did not test, and its verdict."""
-    return "\n".join(LIMITS_AND_VERDICT.findall(details))
 
 
 def next_steps(lab: Lab) -> str:
@@ -67,4 +59,4 @@ class FilterModule:
     """Ansible loads the filters from a class with this name."""
 
     def filters(self) -> dict[str, Callable[..., str]]:
-        return {"validate_summary": summary, "validate_next_steps": next_steps}
+        return {"validate_next_steps": next_steps}
