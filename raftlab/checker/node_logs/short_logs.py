@@ -5,7 +5,7 @@ Each write is an entry, so after n writes every running member has applied at le
 
 import re
 
-from raft_zmq.events import Checkpoint, MembershipChanged, NodeStarted, PeerConnected, PeerLost
+from raft_zmq.events import Checkpoint, MembershipChanged, NodeStarted, NodeStopped, PeerConnected, PeerLost
 from raftlab.checker.facts import NodeLog, Run
 from raftlab.checker.formats.node_events import has
 from raftlab.checker.times import SLACK_S, unix_s
@@ -38,7 +38,14 @@ def _is_known_complete(run: Run, log: NodeLog) -> bool:
     """The collector describes what it could not read. An experiment saves whole logs, and may leave a node behind."""
     is_collected = run.manifest is not None and run.manifest.file_of(log.node) is not None
     is_experiment = bool(run.faults) and run.fault_scenario is None
-    return is_collected or is_experiment or run.simulated is not None
+    return is_collected or is_experiment or run.simulated is not None or _ends_a_broken_run(run, log)
+
+
+def _ends_a_broken_run(run: Run, log: NodeLog) -> bool:
+    """After a violation, a node may never get the acknowledged writes. Its log is whole if it shows the node's stop."""
+    scenario = run.fault_scenario
+    is_broken = scenario is not None and bool(scenario.violations or scenario.seen_in_logs)
+    return is_broken and has(log.events[-1], NodeStopped)
 
 
 def _was_removed(run: Run, node: str) -> bool:

@@ -5,10 +5,11 @@ import pytest
 from raftlab.checker.check import check_run
 from raftlab.checker.checks.clients import scenario
 from raftlab.checker.checks.inputs import expectations, members, node_logs, simulator
-from raftlab.checker.facts import Expectation, Histories, Run, Simulated
+from raftlab.checker.facts import Expectation, FaultScenario, Histories, Run, Simulated
 from raftlab.checker.findings import NodeCrashed
 from raftlab.checker.formats.evidence_file import MANIFEST_FILE, Diagnosis, Manifest, Period
 from raftlab.checker.reading.gather import read_node_log
+from raftlab.checker.verdict import Violation
 from raftlab.checker.words import utc
 from tests.unit.checker.logged import applies, event, follows, leads, log, logs, started, votes
 from tests.unit.experiments.operations import put
@@ -163,3 +164,18 @@ def test_rule_does_not_pass_on_a_log_that_may_have_lost_its_violation(log_of_b, 
     verdict = check_run(logs(a=[started(), leads(1)], b=log_of_b))
     check = next(check for check in verdict.checks if check.name == "One vote per term")
     assert (check.status, bool(check.missing)) == (status, status == "inconclusive")
+
+
+@pytest.mark.parametrize(
+    ("violations", "last", "gaps"),
+    [
+        ([Violation(what="No majority had the writes.")], event("node_stopped", 1, reason="SIGTERM"), 0),
+        ([Violation(what="No majority had the writes.")], follows(1), 1),
+        ([], event("node_stopped", 1, reason="SIGTERM"), 1),
+    ],
+)
+def test_log_that_lacks_the_writes_of_a_broken_cluster_has_no_gap_if_it_has_its_end(violations, last, gaps):
+    run = logs(a=[started(), applies(1, 1), last])
+    run.histories = Histories([put("a", at_s) for at_s in range(1, 5)])
+    run.fault_scenario = FaultScenario(violations=violations)
+    assert len(node_logs(run).missing) == gaps
