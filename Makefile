@@ -88,7 +88,7 @@ test-simulations: $(DEV) helm
 test-site: $(DEV) ## build the web page and test it in a browser
 	pytest -q tests/site
 
-test-kind: $(DEV) ## run the lab on kind and test it; needs Docker, which is optional except in CI
+test-kind: $(DEV) ## run and test the lab on kind; only CI insists on Docker
 	@$(WAIT_FOR_DOCKER)
 	@if [ "$${CI-}" = true ] || docker version >/dev/null; then $(MAKE) test-on-kind; \
 	  else echo 'test-kind: skipped, because Docker fails.'; fi
