@@ -35,6 +35,14 @@ def test_lab_passes_only_if_every_step_passed(verify_code, failure, passes):
     assert all(holds(each, validate_failure_before=failure, **results) for each in conditions) == passes
 
 
+@pytest.mark.parametrize(("is_given", "deletes"), [(False, True), (True, False)])
+def test_only_a_namespace_that_the_lab_created_is_deleted(is_given, deletes):
+    steps = task("raft_release/tasks/clear.yml", "Clear the namespace")["block"]
+    (removal,) = (step for step in steps if step["name"] == "Remove the lab's namespace")
+
+    assert holds(removal.get("when", "true"), raft_release_given=is_given) == deletes
+
+
 def evaluated(template, variables):
     if isinstance(template, dict):
         return {name: evaluated(value, variables) for name, value in template.items()}
