@@ -38,6 +38,14 @@ ABOUT_LOGS = {
     "writes while a node is down",
     "candidate with a shorter log",
 }
+# What follows from the checks of a run that has passed, where the situation's proof shows only the attempt
+IF_PASSED = {
+    "writes at an isolated leader": "It acknowledged none of these writes.",
+    "candidate with a conflicting log": "The candidate did not win with that log.",
+    "read at a deposed leader": "It did not return the old value.",
+    "candidate with a shorter log": "The candidate did not win with that log.",
+    "two candidates in one term": "No node voted for both.",
+}
 
 
 class Story(NamedTuple):
@@ -111,12 +119,15 @@ class _Evidence:
 
         begin, end = situation.begin, situation.end
         period = self._at(begin), self._at(end)
-        broken = dict.fromkeys(found.rule for found in self._verdict.violations if begin <= found.ts <= end)
+        is_cut_short = self._run.fault_scenario and situation is self._run.fault_scenario.stopped_in
+        noticed = [found for found in self._verdict.violations if begin <= found.ts <= end]
+        broken = [found for found in noticed if not is_cut_short or found.rule_id in situation.tests]
+        names = ", ".join(dict.fromkeys(found.rule for found in broken or noticed))
         deletions = [line for line in self._run.of(LogTruncated) if begin <= line.ts <= end]
-        is_last = self._run.fault_scenario and situation is self._run.fault_scenario.stopped_in
         outcome = [
-            f"Failed: {', '.join(broken)}." if broken else "",
-            "The scenario stopped here." if is_last else proof,
+            f"{'Failed' if broken else 'Noticed in these seconds'}: {names}." if names else "",
+            "The scenario stopped here." if is_cut_short else proof,
+            IF_PASSED.get(situation.title, "") if self._verdict.ok else "",
             self._deletion(deletions[0].node, deletions[0].event, proof) if deletions else "",
             *self._leaders(*period),
         ]
@@ -126,7 +137,7 @@ class _Evidence:
         return Story(
             title,
             result="failed" if broken else "passed" if self._verdict.ok else "",
-            action=self._in_run_time(situation.action),
+            action=self._in_run_time(self._action(situation)),
             duty=situation.duty,
             outcome=" ".join(filter(None, outcome)),
             period=period,
@@ -154,7 +165,7 @@ class _Evidence:
 
         simulated = side_by_side(self._run.simulated.logs if self._run.simulated else ())
         table = simulated or reported_logs.at_violation(self._run, self._verdict, violation)
-        action = situation.action if situation else " ".join(faults_before(self._run, violation.ts))
+        action = self._action(situation) if situation else " ".join(faults_before(self._run, violation.ts))
         return story._replace(
             action=self._in_run_time(action),
             period=(begin, end),
@@ -190,6 +201,14 @@ class _Evidence:
             action = f"Clients sent {counted(len(operations), 'request')}. The run records no fault."
             yield Reached("without faults", "", (), *self._span(operations), action, duty)
 
+    def _action(self, situation: Reached) -> str:
+        """If the scenario stopped in the situation, the lab may not have done all that it had planned."""
+        if not (self._run.fault_scenario and situation is self._run.fault_scenario.stopped_in):
+            return situation.action
+
+        faults = [describe(fault) for fault in self._faults if situation.begin <= fault.ts <= situation.end]
+        return " ".join(["Began to set up this situation.", *faults])
+
     def _recovered(self, fault: Fault) -> str:
         run_end_s = self._begin_s + self._timeline.end
         end_s = min(to_unix_s(fault.end_ts) + RECOVERY_S, run_end_s) if fault.end_ts else run_end_s
@@ -205,8 +224,8 @@ class _Evidence:
         told = "" if f"{node} deleted" in proof else f"{node} deleted its {entries}. "
         if not self._verdict.ok:
             return f"{told}Its commit index was {deleted.commit_index}."
-        reason = f"what it deleted was never committed (its commit index was {deleted.commit_index})"
-        return f"{told}That was safe, because {reason}."
+        reason = "they conflicted with a later leader's log, which has every committed entry (§5.4)"
+        return f"{told}That was safe: the deleted entries were never committed, because {reason}."
 
     def _leaders(self, begin: float, end: float) -> Iterator[str]:
         if not self._run.logs:

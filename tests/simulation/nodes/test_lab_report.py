@@ -97,7 +97,7 @@ def test_repair_shows_which_entries_were_lost_and_why_that_was_safe(passed):
     line = passed.logged("log_truncated")[0]
     node, first, last = line["node"], line["first_index"], line["last_index"]
     row = passed.row(situations.LOG_REPAIR)
-    assert f"was never committed (its commit index was {line['commit_index']})" in row
+    assert "never committed, because they conflicted with a later leader's log" in row
     assert f"{passed.at(line['ts']):.3f} s {node} deleted entries {first} to {last}" in row
 
     [repair] = [each for each in passed.run.fault_scenario.reached if each.title == situations.LOG_REPAIR.title]

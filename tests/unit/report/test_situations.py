@@ -13,7 +13,7 @@ from raftlab.experiments.show import Row
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.report.page import render
 from raftlab.report.quotes import BY_SITUATION
-from raftlab.report.situations import ABOUT_LOGS
+from raftlab.report.situations import ABOUT_LOGS, IF_PASSED
 from tests.released import extract
 from tests.unit.report.faulty_samples import add, put, ts
 from tests.unit.report.pages import stories_of, text_of
@@ -52,7 +52,16 @@ def test_situations_come_before_the_hidden_timeline(tmp_path):
 
 def test_report_knows_the_titles_of_the_labs_situations():
     titles = {situation.title for phase in PHASES for situation in phase.situations}
-    assert set(BY_SITUATION) == titles >= ABOUT_LOGS
+    assert set(BY_SITUATION) == titles >= {*ABOUT_LOGS, *IF_PASSED}
+
+
+def test_situation_that_was_cut_short_tells_only_the_faults_that_happened(tmp_path):
+    planned = Reached("x", "", (), ts(4), ts(5), action="Isolated the new leader.")
+
+    story = text_of(page_of(tmp_path, [], stopped_in=planned), "story-1")
+
+    assert "raft-0 was killed at 2.300 s" in story
+    assert "Isolated the new leader." not in story
 
 
 def test_run_without_situations_tells_each_fault(tmp_path):
