@@ -1,5 +1,6 @@
 """Backups as people have them: damaged, packed, or something else under the name of a backup."""
 
+import errno
 import gzip
 import io
 import os
@@ -19,7 +20,7 @@ from raft_zmq.cli import backup_files, backup_source
 from raft_zmq.cli.ctl import raftctl
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, EntryKind
-from raft_zmq.errors import NotDoneError, PeerError, RejectedError, StorageError
+from raft_zmq.errors import NotDoneError, PeerError, RejectedError, SettingsError, StorageError
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.backup import InvalidBackupError, accept
@@ -244,3 +245,15 @@ def test_only_the_owner_reads_a_backup(backup: Path, monkeypatch: pytest.MonkeyP
     backup_files.save(Mock(), backup)
     backup_files.save_to_folder(Mock(), backup.parent, keep=7)
     assert [file.stat().st_mode & 0o777 for file in backup.parent.iterdir()] == [0o600, 0o600]
+
+
+def test_last_backup_is_not_deleted_to_make_room(backup: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    send(monkeypatch, backup.read_bytes())
+    folder = backup.parent / "rotated"
+    last, _ = backup_files.save_to_folder(Mock(), folder, keep=7)
+    monkeypatch.setattr(backup_files.Disk, "allocate", Mock(side_effect=OSError(errno.ENOSPC, "No space left")))
+
+    with pytest.raises(SettingsError, match="Free up some space"):
+        backup_files.save_to_folder(Mock(), folder, keep=7)
+
+    assert list(folder.iterdir()) == [last]

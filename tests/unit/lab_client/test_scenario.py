@@ -10,6 +10,7 @@ from client import cluster_steps
 from client.scenario import Plan, Scenario
 from client.scenario_log import ScenarioLog, Step
 from raft_zmq.client.client import RaftClient
+from raft_zmq.client.survey import Surveyed
 from raft_zmq.errors import RaftLabError
 from raft_zmq.host import REAL_HOST
 from raft_zmq.wire.client_messages import Done, Read, Status
@@ -17,6 +18,7 @@ from raft_zmq.wire.commands import Outcome
 from raft_zmq.wire.invocations import Invocation
 from raftlab.workload.history import HistoryWriter
 from tests.unit.client_fakes import FakeNode, Follower, Leader, config
+from tests.unit.node_status import STATUS
 
 
 def run_scenario(tmp_path, node: FakeNode, kill_leader: str = "") -> tuple[bool, list[Step]]:
@@ -134,3 +136,10 @@ def test_nodes_may_return_later_than_a_response(node, host):
     with RaftClient(config(node), timeout_s=0.1) as client:
         cluster_steps.compare(client, log, begun_s + 60)
     assert [step.passed for step in log.steps] == [True]
+
+
+def test_nodes_do_not_agree_while_one_is_silent():
+    leader = Surveyed("n1", "a:1", msgspec.structs.replace(STATUS, last_applied=STATUS.commit_index))
+
+    assert cluster_steps._agree([leader])
+    assert not cluster_steps._agree([leader, Surveyed("n2", "b:1", None)])

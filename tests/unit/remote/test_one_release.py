@@ -168,6 +168,15 @@ def test_deleted_pod_leaves_its_last_lines_despite_a_kuberc(namespace):
     assert delete(namespace, "kuberc") == ("", "log of raft-0\nlast vote\n")
 
 
+def test_second_deletion_keeps_the_log_of_the_first_pod(namespace):
+    delete(namespace, "kuberc")
+    (namespace / "deleted").unlink()
+
+    _, saved = delete(namespace, "kuberc")
+
+    assert saved == "log of raft-0\nlast vote\n" * 2
+
+
 def test_deletion_without_an_effect_is_reported(namespace):
     assert delete(namespace, "ignores") == ("kubectl did not delete raft-0: deletion is cancelled", "")
 
