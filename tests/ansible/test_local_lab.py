@@ -112,7 +112,7 @@ def test_failed_check_records_no_pass(play: Run, lab: dict[str, str], tmp_path: 
 
     done = play("playbooks/validate.yml", validate_dir=str(tmp_path / "no-logs"), validate_tested="nodes", **lab)
 
-    assert "The logs did not pass all checks." in done.error()
+    assert "The check ended with an error." in done.error()
     assert not (tmp_path / "artifacts" / ".passed").exists()
 
 
