@@ -45,7 +45,7 @@ def run(cluster: LabCluster, is_new: bool, say: Callable[[Reached], None]) -> Fa
         scenario.end = utc(cluster.now_s())
         (folder / HISTORY_FILE).write_text(cluster.history_since(0), encoding="utf-8")
         write_faults(folder, cluster.faults, 0.0)
-    except BaseException:  # neither a lost connection nor Ctrl-C takes back a violation
+    except BaseException:  # keep the violations after a lost connection or Ctrl-C
         seen = FaultScenario(missed=[UNFINISHED], violations=scenario.violations, seen_in_logs=scenario.seen_in_logs)
         write_lines(folder / SITUATIONS_FILE, [seen])
         raise
