@@ -25,8 +25,8 @@ class LabCluster(RaftNodes):
         """Where the scenario's files wait until the logs of this cluster are collected."""
 
     @abstractmethod
-    def log_of(self, node_id: str) -> str:
-        """Everything that the node has logged so far."""
+    def logs_of(self, node_id: str) -> list[str]:
+        """Everything that the node has logged so far, split where a new pod is known to begin."""
 
     def add_node(self, node_id: str) -> str:
         return f"cannot add {node_id}: lab_nodes sets the size of the lab"
@@ -60,8 +60,8 @@ class LabProcesses(LabCluster):
     def node_ids(self) -> list[str]:
         return [node.node_id for node in self._nodes]
 
-    def log_of(self, node_id: str) -> str:
-        return (self._directory / f"{node_id}.log").read_text(encoding="utf-8", errors="replace")
+    def logs_of(self, node_id: str) -> list[str]:
+        return [(self._directory / f"{node_id}.log").read_text(encoding="utf-8", errors="replace")]
 
 
 class LabRelease(LabCluster, ReleaseNodes):
@@ -78,5 +78,5 @@ class LabRelease(LabCluster, ReleaseNodes):
     def evidence_folder(self) -> Path:
         return self._removed / FAULTS_FOLDER
 
-    def log_of(self, node_id: str) -> str:
+    def logs_of(self, node_id: str) -> list[str]:
         return self._logs.recent(node_id)

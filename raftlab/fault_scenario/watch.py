@@ -1,6 +1,8 @@
 """Read the logs while the scenario runs, so that it stops at the first violation instead of waiting for a timeout."""
 
+from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
+from itertools import accumulate
 
 from raft_zmq.events import Event, NodeStarted, NodeStopped
 from raftlab import rules
@@ -33,16 +35,14 @@ class Watch:
         self.positions: Positions = {}
         self._begin: Positions = {}
         self._known: set[tuple[str | int, ...]] = set()
+        self._pod_starts: set[str] = set()  # remembered, because the logs of deleted pods are joined
 
     def begin(self) -> None:
         """Set aside what the nodes have logged before the scenario. A violation in it is kept, but stops nothing."""
         logs, _ = self._read()
         self._begin = self.positions
         self._scenario.restarts = []
-
-        # In an old log, rotation may have removed a restart, after which the applied index seems to have gone back.
-        earlier = self._new_violations(logs)
-        self._scenario.seen_in_logs += [seen for seen in earlier if seen.check != rules.COMMITTED_ENTRIES_STAY.id]
+        self._scenario.seen_in_logs += self._new_violations(logs)
 
     def checked_logs(self) -> Logs:
         """The events of all nodes so far. Raises BrokenError if they show a new violation or a crash."""
@@ -62,16 +62,22 @@ class Watch:
     def _read(self) -> tuple[list[NodeLog], dict[str, str]]:
         nodes = self._cluster.node_ids()
         with ThreadPoolExecutor(len(nodes)) as pool:
-            texts = dict(zip(nodes, pool.map(self._cluster.log_of, nodes), strict=True))
+            of_pods = dict(zip(nodes, pool.map(self._cluster.logs_of, nodes), strict=True))
 
-        logs = [_parse(node, text) for node, text in texts.items()]
+        for node, pods in of_pods.items():
+            ends = accumulate(text.count("\n") for text in pods[:-1])
+            self._pod_starts.update(_place(node, end + 1) for end in ends)
+
+        texts = {node: "".join(pods) for node, pods in of_pods.items()}
+        logs = [_parse(node, text, self._pod_starts) for node, text in texts.items()]
         self.positions = {log.node: len(log.events) for log in logs}
         return logs, texts
 
     def _check_alive(self, log: NodeLog, text: str) -> None:
-        reason = last_error(log, text)
-        if reason and log.node not in self._cluster.control.statuses():
-            crash = Violation(ts=utc(self._cluster.now_s()), node=log.node, what=f"{log.node} crashed: {reason}")
+        error = last_error(log, text)
+        if error and log.node not in self._cluster.control.statuses():
+            what, *traceback = _told(log.node, error)
+            crash = Violation(ts=utc(self._cluster.now_s()), node=log.node, what=what, why=tuple(traceback))
             self._scenario.violations.append(of(rules.FAULT_SCENARIO, crash))
             raise BrokenError(crash.what)
 
@@ -90,14 +96,25 @@ class Watch:
         return new
 
 
-def _parse(node: str, text: str) -> NodeLog:
-    return read_node_log(node, ((f"{node}.log:{number}", line) for number, line in enumerate(text.split("\n"), 1)))
+def _parse(node: str, text: str, pod_starts: Collection[str] = ()) -> NodeLog:
+    lines = ((_place(node, number), line) for number, line in enumerate(text.split("\n"), 1))
+    return read_node_log(node, lines, pod_starts)
+
+
+def _place(node: str, line_number: int) -> str:
+    return f"{node}.log:{line_number}"
 
 
 def crash_in(node: str, text: str) -> str:
-    """A sentence about the error with which this log ends; "" if there is none."""
-    reason = last_error(_parse(node, text), text)
-    return f"{node} crashed: {reason}" if reason else ""
+    """The error with which this log ends, after a sentence about it; "" if there is none."""
+    error = last_error(_parse(node, text), text)
+    return "\n".join(_told(node, error)) if error else ""
+
+
+def _told(node: str, error: str) -> list[str]:
+    """A sentence, and the lines of the traceback if there is one."""
+    lines = error.splitlines()
+    return [f"{node} crashed: {lines[-1]}", *(lines if len(lines) > 1 else ())]
 
 
 def last_error(log: NodeLog, text: str) -> str:
@@ -107,4 +124,5 @@ def last_error(log: NodeLog, text: str) -> str:
         return last.reason
 
     _, _, after_events = text.rpartition('\n{"')
-    return after_events.strip().splitlines()[-1] if TRACEBACK in after_events else ""
+    _, header, traceback = after_events.partition(TRACEBACK)
+    return (header + traceback).strip()

@@ -71,9 +71,9 @@ class NodeLogs:
         while self._followers:
             self._followers.popitem()[1].close()
 
-    def recent(self, pod: str) -> str:
-        """The log, usually without a call of kubectl. It may lack the lines of the last moment."""
-        return self._kept(pod) + self._follow(pod).live_text()
+    def recent(self, pod: str) -> list[str]:
+        """The log of the earlier pods and that of this one, which may lack the lines of the last moment."""
+        return [self._kept(pod), self._follow(pod).live_text()]
 
     def whole(self, pod: str) -> str:
         return self._kept(pod) + _joined(read_runs(self._release, pod, "raft"))
@@ -120,7 +120,10 @@ class NodeLogs:
 
 
 class _Follower:
-    """`kubectl logs --follow` for the running container of a node."""
+    """`kubectl logs --follow` for one container of a node, as evidence.
+
+    `follow` continues with the next container and ignores errors. This ends with its container, and reports a loss.
+    """
 
     def __init__(self, release: Release, pod: str) -> None:
         self._pod = pod

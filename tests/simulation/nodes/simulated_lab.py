@@ -91,8 +91,8 @@ class SimulatedLab(LabCluster):
     def add_node(self, node_id):
         raise AssertionError("the scenario adds no node")
 
-    def log_of(self, node_id):
-        return self._logs[node_id]
+    def logs_of(self, node_id):
+        return [self._logs[node_id]]
 
     # -- processes
 

@@ -200,7 +200,7 @@ def test_rivals_count_once_both_requests_have_arrived_in_their_term():
 
 def test_only_an_error_at_the_end_of_a_log_suggests_a_crash():
     traceback = "Traceback (most recent call last):\n  File x\nAssertionError: gap\n"
-    assert last_error(log("n1"), f'\n{{"ts": 1}}\n{traceback}') == "AssertionError: gap"
+    assert last_error(log("n1"), f'\n{{"ts": 1}}\n{traceback}') == traceback.strip()
     assert last_error(log("n1"), f'{traceback}{{"ts": 1}}\n') == ""
     assert last_error(log("n1", event(1, "node_stopped", reason="SIGTERM")), "") == ""
     assert last_error(log("n1", event(1, "node_stopped", reason="corrupt log")), "") == "corrupt log"

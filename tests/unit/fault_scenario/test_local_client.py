@@ -21,7 +21,7 @@ def test_crash_ends_the_wait(stopped_node, tmp_path, capsys):
     stopped_node.write_text(f"{EVENT}Traceback (most recent call last):\nIndexError: 3\n")
 
     assert local_client.run_client(tmp_path, [sys.executable, "-c", "import time; time.sleep(600)"]) == 1
-    assert capsys.readouterr().err == "n1 crashed: IndexError: 3\n"
+    assert capsys.readouterr().err == "n1 crashed: IndexError: 3\nTraceback (most recent call last):\nIndexError: 3\n"
 
 
 def test_node_that_the_client_killed_does_not(stopped_node, tmp_path):

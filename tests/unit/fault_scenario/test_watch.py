@@ -2,13 +2,15 @@
 
 import json
 from types import SimpleNamespace
+from unittest.mock import MagicMock
 
 import msgspec
 import pytest
 
 from raftlab import rules
 from raftlab.checker.check import check_run
-from raftlab.checker.facts import FaultScenario, Run
+from raftlab.checker.facts import SITUATIONS_FILE, FaultScenario, Run
+from raftlab.fault_scenario import run
 from raftlab.fault_scenario.watch import BrokenError, Watch
 from tests.unit.checker.logged import applies, event, follows, leads, log, started
 
@@ -16,11 +18,15 @@ COMMITS = [started(), leads(1), applies(1, 8)]
 LEADS_WITHOUT_IT = [started(), leads(2, last=(4, 1), at_s=9)]
 
 
-def watching(logs):
+def text_of(node, events):
+    return "".join(f"{json.dumps(line.raw)}\n" for line in log(node, *events).events)
+
+
+def watching(logs, earlier_pod=()):
     """A watch that has begun on nodes with these events, and its scenario."""
     cluster = SimpleNamespace(
         node_ids=lambda: list(logs),
-        log_of=lambda node: "\n".join(json.dumps(line.raw) for line in log(node, *logs[node]).events),
+        logs_of=lambda node: [text_of(node, earlier_pod), text_of(node, logs[node])],
         control=SimpleNamespace(statuses=dict),
         now_s=lambda: 10.0,
     )
@@ -92,8 +98,34 @@ def test_violation_from_before_the_scenario_is_kept_but_does_not_stop_it():
     assert [found.node for found in verdict_of(scenario, a=[], b=[]).violations] == ["b"]
 
 
-def test_old_log_that_has_lost_a_restart_accuses_nobody():
-    watch, scenario = watching({"a": [*COMMITS, applies(1, 2)]})
+def test_index_that_went_back_before_the_scenario_is_kept():
+    _, scenario = watching({"a": [*COMMITS, applies(1, 2)]})
+
+    assert statuses(verdict_of(scenario, a=[]))[rules.COMMITTED_ENTRIES_STAY.id] == "fail"
+
+
+def test_new_pod_whose_start_was_rotated_away_accuses_nobody():
+    earlier_pod, logs = list(COMMITS), {"a": [applies(1, 2)]}
+    watch, scenario = watching(logs, earlier_pod)
+
+    earlier_pod += logs["a"]  # this pod is deleted too
+    logs["a"] = []
     watch.checked_logs()
 
     assert scenario.seen_in_logs == []
+
+
+def test_violation_is_saved_when_the_run_is_interrupted(tmp_path, monkeypatch):
+    def interrupt(lab, phases):
+        raise KeyboardInterrupt
+
+    logs = {"a": COMMITS, "b": LEADS_WITHOUT_IT}
+    cluster = MagicMock(evidence_folder=tmp_path, node_ids=lambda: list(logs), now_s=lambda: 10.0)
+    cluster.logs_of = lambda node: [text_of(node, logs[node])]
+    monkeypatch.setattr(run, "run_phases", interrupt)
+
+    with pytest.raises(KeyboardInterrupt):
+        run.run(cluster, is_new=True, say=print)
+
+    saved = msgspec.json.decode((tmp_path / SITUATIONS_FILE).read_bytes(), type=FaultScenario)
+    assert [seen.check for seen in saved.seen_in_logs] == [rules.LEADER_COMPLETENESS.id]

@@ -191,10 +191,10 @@ def test_pod_stays_if_its_log_cannot_be_followed(namespace):
 def test_log_is_read_directly_if_following_it_stalls(namespace, monkeypatch):
     logs = NodeLogs(Release(name="demo"), namespace)
     try:
-        assert logs.recent("raft-0") == "log of raft-0\n"
+        assert logs.recent("raft-0") == ["", "log of raft-0\n"]
 
         (namespace / "stalls").touch()
         monkeypatch.setattr(pod_logs, "SILENCE_S", -1.0)
-        assert logs.recent("raft-0") == "log of raft-0\nlater line\n"
+        assert logs.recent("raft-0") == ["", "log of raft-0\nlater line\n"]
     finally:
         logs.close()
