@@ -9,8 +9,7 @@ from raftlab.rules import Rule
 class Situation(NamedTuple):
     """`action` is what the lab does, and `duty` what Raft must do in response.
 
-    `tests` are the checks that can fail here. For each of them, tests/simulation/nodes/test_fault_scenario.py has a bug
-    that does.
+    `tests` are the checks that can fail here. For each of them, tests/simulation/mistakes.py has a bug that does.
     """
 
     title: str

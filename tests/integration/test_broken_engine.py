@@ -1,6 +1,6 @@
 """The lab's fault scenario finds a missing fsync, which only real nodes and disks can show.
 
-tests/simulation/nodes/test_fault_scenario.py has the other mistakes, and the tutorial breaks the commit rule.
+tests/simulation/mistakes.py has the other mistakes, and the tutorial breaks the commit rule.
 """
 
 import json

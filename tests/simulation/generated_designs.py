@@ -39,16 +39,19 @@ def name_of(design):
     return "".join(str(CHOICES[choice].index(value)) for choice, value in design.items())
 
 
-def write(design, folder):
-    """Write the design to a file. A choice that it omits has its first value."""
+def source(design):
+    """The design as a Python file. A choice that it omits has its first value."""
     text = TEMPLATE.read_text()
     for choice, value in design.items():
         default = _assignment(choice, CHOICES[choice][0])
         assert default in text
         text = text.replace(default, _assignment(choice, value))
+    return text
 
+
+def write(design, folder):
     file = Path(folder) / f"design_{name_of(design)}.py"
-    file.write_text(text)
+    file.write_text(source(design))
     return file
 
 

@@ -1,6 +1,6 @@
-"""Mistakes that students make, each injected into examples/my_raft.py, and the scenario that catches it.
+"""The one table of mistakes in a user's Raft, each with the places where it must be caught. test_mistakes.py runs it.
 
-python -m tests.simulation.mistakes           print the table
+python -m tests.simulation.mistakes           print the mistakes of the lessons
 python -m tests.simulation.mistakes --write   write docs/common-mistakes.md
 """
 
@@ -8,13 +8,14 @@ import sys
 import tempfile
 from functools import partial
 from pathlib import Path
-
-import msgspec
+from typing import NamedTuple
 
 from raftlab import rules
+from raftlab.fault_scenario import situations
 from raftlab.learning.lessons.explain import Result
 from raftlab.learning.lessons.grade import LESSONS, Lesson, examine, run_lesson
 from raftlab.learning.runtime.load import load
+from tests.simulation import generated_designs
 
 ROOT = Path(__file__).parents[2]
 SOLUTION = ROOT / "examples" / "my_raft.py"
@@ -30,27 +31,78 @@ injected into `examples/my_raft.py` and is listed under the first scenario that 
 |---|---|---|
 """
 
+EXAMPLE = SOLUTION.read_text()
+TICKS = Path(__file__).with_name("tick_raft.py").read_text()
+OUTBOX = (Path(__file__).with_name("legal_designs") / "c_roles.py").read_text()
+SAVES_LATE = generated_designs.source({"LEADER_SAVES": "on its heartbeat", "FOLLOWER_SAVES": "on its tick"})
 
-class Mistake(msgspec.Struct, frozen=True):
-    """Replaces a piece of the solution. `rule` must be in the explanation."""
+UP_TO_DATE = "(request.last_log_term, request.last_log_index) >= (self.log[-1].term, self.log[-1].index)"
+COMMIT_QUORUM = "self.is_majority({self.me} | {peer for peer, match in self.match_index.items() if match >= index})"
+REJECTION = "            self.node.send(leader, AppendReply(self.current_term, False, 0))\n            return\n"
 
-    lesson: int
-    name: str
+
+class InLesson(NamedTuple):
+    """It fails the scenario that the manual lists it under, and `rule` is in the explanation."""
+
+    number: int
     rule: str
-    old: str
-    new: str
-    more: tuple[tuple[str, str], ...] = ()  # other pieces, each with its replacement
     is_unsafe: bool = False  # a single server must show that it violates safety
     blames: str | None = None  # the method that the lesson must name; "" if it must name none
-    safety: tuple[rules.Rule, str] | None = None  # the rule and the method that `raftlab safety` must name first
+
+
+class InSafetyTests(NamedTuple):
+    """`raftlab safety` names this rule first."""
+
+    rule: rules.Rule
+    blames: str | None = None  # as in a lesson
+    says: str = ""  # a regular expression for the problem, the reasons and the first usual cause
+    prefix: str = ""  # of the scenarios that must find it
+    is_slow: bool = True
+
+
+class InSituation(NamedTuple):
+    """The lab reports these rules as broken during this situation of its fault scenario."""
+
+    situation: situations.Situation
+    broken: list[rules.Rule]
+    nodes: int = 3
+
+
+class InVerdict(NamedTuple):
+    """After the whole fault scenario, the lab names this rule before its consequences."""
+
+    rule: rules.Rule
+
+
+def stall(says: str, *, is_slow: bool = True) -> InSafetyTests:
+    """A connected majority stops for good, and the failure says what keeps repeating."""
+    return InSafetyTests(rules.MAJORITY_COMMITS, says=says, prefix="BareMajority", is_slow=is_slow)
+
+
+class Mistake:
+    """Replaces `old` with `new` in a correct Raft. `more` has other pieces, each with its replacement."""
+
+    def __init__(self, name, old, new, *places, more=(), original=EXAMPLE, is_everywhere=False):
+        self.name = name
+        self.places = places
+        self.lesson = next((place.number for place in places if isinstance(place, InLesson)), None)
+        self._edits = ((old, new), *more)
+        self._original = original
+        self._is_everywhere = is_everywhere
 
     def source(self) -> str:
-        """The solution with the mistake."""
-        source = SOLUTION.read_text()
-        for old, new in ((self.old, self.new), *self.more):
-            assert source.count(old) == 1, f"{self.name}: found {source.count(old)} times: {old!r}"
+        source = self._original
+        for old, new in self._edits:
+            count = source.count(old)
+            assert count > 1 if self._is_everywhere else count == 1, f"{self.name}: found {count} times: {old!r}"
             source = source.replace(old, new)
         return source
+
+    def raft(self) -> type:
+        """The class, without a file."""
+        names = {}
+        exec(self.source(), names)
+        return names["MyRaft"]
 
     def write(self, directory: Path) -> Path:
         file = directory / "my_raft.py"
@@ -73,129 +125,133 @@ def find(mistake: Mistake, directory: Path) -> Result:
 
 MISTAKES = (
     # -- elections
-    Mistake(1, "votes twice in a term", "§5.2", "self.voted_for in (None, candidate) and ", ""),
-    Mistake(1, "rejects a repeated request from the candidate it voted for", "§5.2", "in (None, candidate)", "is None"),
     Mistake(
-        1,
-        "forgets its vote when it hears from the leader",
-        "§5.2",
-        "        self.become_follower()\n        self.restart_election_timer()\n",
-        "        self.become_follower()\n        self.voted_for = None\n        self.restart_election_timer()\n",
-        safety=(rules.VOTE_NEVER_CHANGES, "on_request_vote"),
+        "votes twice in a term",
+        "self.voted_for in (None, candidate) and ",
+        "",
+        InLesson(1, "§5.2"),
+        InSituation(situations.RIVAL_CANDIDATES, [rules.ONE_VOTE_PER_TERM]),
+        InVerdict(rules.ONE_VOTE_PER_TERM),
     ),
     Mistake(
-        1,
+        "rejects a repeated request from the candidate it voted for",
+        "in (None, candidate)",
+        "is None",
+        InLesson(1, "§5.2"),
+    ),
+    Mistake(
+        "forgets its vote when it hears from the leader",
+        "        self.become_follower()\n        self.restart_election_timer()\n",
+        "        self.become_follower()\n        self.voted_for = None\n        self.restart_election_timer()\n",
+        InLesson(1, "§5.2"),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES, "on_request_vote", is_slow=False),
+    ),
+    Mistake(
         "forgets that it voted for itself when it steps down",
-        "§5.2",
         '        self.role = "follower"\n\n    def restart',
         '        self.voted_for = None if self.role == "candidate" else self.voted_for\n'
         '        self.role = "follower"\n\n    def restart',
+        InLesson(1, "§5.2"),
     ),
     Mistake(
-        1,
         "keeps the votes from its previous election",
-        "§5.2",
         "votes = {self.me}",
         "votes.add(self.me)",
-        is_unsafe=True,
-        blames="",
+        InLesson(1, "§5.2", is_unsafe=True, blames=""),
     ),
     Mistake(
-        1,
         "handles replies although it is no longer the leader",
-        "§5.1",
         'if self.role != "leader" or reply.term',
         "if peer not in self.next_index or reply.term",
-        is_unsafe=True,
+        InLesson(1, "§5.1", is_unsafe=True),
     ),
-    Mistake(1, "carries its vote over into a new term", "§5.1", "            self.voted_for = None\n", ""),
+    Mistake("carries its vote over into a new term", "            self.voted_for = None\n", "", InLesson(1, "§5.1")),
     Mistake(
-        1,
         "grants a vote request from an old term",
-        "§5.1",
         "granted = request.term == self.current_term and",
         "granted =",
+        InLesson(1, "§5.1"),
     ),
     Mistake(
-        1,
         "resets its timer on every vote request",
-        "§5.2",
         "        self.node.send(candidate, VoteReply",
         "        self.restart_election_timer()\n        self.node.send(candidate, VoteReply",
+        InLesson(1, "§5.2"),
     ),
     Mistake(
-        1,
         "does not reset its timer on AppendEntries",
-        "§5.2",
         "        self.become_follower()\n        self.restart_election_timer()\n",
         "        self.become_follower()\n",
+        InLesson(1, "§5.2"),
     ),
     Mistake(
-        1,
         "resets its timer on messages from a stale leader",
-        "§5.2",
         "        if request.term < self.current_term:\n",
         "        self.restart_election_timer()\n        if request.term < self.current_term:\n",
+        InLesson(1, "§5.2"),
     ),
-    Mistake(1, "sends the length of its log as last_log_index", "§5.2", ", self.log[-1].index,", ", len(self.log),"),
     Mistake(
-        1,
+        "sends the length of its log as last_log_index",
+        ", self.log[-1].index,",
+        ", len(self.log),",
+        InLesson(1, "§5.2"),
+    ),
+    Mistake(
         "counts votes from an earlier term",
-        "§5.2",
         "reply.term == self.current_term and reply.",
         "reply.",
-        safety=(rules.WON_BY_A_MAJORITY, "on_vote_reply"),
+        InLesson(1, "§5.2"),
+        InSafetyTests(rules.WON_BY_A_MAJORITY, "on_vote_reply"),
     ),
-    Mistake(1, "counts a rejection as a vote", "§5.2", " and reply.vote_granted", "", blames=""),
-    Mistake(1, "counts messages instead of voters", "§5.2", ".add(voter)", ".add(min(self.members - self.votes))"),
+    Mistake("counts a rejection as a vote", " and reply.vote_granted", "", InLesson(1, "§5.2", blames="")),
     Mistake(
-        1,
+        "counts messages instead of voters", ".add(voter)", ".add(min(self.members - self.votes))", InLesson(1, "§5.2")
+    ),
+    Mistake(
         "treats exactly half as a majority",
-        "§5.2",
         "(servers & self.members) >",
         "(servers & self.members) >=",
-        safety=(rules.WON_BY_A_MAJORITY, "on_vote_reply"),
+        InLesson(1, "§5.2"),
+        InSafetyTests(rules.WON_BY_A_MAJORITY, "on_vote_reply"),
     ),
     Mistake(
-        1,
         "remains a candidate although the term already has a leader",
-        "§5.2",
         "        self.become_follower()\n        self.restart_election_timer()\n",
         "        self.restart_election_timer()\n",
+        InLesson(1, "§5.2"),
     ),
     Mistake(
-        1, "uses the same election timeout on all servers", "§5.2", "self.node.random(*ELECTION_TIMEOUT_S)", "0.25"
+        "uses the same election timeout on all servers",
+        "self.node.random(*ELECTION_TIMEOUT_S)",
+        "0.25",
+        InLesson(1, "§5.2"),
     ),
     Mistake(
-        1,
         "does not start its timer",
-        "§5.2",
         "        self.use_latest_configuration()\n        self.restart_election_timer()\n",
         "        self.use_latest_configuration()\n",
+        InLesson(1, "§5.2"),
     ),
-    Mistake(1, "sends heartbeats too rarely", "§5.2", "HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.45"),
+    Mistake("sends heartbeats too rarely", "HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.45", InLesson(1, "§5.2")),
     Mistake(
-        1,
         "does not send periodic heartbeats until the first command",
-        "§5.2",
         "        for peer in self.peers:\n            self.send_entries(peer)\n",
         "        for peer in self.peers if self.round == 1 or any(each.command for each in self.log[1:]) else ():\n"
         "            self.send_entries(peer)\n",
+        InLesson(1, "§5.2"),
     ),
     Mistake(
-        1,
         "treats three votes out of seven as a majority",
-        "majority",
         "2 * len(servers & self.members) > len(self.members)",
         "len(servers & self.members) >= min(3, len(self.members) // 2 + 1)",
+        InLesson(1, "majority"),
     ),
     Mistake(
-        1,
         "stops voting once it has received a heartbeat",
-        "§5.2",
         " and up_to_date\n",
         " and up_to_date and not self.leader\n",
-        (
+        InLesson(1, "§5.2"),
+        more=(
             ("        self.round = 0 ", '        self.leader = ""\n        self.round = 0 '),
             ('        self.role = "candidate"\n', '        self.role = "candidate"\n        self.leader = ""\n'),
             (
@@ -206,13 +262,12 @@ MISTAKES = (
         ),
     ),
     Mistake(
-        1,
         "gives up after four failed elections",
-        "§5.2",
         "        self.restart_election_timer()\n        if self.me not in",
         "        self.elections += 1\n        if self.elections < 4:\n            self.restart_election_timer()\n"
         "        if self.me not in",
-        (
+        InLesson(1, "§5.2"),
+        more=(
             ("        self.round = 0 ", "        self.elections = 0\n        self.round = 0 "),
             (
                 '            self.role = "leader"\n',
@@ -225,238 +280,219 @@ MISTAKES = (
         ),
     ),
     Mistake(
-        1,
         "clears its vote when it becomes leader",
-        "§5.2",
         'self.role = "leader"',
         'self.role, self.voted_for = "leader", None',
-        is_unsafe=True,
-        blames="count_votes",
+        InLesson(1, "§5.2", is_unsafe=True, blames="count_votes"),
     ),
     Mistake(
-        1,
         "remains leader after a vote request with a higher term",
-        "§5.1",
         "            self.become_follower()\n        match",
         "            if not isinstance(message, RequestVote):\n                self.become_follower()\n        match",
-        is_unsafe=True,
-        blames="on_message",
+        InLesson(1, "§5.1", is_unsafe=True, blames="on_message"),
     ),
     Mistake(
-        1,
         "clears its vote for a new term only if it steps down",
-        "§5.1",
         "self.voted_for = None",
         'self.voted_for = self.voted_for if self.role == "follower" else None',
+        InLesson(1, "§5.1"),
     ),
     Mistake(
-        1,
         "keeps its vote when AppendEntries raises the term",
-        "§5.1",
         "self.voted_for = None",
         "self.voted_for = self.voted_for if isinstance(message, AppendEntries) else None",
+        InLesson(1, "§5.1"),
     ),
     Mistake(
-        1,
         "resets its timer on every higher term",
-        "§5.2",
         "            self.become_follower()\n        match",
         "            self.become_follower()\n            self.restart_election_timer()\n        match",
+        InLesson(1, "§5.2"),
     ),
     Mistake(
-        1,
         "resets its timer only if the logs match",
-        "§5.2",
         "        self.restart_election_timer()\n        if not self.matches",
         "        if not self.matches",
-        (("        for entry in request.", "        self.restart_election_timer()\n        for entry in request."),),
+        InLesson(1, "§5.2"),
+        more=(
+            ("        for entry in request.", "        self.restart_election_timer()\n        for entry in request."),
+        ),
     ),
     # -- replication
     Mistake(
-        1,
         "counts a rejection as a vote once another vote arrives",
-        "§5.2",
         " and reply.vote_granted:\n            self.votes.add(voter)\n",
         ":\n            self.votes.add(voter)\n            if not reply.vote_granted:\n                return\n",
-        is_unsafe=True,
+        InLesson(1, "§5.2", is_unsafe=True),
     ),
     Mistake(
-        1,
         "clears its vote when a majority rejects it",
-        "§5.2",
         "            self.count_votes()\n",
         "            self.count_votes()\n"
         '        elif self.role == "candidate" and reply.term == self.current_term:\n'
         "            self.rejections.add(voter)\n"
         "            if self.is_majority(self.rejections):\n"
         '                self.role, self.voted_for = "follower", None\n',
-        (("self.votes = {self.me}", "self.votes, self.rejections = {self.me}, set()"),),
-        is_unsafe=True,
+        InLesson(1, "§5.2", is_unsafe=True),
+        more=(("self.votes = {self.me}", "self.votes, self.rejections = {self.me}, set()"),),
     ),
     Mistake(
-        2,
         "keeps conflicting entries up to leader_commit",
-        "step 3",
         "(entry.index, entry.term):",
         "(entry.index, entry.term) and entry.index > min(request.leader_commit, self.log[-1].index):",
-        is_unsafe=True,
+        InLesson(2, "step 3", is_unsafe=True),
     ),
     Mistake(
-        2,
         "remembers the term of a deleted last entry",
-        "§5.4.1",
         ">= (self.log[-1].term, ",
         ">= (max(self.last_term, self.log[-1].term), ",
-        (
+        InLesson(2, "§5.4.1"),
+        more=(
             ("        self.round = 0 ", "        self.last_term = 0\n        self.round = 0 "),
             ("self.log.append(entry)", "self.log.append(entry); self.last_term = max(self.last_term, entry.term)"),
         ),
     ),
-    Mistake(2, "counts only followers with the same match_index", "majority", "match >= index", "match == index"),
     Mistake(
-        2,
+        "counts only followers with the same match_index", "match >= index", "match == index", InLesson(2, "majority")
+    ),
+    Mistake(
         "skips the consistency check for heartbeats",
-        "§5.3",
         "if not self.matches(request.",
         "if request.entries and not self.matches(request.",
-        is_unsafe=True,
-        blames="on_append_entries",
-        safety=(rules.LOG_MATCHING, "on_append_entries"),
+        InLesson(2, "§5.3", is_unsafe=True, blames="on_append_entries"),
+        InSafetyTests(rules.LOG_MATCHING, "on_append_entries"),
     ),
     Mistake(
-        2,
         "sends its last index as leader_commit",
-        "§5.3",
         "entries, self.commit_index,",
         "entries, self.log[-1].index,",
-        is_unsafe=True,
-        blames="send_entries",
+        InLesson(2, "§5.3", is_unsafe=True, blames="send_entries"),
     ),
     Mistake(
-        2,
         "compares logs only by length",
-        "§5.4.1",
-        "(request.last_log_term, request.last_log_index) >= (self.log[-1].term, self.log[-1].index)",
+        UP_TO_DATE,
         "request.last_log_index >= self.log[-1].index",
-        safety=(rules.ELECTION_RESTRICTION, "on_request_vote"),
+        InLesson(2, "§5.4.1"),
+        InSafetyTests(rules.ELECTION_RESTRICTION, "on_request_vote"),
+        InSituation(situations.CONFLICTING_CANDIDATE, [rules.LEADER_COMPLETENESS, rules.COMMITTED_ENTRIES_STAY]),
+        InSituation(situations.CONFLICTING_CANDIDATE, [rules.LEADER_COMPLETENESS], nodes=4),
+        InVerdict(rules.LEADER_COMPLETENESS),
     ),
     Mistake(
-        2,
         "truncates the log on every append",
-        "§5.3",
         "if not self.matches(entry.index, entry.term)",
         "if True",
-        safety=(rules.TRUNCATES_ONLY_A_CONFLICT, "on_append_entries"),
+        InLesson(2, "§5.3"),
+        InSafetyTests(rules.TRUNCATES_ONLY_A_CONFLICT, "on_append_entries"),
     ),
-    Mistake(2, "keeps the entries after a conflict", "§5.3", " - self.log[0].index :]", " - self.log[0].index]"),
     Mistake(
-        2,
+        "keeps the entries after a conflict", " - self.log[0].index :]", " - self.log[0].index]", InLesson(2, "§5.3")
+    ),
+    Mistake(
         "deletes at most two entries after a conflict",
-        "§5.3",
         "del self.log[index - self.log[0].index :]",
         "del self.log[index - self.log[0].index : index - self.log[0].index + 2]",
+        InLesson(2, "§5.3"),
     ),
     Mistake(
-        2,
         "does not compare the term of the previous entry",
-        "§5.3",
         "if not self.matches(request.prev_log_index, request.prev_log_term):",
         "if request.prev_log_index > self.log[-1].index:",
+        InLesson(2, "§5.3"),
+        InSituation(situations.LOG_REPAIR, [rules.LOG_MATCHING, rules.STATE_MACHINE_SAFETY]),
     ),
     Mistake(
-        2,
         "commits beyond the last new entry",
-        "step 5",
         ", last_new_index)",
         ", self.log[-1].index)",
-        safety=(rules.COMMITS_WHAT_WAS_COMMITTED, "on_append_entries"),
+        InLesson(2, "step 5"),
+        InSafetyTests(rules.COMMITS_WHAT_WAS_COMMITTED, "on_append_entries"),
     ),
     Mistake(
-        2,
         "lets the commit index decrease",
-        "step 5",
         "max(self.commit_index, min(request.leader_commit, last_new_index))",
         "min(request.leader_commit, last_new_index)",
+        InLesson(2, "step 5"),
     ),
     Mistake(
-        2,
         "lowers the commit index on a short request",
-        "step 5",
         "self.commit_index = max(self.commit_index, min(request.leader_commit, last_new_index))",
         "if request.leader_commit > self.commit_index:\n"
         "            self.commit_index = min(request.leader_commit, last_new_index)",
+        InLesson(2, "step 5"),
     ),
     Mistake(
-        2,
         "acknowledges its entire log",
-        "§5.3",
         ", last_new_index, request.",
         ", self.log[-1].index, request.",
-        safety=(rules.LOG_MATCHING, "on_append_entries"),
+        InLesson(2, "§5.3"),
+        InSafetyTests(rules.LOG_MATCHING, "on_append_entries"),
     ),
-    Mistake(2, "lets next_index fall below 1", "§5.3", "[peer] = reply.match_index + 1", "[peer] -= 3"),
+    Mistake("lets next_index fall below 1", "[peer] = reply.match_index + 1", "[peer] -= 3", InLesson(2, "§5.3")),
     Mistake(
-        2,
         "lets match_index decrease",
-        "§5.3",
         "] = max(match_index, reply.match_index)",
         "] = reply.match_index",
-        blames="",
+        InLesson(2, "§5.3", blames=""),
     ),
     Mistake(
-        2,
         "becomes leader again when a late vote arrives",
-        "§5.3",
         'self.role == "candidate" and reply.term',
         "reply.term",
+        InLesson(2, "§5.3"),
     ),
     Mistake(
-        2,
         "counts replies from an earlier term",
-        "§5.3",
         " or reply.term != self.current_term",
         "",
-        safety=(rules.COMMITTED_IS_DURABLE, "on_append_reply"),
+        InLesson(2, "§5.3"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, "on_append_reply"),
     ),
     Mistake(
-        2,
         "keeps match_index from an earlier term",
-        "§5.3",
         "            self.match_index = {}\n            self.last_round",
         "            self.last_round",
-        blames="",
-        safety=(rules.COMMITTED_IS_DURABLE, "on_append_reply"),
+        InLesson(2, "§5.3", blames=""),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, "on_append_reply"),
     ),
-    Mistake(2, "accepts commands as a follower", "§5.3", 'if self.role != "leader" or (isinstance', "if (isinstance"),
     Mistake(
-        2,
+        "accepts commands as a follower",
+        'if self.role != "leader" or (isinstance',
+        "if (isinstance",
+        InLesson(2, "§5.3"),
+    ),
+    Mistake(
         "counts a duplicate reply as coming from another follower",
-        "§5.3",
         "            self.match_index[peer] = max(match_index, reply.match_index)\n",
         "            if reply.match_index == match_index:\n"
         "                peer = min(set(self.peers) - self.match_index.keys(), default=peer)\n"
         "            self.match_index[peer] = max(match_index, reply.match_index)\n",
+        InLesson(2, "§5.3"),
     ),
     Mistake(
-        2,
         "backtracks by at most four entries",
-        "§5.3",
         "            self.next_index[peer] = reply.match_index + 1\n",
         "            self.next_index[peer] = max(reply.match_index + 1, self.log[-1].index - 3)\n",
+        InLesson(2, "§5.3"),
     ),
     Mistake(
-        2, "does not count its own replica", "§5.3", "({self.me} | {peer for peer, match ", "({peer for peer, match "
+        "does not count its own replica",
+        "({self.me} | {peer for peer, match ",
+        "({peer for peer, match ",
+        InLesson(2, "§5.3"),
     ),
     Mistake(
-        2, "sends its entire log with every request", "§5.3", "start = next_index - self.log[0].index", "start = 1"
+        "sends its entire log with every request",
+        "start = next_index - self.log[0].index",
+        "start = 1",
+        InLesson(2, "§5.3"),
     ),
     Mistake(
-        2,
         "gives match_index in a rejection a nonstandard meaning",
-        "§5.3",
         "hint = self.last_possible_match(request)",
         "hint = request.prev_log_index",
-        (
+        InLesson(2, "§5.3"),
+        more=(
             (
                 "elif match_index <= reply.match_index < self.next_index[peer] - 1:\n"
                 "            self.next_index[peer] = reply.match_index + 1\n",
@@ -465,42 +501,40 @@ MISTAKES = (
         ),
     ),
     Mistake(
-        2,
         "accepts at most four uncommitted commands",
-        "§5.3",
         "        self.append_as_leader(command)\n        return True",
         "        if self.log[-1].index > self.commit_index + 3:\n            return False\n"
         "        self.append_as_leader(command)\n        return True",
+        InLesson(2, "§5.3"),
     ),
     Mistake(
-        2,
         "sends a follower at most the last 15 entries",
-        "§5.3",
         "            self.next_index[peer] = reply.match_index + 1\n",
         "            self.next_index[peer] = max(reply.match_index + 1, self.log[-1].index - 15)\n",
+        InLesson(2, "§5.3"),
     ),
     Mistake(
-        2, "accepts commands as a candidate", "§5.3", 'role != "leader" or (', 'role == "follower" or (', is_unsafe=True
+        "accepts commands as a candidate",
+        'role != "leader" or (',
+        'role == "follower" or (',
+        InLesson(2, "§5.3", is_unsafe=True),
     ),
     Mistake(
-        2,
         "commits an entry that exactly half of the servers have",
-        "majority",
-        "self.is_majority({self.me} | {peer for peer, match in self.match_index.items() if match >= index})",
+        COMMIT_QUORUM,
         "1 + sum(match >= index for match in self.match_index.values()) >= len(self.members) / 2",
-        is_unsafe=True,
+        InLesson(2, "majority", is_unsafe=True),
     ),
     Mistake(
-        2,
         "requires only a majority of the reachable servers",
-        "majority",
         "            if self.is_majority({self.me} | {peer for peer, match in self.match_index.items() "
         "if match >= index}):\n",
         "            copies = {self.me} | {peer for peer, match in self.match_index.items() if match >= index}\n"
         "            away = {peer for peer, heartbeats in self.silent.items() if heartbeats > 16}\n"
         "            if self.is_majority(copies) "
         "or 2 * len(self.members & copies - away) > len(self.members - away) > 1:\n",
-        (
+        InLesson(2, "majority"),
+        more=(
             ("        self.round = 0 ", "        self.silent: dict[str, int] = {}\n        self.round = 0 "),
             ("        self.last_round[peer] = ", "        self.silent[peer] = 0\n        self.last_round[peer] = "),
             (
@@ -510,184 +544,158 @@ MISTAKES = (
             ),
         ),
     ),
-    Mistake(2, "sends heartbeats too often", "§5.3", "HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.0075"),
-    Mistake(2, "reports success after a failed consistency check", "§5.3", "False, hint", "True, hint"),
+    Mistake("sends heartbeats too often", "HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.0075", InLesson(2, "§5.3")),
+    Mistake("reports success after a failed consistency check", "False, hint", "True, hint", InLesson(2, "§5.3")),
     Mistake(
-        2,
         "overwrites only if no later entry has a higher term",
-        "§5.3",
         "(entry.index, entry.term):",
         "(entry.index, entry.term) and entry.term > (self.term_at(entry.index + 1) or 0):",
+        InLesson(2, "§5.3"),
     ),
     Mistake(
-        2,
         "sends old entries with its current term",
-        "§5.3",
         "tuple(self.log[start:])",
         "tuple(Entry(each.index, self.current_term, each.command) for each in self.log[start:])",
-        is_unsafe=True,
+        InLesson(2, "§5.3", is_unsafe=True),
     ),
     # -- crash recovery
     Mistake(
-        3,
         "forgets its vote after a restart with an empty log",
-        "persistent state",
         "self.voted_for = voted_for",
         "self.voted_for = voted_for if log and len(log) > 1 else None",
-        is_unsafe=True,
+        InLesson(3, "persistent state", is_unsafe=True),
     ),
     Mistake(
-        2,
         "deletes its uncommitted entries when it becomes leader",
-        "§5.3",
         'self.role = "leader"\n',
         'self.role = "leader"\n            self.truncate(self.commit_index + 1)\n',
-        is_unsafe=True,
+        InLesson(2, "§5.3", is_unsafe=True),
     ),
     Mistake(
-        3,
         "sends its vote before persisting it",
-        "persistent state",
         "            self.node.save()\n            self.restart_election_timer()\n",
         "            self.restart_election_timer()\n",
-        safety=(rules.PROMISE_IS_DURABLE, "on_request_vote"),
+        InLesson(3, "persistent state"),
+        InSafetyTests(rules.PROMISE_IS_DURABLE, "on_request_vote"),
     ),
     Mistake(
-        3,
         "requests votes before persisting its own vote",
-        "persistent state",
         "        self.votes = {self.me}\n        self.node.save()\n",
         "        self.votes = {self.me}\n",
+        InLesson(3, "persistent state"),
     ),
     Mistake(
-        3,
         "acknowledges entries before persisting them",
-        "persistent state",
         "        self.node.save()\n        self.node.send(leader, AppendReply(self.current_term, True, last_new",
         "        self.node.send(leader, AppendReply(self.current_term, True, last_new",
+        InLesson(3, "persistent state"),
     ),
     Mistake(
-        3,
         "counts its own replica before persisting it",
-        "persistent state",
         "        self.node.save()\n        self.send_to_all()\n",
         "        self.send_to_all()\n",
+        InLesson(3, "persistent state"),
     ),
     Mistake(
-        3,
         "does not persist its no-op",
-        "persistent state",
         "        self.node.save()\n        self.send_to_all()\n",
         "        if command:\n            self.node.save()\n        self.send_to_all()\n",
-        is_unsafe=True,
+        InLesson(3, "persistent state", is_unsafe=True),
     ),
     Mistake(
-        3,
         "persists a new term only along with a vote or an entry",
-        "persistent state",
         "            self.voted_for = None\n            self.node.save()\n",
         "            self.voted_for = None\n",
+        InLesson(3, "persistent state"),
     ),
-    Mistake(3, "forgets its vote after a restart", "persistent state", ".voted_for = voted_for", ".voted_for = None"),
     Mistake(
-        3,
+        "forgets its vote after a restart",
+        ".voted_for = voted_for",
+        ".voted_for = None",
+        InLesson(3, "persistent state"),
+    ),
+    Mistake(
         "resumes its election after a restart",
-        "persistent state",
         "        self.votes: set[str] = set()\n",
         '        self.votes = {voted_for}\n        self.role = "candidate" if voted_for == me else "follower"\n',
+        InLesson(3, "persistent state"),
     ),
     Mistake(
-        3,
         "persists entries only if its log has grown",
-        "persistent state",
         "        self.node.save()\n        self.node.send(leader, AppendReply(self.current_term, True, last_new",
         "        if self.log[-1].index >= getattr(self, 'saved', 0):\n            self.node.save()\n"
         "        self.saved = self.log[-1].index\n"
         "        self.node.send(leader, AppendReply(self.current_term, True, last_new",
+        InLesson(3, "persistent state"),
     ),
     Mistake(
-        3,
         "persists entries only if the length of its log has changed",
-        "persistent state",
         "last_new_index))\n        self.node.save()",
         "last_new_index))\n        if len(self.log) != length:\n            self.node.save()",
-        (("        for entry in request.", "        length = len(self.log)\n        for entry in request."),),
-        is_unsafe=True,
-        safety=(rules.PROMISE_IS_DURABLE, "on_append_entries"),
+        InLesson(3, "persistent state", is_unsafe=True),
+        InSafetyTests(rules.PROMISE_IS_DURABLE, "on_append_entries"),
+        more=(("        for entry in request.", "        length = len(self.log)\n        for entry in request."),),
     ),
     Mistake(
-        3,
         "persists its vote only along with a new term",
-        "persistent state",
         "= candidate\n            self.node.save()",
         "= candidate\n            if self.is_newer:\n                self.node.save()",
-        (("if message.term >", "self.is_newer = message.term > self.current_term\n        if message.term >"),),
-        is_unsafe=True,
-        safety=(rules.PROMISE_IS_DURABLE, "on_request_vote"),
+        InLesson(3, "persistent state", is_unsafe=True),
+        InSafetyTests(rules.PROMISE_IS_DURABLE, "on_request_vote"),
+        more=(("if message.term >", "self.is_newer = message.term > self.current_term\n        if message.term >"),),
     ),
     Mistake(
-        3,
         "forgets its vote for itself after a restart",
-        "persistent state",
         "self.voted_for = voted_for",
         "self.voted_for = None if voted_for == me else voted_for",
-        is_unsafe=True,
+        InLesson(3, "persistent state", is_unsafe=True),
     ),
     Mistake(
-        3,
         "waits for another leader after a restart",
-        "§5.4.1",
         "        self.use_latest_configuration()\n        self.restart_election_timer()\n",
         "        self.use_latest_configuration()\n"
         "        if voted_for != me:\n            self.restart_election_timer()\n",
+        InLesson(3, "§5.4.1"),
     ),
     Mistake(
-        3,
         "starts an election immediately on startup",
-        "§5.2",
         "        self.use_latest_configuration()\n        self.restart_election_timer()\n",
         "        self.use_latest_configuration()\n        self.node.set_timer(0)\n",
+        InLesson(3, "§5.2"),
     ),
     # -- partitions
     Mistake(
-        3,
         "treats its whole log as committed after a restart",
-        "Figure 2",
         "self.commit_index = self.log[0].index",
         "self.commit_index = self.log[-1].index",
-        is_unsafe=True,
+        InLesson(3, "Figure 2", is_unsafe=True),
     ),
     Mistake(
-        3,
         "does not persist its term and vote when it retries an election",
-        "Figure 2",
         "{self.me}\n        self.node.save()",
         "{self.me}\n        if not retries:\n            self.node.save()",
-        (('self.role = "candidate"', 'retries, self.role = self.role == "candidate", "candidate"'),),
-        is_unsafe=True,
+        InLesson(3, "Figure 2", is_unsafe=True),
+        more=(('self.role = "candidate"', 'retries, self.role = self.role == "candidate", "candidate"'),),
     ),
     Mistake(
-        4,
         "commits entries from earlier terms by counting replicas",
-        "Figure 8",
         "            if self.term_at(index) != self.current_term:\n                return\n",
         "",
-        safety=(rules.LEADER_COMMITS_ITS_OWN_TERM, "advance_commit_index"),
+        InLesson(4, "Figure 8"),
+        InSafetyTests(rules.LEADER_COMMITS_ITS_OWN_TERM, "advance_commit_index"),
     ),
     Mistake(
-        4,
         "treats its whole log as committed if it was the leader before a restart",
-        "§5",
         "self.commit_index = self.log[0].index",
         "self.commit_index = self.log[-1 if voted_for == me else 0].index",
+        InLesson(4, "§5"),
     ),
     Mistake(
-        4,
         "retransmits lost entries only with the next command",
-        "§5.3",
         "tuple(self.log[start:])\n",
         "() if self.is_heartbeat else tuple(self.log[start:])\n",
-        (
+        InLesson(4, "§5.3"),
+        more=(
             ("        self.round = 0 ", "        self.is_heartbeat = False\n        self.round = 0 "),
             (
                 '        if self.role == "leader":\n            self.send_to_all()\n        else',
@@ -703,28 +711,27 @@ MISTAKES = (
     ),
     # -- reads
     Mistake(
-        5,
         "serves reads without confirming its leadership",
-        "§8",
         ".reads[read] = self.round",
         ".node.answer_read(read)",
+        InLesson(5, "§8"),
     ),
-    Mistake(5, "lets late replies confirm a read", "§8", "if last >= round_}", "if last}"),
+    Mistake("lets late replies confirm a read", "if last >= round_}", "if last}", InLesson(5, "§8")),
     Mistake(
-        5, "does not echo the round number in its replies", "§8", "last_new_index, request.round)", "last_new_index)"
+        "does not echo the round number in its replies",
+        "last_new_index, request.round)",
+        "last_new_index)",
+        InLesson(5, "§8"),
     ),
     Mistake(
-        5,
         "serves reads before committing an entry from its own term",
-        "§8",
         "        if self.term_at(self.commit_index) != self.current_term:\n            return\n",
         "",
-        safety=(rules.READ_IS_FRESH, "respond_to_reads"),
+        InLesson(5, "§8"),
+        InSafetyTests(rules.READ_IS_FRESH, "respond_to_reads"),
     ),
     Mistake(
-        5,
         "serves reads only when it commits an entry",
-        "§8",
         "        self.respond_to_reads()\n        match_index = self.match_index.get(peer, 0)\n"
         "        if reply.success:\n            self.match_index[peer] = max(match_index, reply.match_index)\n"
         "            self.next_index[peer] = self.match_index[peer] + 1\n            self.advance_commit_index()\n",
@@ -732,82 +739,77 @@ MISTAKES = (
         "        if reply.success:\n            self.match_index[peer] = max(match_index, reply.match_index)\n"
         "            self.next_index[peer] = self.match_index[peer] + 1\n            self.advance_commit_index()\n"
         "            if self.commit_index > committed:\n                self.respond_to_reads()\n",
+        InLesson(5, "§8"),
     ),
     Mistake(
-        5,
         "keeps serving reads for 0.6 s after the last replies",
-        "§8",
         "            self.send_to_all()\n            self.reads[read] = self.round\n",
         "            recent = {peer for peer, last in self.last_round.items() if last > max(2, self.round - 8)}\n"
         "            if self.is_majority({self.me} | recent) "
         "and self.term_at(self.commit_index) == self.current_term:\n"
         "                self.node.answer_read(read)\n                return\n"
         "            self.send_to_all()\n            self.reads[read] = self.round\n",
+        InLesson(5, "§8"),
     ),
     Mistake(
-        5, "remembers only the last read", "§8", "self.reads[read] = self.round", "self.reads = {read: self.round}"
+        "remembers only the last read",
+        "self.reads[read] = self.round",
+        "self.reads = {read: self.round}",
+        InLesson(5, "§8"),
     ),
     # -- snapshots
     Mistake(
-        6,
         "drops the entries after a snapshot",
-        "Figure 13",
         "self.log = [last, *self.log[last.index - self.log[0].index + 1 :]]",
         "self.log = [last]",
+        InLesson(6, "Figure 13"),
     ),
     Mistake(
-        6,
         "keeps entries that conflict with a snapshot",
-        "Figure 13",
         "if self.term_at(last.index) == last.term:",
         "if last.index <= self.log[-1].index:",
+        InLesson(6, "Figure 13"),
     ),
     Mistake(
-        6,
         "deletes conflicting entries at the wrong index after a snapshot",
-        "§7",
         "del self.log[index - self.log[0].index :]",
         "del self.log[index:]",
+        InLesson(6, "§7"),
     ),
-    Mistake(6, "starts with commit index 0 after a snapshot", "§7", " = self.log[0].index", " = 0"),
+    Mistake("starts with commit index 0 after a snapshot", " = self.log[0].index", " = 0", InLesson(6, "§7")),
     Mistake(
-        6,
         "indexes the log with a negative position",
-        "§7",
         "return index < self.log[0].index or self.term_at(index) == term",
         "return index <= self.log[-1].index and self.log[index - self.log[0].index].term == term",
+        InLesson(6, "§7"),
     ),
-    Mistake(6, "never sends snapshots", "§7", "            self.node.snapshot(peer)\n", ""),
+    Mistake("never sends snapshots", "            self.node.snapshot(peer)\n", "", InLesson(6, "§7")),
     Mistake(
-        6,
         "compacts its log only as a follower",
-        "§7",
         "        if self.term_at(last.index) == last.term:\n",
         '        if self.role == "leader":\n            return\n        if self.term_at(last.index) == last.term:\n',
+        InLesson(6, "§7"),
     ),
     Mistake(
-        6,
         "sends a snapshot only once",
-        "§7",
         "            self.node.snapshot(peer)\n",
         "            if peer not in self.got_snapshot:\n                self.node.snapshot(peer)\n"
         "            self.got_snapshot.add(peer)\n",
-        (("        self.round = 0 ", "        self.got_snapshot: set[str] = set()\n        self.round = 0 "),),
+        InLesson(6, "§7"),
+        more=(("        self.round = 0 ", "        self.got_snapshot: set[str] = set()\n        self.round = 0 "),),
     ),
     Mistake(
-        6,
         "lets a snapshot lower the commit index",
-        "commitIndex",
         "self.commit_index = max(self.commit_index, last.index)",
         "self.commit_index = last.index",
+        InLesson(6, "commitIndex"),
     ),
     Mistake(
-        6,
         "treats its log as empty after a restart if the snapshot covers all entries",
-        "§7",
         "self.log[-1].index, self.log[-1].term))\n",
         "self.last.index, self.last.term))\n",
-        (
+        InLesson(6, "§7"),
+        more=(
             (
                 "        self.round = 0 ",
                 "        self.last = self.log[-1] if len(self.log) > 1 else Entry(0, 0)\n        self.round = 0 ",
@@ -818,59 +820,190 @@ MISTAKES = (
     ),
     # -- membership changes
     Mistake(
-        7,
         "uses a new configuration only after it is committed",
-        "§6",
         "            if isinstance(entry.command, Configuration):\n                self.configuration_index",
         "            if isinstance(entry.command, Configuration) and entry.index <= self.commit_index:\n"
         "                self.configuration_index",
+        InLesson(7, "§6"),
     ),
     Mistake(
-        7,
         "keeps a configuration whose entry was removed",
-        "§6",
         "            del self.log[index - self.log[0].index :]\n            self.use_latest_configuration()\n",
         "            del self.log[index - self.log[0].index :]\n",
+        InLesson(7, "§6"),
     ),
     Mistake(
-        7,
         "accepts a change before the previous one is committed",
-        "§6",
         "            and self.configuration_index <= self.commit_index\n",
         "",
+        InLesson(7, "§6"),
     ),
     Mistake(
-        7,
         "accepts a change before committing an entry from its own term",
-        "§6",
         "            and self.term_at(self.commit_index) == self.current_term\n",
         "",
+        InLesson(7, "§6"),
     ),
     Mistake(
-        7,
         "requires a majority of the initial configuration",
-        "§6",
         "        return 2 * len(servers & self.members) > len(self.members)\n",
         '        self.size = getattr(self, "size", len(self.members))\n'
         "        return 2 * len(servers & self.members) > self.size\n",
+        InLesson(7, "§6"),
     ),
     Mistake(
-        7,
         "accepts only two changes",
-        "§6",
         "            len(self.members.symmetric_difference",
         "            sum(isinstance(each.command, Configuration) for each in self.log) <= 3\n"
         "            and len(self.members.symmetric_difference",
+        InLesson(7, "§6"),
     ),
     Mistake(
-        7,
         "counts a removed leader toward the quorum",
-        "§6",
         " len(servers & self.members) > len(self",
         " len(servers) > len(self",
+        InLesson(7, "§6"),
     ),
-    Mistake(7, "keeps a removed server's next_index", "§6", "self.next_index.keys() - self.members", "()"),
+    Mistake("keeps a removed server's next_index", "self.next_index.keys() - self.members", "()", InLesson(7, "§6")),
+    # -- one for each check that a situation of the fault scenario claims to test
+    Mistake(
+        "commits alone",
+        COMMIT_QUORUM,
+        "True",
+        InSituation(situations.ISOLATED_LEADER_WRITES, [rules.ACKNOWLEDGED_BY_A_MAJORITY]),
+        InVerdict(rules.ACKNOWLEDGED_BY_A_MAJORITY),
+    ),
+    Mistake(
+        "rounds the majority down",
+        COMMIT_QUORUM,
+        "1 + sum(match >= index for match in self.match_index.values()) >= len(self.members) // 2",
+        InSituation(situations.SLOW_SYNCS, [rules.ACKNOWLEDGED_BY_A_MAJORITY]),
+        InSituation(situations.SLOW_SYNCS, [rules.ACKNOWLEDGED_BY_A_MAJORITY], nodes=2),
+    ),
+    Mistake(
+        "compares logs only by their last term",
+        UP_TO_DATE,
+        "request.last_log_term >= self.log[-1].term",
+        InSituation(situations.SHORTER_CANDIDATE, [rules.LEADER_COMPLETENESS, rules.ACKNOWLEDGED_WRITES]),
+        InSituation(situations.SHORTER_CANDIDATE, [rules.LEADER_COMPLETENESS], nodes=4),
+    ),
+    Mistake(
+        "commits before it repairs its log",
+        "        if not self.matches(request.prev_log_index",
+        "        self.commit_index = max(self.commit_index, min(request.leader_commit, self.log[-1].index))\n"
+        "        if not self.matches(request.prev_log_index",
+        InSituation(situations.LOG_REPAIR, [rules.COMMITTED_ENTRIES_STAY]),
+    ),
+    Mistake(
+        "reads without a quorum",
+        "self.is_majority({self.me} | {peer for peer, last in self.last_round.items() if last >= round_})",
+        "True",
+        InSituation(situations.DEPOSED_LEADER_READ, [rules.LINEARIZABILITY]),
+    ),
+    Mistake(
+        "adopts older terms",
+        REJECTION,
+        "            self.current_term = request.term\n",
+        InSituation(situations.DEPOSED_LEADER_READ, [rules.TERM_NEVER_GOES_BACK]),
+    ),
+    Mistake(
+        "truncates before it checks the term",
+        REJECTION,
+        f"            self.truncate(request.prev_log_index + 1)\n            self.node.save()\n{REJECTION}",
+        InSituation(situations.DEPOSED_LEADER_READ, [rules.LEADER_APPEND_ONLY]),
+    ),
+    Mistake(
+        "needs no votes",
+        "self.is_majority(self.votes)",
+        "self.votes",
+        InSituation(situations.RIVAL_CANDIDATES, [rules.ELECTION_SAFETY]),
+        InSituation(situations.RIVAL_CANDIDATES, [rules.ELECTION_SAFETY], nodes=4),
+    ),
+    Mistake(
+        "never saves",
+        "self.node.save()",
+        "pass",
+        InSituation(situations.PODS_DELETED, [rules.STATE_SURVIVES_RESTARTS]),
+        InSituation(situations.FOLLOWER_DOWN, [rules.STATE_SURVIVES_RESTARTS, rules.TERM_NEVER_GOES_BACK]),
+        InSituation(
+            situations.POWER_FAILURE, [rules.STATE_SURVIVES_RESTARTS, rules.ACKNOWLEDGED_WRITES, rules.LINEARIZABILITY]
+        ),
+        is_everywhere=True,
+    ),
+    # -- stalls
+    Mistake("never commits", "self.commit_index = index\n", "pass\n", InSafetyTests(rules.MAJORITY_COMMITS, "")),
+    Mistake(
+        "votes only for the later term and the longer log",
+        UP_TO_DATE,
+        "request.last_log_term >= self.log[-1].term and request.last_log_index >= self.log[-1].index",
+        stall(r"Elections keep failing.*at least as up to date\..*The voter refuses a log", is_slow=False),
+    ),
+    Mistake(
+        "lets a late rejection move next_index below match_index",
+        "> self.match_index[sender] + 1:",
+        "> 1:",
+        stall(r"n\d leads term \d+, but its entries do not reach n\d", is_slow=False),
+        original=TICKS,
+    ),
+    Mistake(
+        "never starts an election after it was deposed",
+        'if self.role == "leader":\n            self.wait_for_leader()',
+        'if self.role == "leader":\n            self.ticks_left = 10**9',
+        stall("Elections keep failing|no server starts another election"),
+        original=TICKS,
+    ),
+    Mistake(
+        "never retries an election",
+        "self.votes = {self.me}\n        self.wait_for_leader()",
+        "self.votes = {self.me}\n        self.ticks_left = 10**9",
+        stall("no server starts another election"),
+        original=TICKS,
+    ),
+    # -- in designs that save or send later than the example
+    Mistake(
+        "counts its copy before it saves on its heartbeat",
+        "others + (self.saved_index >= index)",
+        "others + 1",
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, says="voters have synced it", is_slow=False),
+        original=SAVES_LATE,
+    ),
+    Mistake(
+        "acknowledges before it saves on its tick",
+        "if reply.match_index <= self.saved_index:",
+        "if True:",
+        InSafetyTests(rules.PROMISE_IS_DURABLE, says="its synced log ends at"),
+        original=SAVES_LATE,
+    ),
+    Mistake(
+        "does not record its own vote",
+        "self.voted_for = self.me",
+        "self.voted_for = None",
+        InSafetyTests(rules.ONE_VOTE_PER_TERM, says="without recording its own vote"),
+        original=SAVES_LATE,
+    ),
+    Mistake(
+        "gives entries the term of the request",
+        "= [entry]",
+        "= [Entry(entry.index, request.term, entry.command)]",
+        InSafetyTests(rules.LOG_MATCHING, says="gives an entry the term of the request"),
+        original=SAVES_LATE,
+    ),
+    Mistake(
+        "stops its commit scan at an earlier term",
+        "            if self.log[index].term == self.current_term and ",
+        "            if self.log[index].term != self.current_term:\n                break\n            if ",
+        InSafetyTests(rules.MAJORITY_COMMITS, says="stops at an entry from an earlier term"),
+        original=SAVES_LATE,
+    ),
+    Mistake(
+        "sends an unsaved vote from its outbox",
+        "        self.voted_for = candidate\n        self.dirty = True\n",
+        "        self.voted_for = candidate\n",
+        InSafetyTests(rules.PROMISE_IS_DURABLE, "flush"),
+        original=OUTBOX,
+    ),
 )
+IN_LESSONS = [mistake for mistake in MISTAKES if mistake.lesson]
 
 
 def named(name: str) -> Mistake:
@@ -881,10 +1014,9 @@ def page() -> str:
     """The mistakes by the scenario that finds them, in Markdown."""
     found = {(lesson.number, each.name): [] for lesson in LESSONS for each in lesson.scenarios()}
     with tempfile.TemporaryDirectory() as directory:
-        for mistake in MISTAKES:
+        for mistake in IN_LESSONS:
             result = find(mistake, Path(directory))
             assert result.failure, mistake.name
-            assert mistake.rule in result.failure.rule, (mistake.name, result.failure.rule)
             found[mistake.lesson, result.scenario].append(mistake.name)
     rows = (f"| {lesson} | `{name}` | {'; '.join(names)} |\n" for (lesson, name), names in found.items() if names)
     return HEAD + "".join(rows)

@@ -4,13 +4,11 @@ from pathlib import Path
 
 import pytest
 
-from raftlab import rules
 from raftlab.learning.lessons.explain import fails
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.load import load
 from raftlab.safety.run import run_tests
 from tests.simulation.designs import DESIGNS, source
-from tests.simulation.planting import changed, first_violation
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("few_majorities")]
 
@@ -36,12 +34,3 @@ def test_other_structure_runs_every_safety_test_to_its_end(file):
 
     assert (tests.violations, tests.missing) == ([], [])
     assert not tests.not_tested[0].startswith("The rest of the simulated")
-
-
-def test_reply_from_an_outbox_is_blamed_on_the_method_that_sends_it(tmp_path):
-    saves_vote = "        self.voted_for = candidate\n        self.dirty = True\n"
-    file = changed(tmp_path, saves_vote, "        self.voted_for = candidate\n", OTHER_STRUCTURES / "c_roles.py")
-
-    found = first_violation(file)
-
-    assert (found.rule_id, found.function.partition("(")[0]) == (rules.PROMISE_IS_DURABLE.id, "flush")

@@ -10,7 +10,6 @@ from pathlib import Path
 
 import pytest
 
-from raftlab import rules
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.runtime.load import load
@@ -18,43 +17,12 @@ from raftlab.safety.figure_2 import SCRIPTS
 from raftlab.safety.run import outcome_of, run_tests, scenarios_for
 from raftlab.safety.scenario import Outcome
 from raftlab.safety.scenario import name_of as script_name
-from tests.sampling import sample
 from tests.simulation.generated_designs import all_designs, name_of, pairwise_designs, write
-from tests.simulation.planting import changed, first_violation
+from tests.simulation.mistakes import named
 
 IS_EXHAUSTIVE = bool(os.environ.get("RAFTLAB_ALL_DESIGNS"))
 FIGURE_2_LESSONS = LESSONS[:4]
 GO_PIPELINE = Path(__file__).with_name("legal_designs") / "pipeline_raft.go"
-
-SAVES_LATE = {"LEADER_SAVES": "on its heartbeat", "FOLLOWER_SAVES": "on its tick"}
-COUNTS_UNSAVED_COPY = ("others + (self.saved_index >= index)", "others + 1")
-MISTAKES = {  # in SAVES_LATE: the text, its replacement, the rule, and a part of the message or its first cause
-    "counts its copy before saving it": (*COUNTS_UNSAVED_COPY, rules.COMMITTED_IS_DURABLE, "voters have synced it"),
-    "acknowledges before its tick": (
-        "if reply.match_index <= self.saved_index:",
-        "if True:",
-        rules.PROMISE_IS_DURABLE,
-        "its synced log ends at",
-    ),
-    "own vote is not recorded": (
-        "self.voted_for = self.me",
-        "self.voted_for = None",
-        rules.ONE_VOTE_PER_TERM,
-        "without recording its own vote",
-    ),
-    "entries get the term of the request": (
-        "= [entry]",
-        "= [Entry(entry.index, request.term, entry.command)]",
-        rules.LOG_MATCHING,
-        "gives an entry the term of the request",
-    ),
-    "commit scan stops at an earlier term": (
-        "            if self.log[index].term == self.current_term and ",
-        "            if self.log[index].term != self.current_term:\n                break\n            if ",
-        rules.MAJORITY_COMMITS,
-        "stops at an entry from an earlier term",
-    ),
-}
 
 
 def assert_passes_safety(file):
@@ -103,18 +71,8 @@ def test_go_leader_that_saves_only_when_it_needs_its_copy_is_not_accused():
     assert lost_points(GO_PIPELINE, [LESSONS[2]]) == []
 
 
-@pytest.mark.parametrize("name", sample(MISTAKES))
-def test_mistake_fails_at_its_root_cause(name, tmp_path):
-    old, new, rule, words = MISTAKES[name]
-
-    found = first_violation(changed(tmp_path, old, new, write(SAVES_LATE, tmp_path)))
-
-    assert found.rule_id == rule.id
-    assert words in f"{found.what} {found.usual_causes[0]}"
-
-
 def test_leader_that_counts_its_copy_before_saving_it_is_unsafe_in_the_lessons(tmp_path):
-    raft = load(changed(tmp_path, *COUNTS_UNSAVED_COPY, write(SAVES_LATE, tmp_path)))
+    raft = load(named("counts its copy before it saves on its heartbeat").write(tmp_path))
 
     (result,) = run_all(partial(examine, raft), LESSONS, "SaveAsLeader")
 

@@ -1,58 +1,118 @@
-"""Each mistake in mistakes.py fails where it must be caught: in the scenario that the manual lists it under."""
+"""Each mistake in mistakes.py is caught in each place that its row names."""
 
 import re
 
 import pytest
 
+from raftlab.checker import printed_verdict
+from raftlab.fault_scenario import driver, run
+from raftlab.fault_scenario.phases import PHASES
 from raftlab.learning.lessons.explain import attempt, fails
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.load import load
-from tests.sampling import sample, slow
-from tests.simulation.mistakes import DOCUMENT, MISTAKES
+from tests.simulation.mistakes import DOCUMENT, IN_LESSONS, MISTAKES, InLesson, InSafetyTests, InSituation, InVerdict
+from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.simulation.planting import first_violation
 
 ROWS = re.findall(r"^\| (\d) \| `(\w+)` \| (.+) \|$", DOCUMENT.read_text(encoding="utf-8"), re.MULTILINE)
 SCENARIO_OF = {name: scenario for _, scenario, names in ROWS for name in names.split("; ")}
-
 LONG_SCENARIOS = {
     *("ElectionTimer", "FollowerCopiesLog", "TryEarlierEntries", "Backup", "UnreliableAgree"),
     *("Clients", "SnapshotInstall", "SnapshotAllCrash", "ChangeEveryServer"),
 }
-CASES = [slow(mistake) if SCENARIO_OF.get(mistake.name) in LONG_SCENARIOS else mistake for mistake in MISTAKES]
+
+PHASE_OF = {situation: phase for phase in PHASES for situation in phase.situations}
+SEEDS = (1, 2, 3)  # which of several rules a mistake breaks may depend on the timing
 
 
-def name_of(mistake):
-    return mistake.name
+def case(mistake, place):
+    match place:
+        case InLesson():
+            where, is_slow = "lesson", SCENARIO_OF.get(mistake.name) in LONG_SCENARIOS
+        case InSafetyTests():
+            where, is_slow = "safety tests", place.is_slow
+        case InSituation():
+            where, is_slow = f"{place.situation.title}, {place.nodes} nodes", place.nodes != 3
+        case InVerdict():
+            where, is_slow = "verdict", True
+    return pytest.param(mistake, place, id=f"{where}: {mistake.name}", marks=[pytest.mark.slow] if is_slow else [])
+
+
+@pytest.mark.parametrize(("mistake", "place"), [case(each, place) for each in MISTAKES for place in each.places])
+def test_mistake_is_caught(mistake, place, tmp_path, monkeypatch, capsys):
+    match place:
+        case InLesson():
+            check_lesson(place, load(mistake.write(tmp_path)), SCENARIO_OF[mistake.name])
+        case InSafetyTests():
+            check_safety_tests(place, mistake.write(tmp_path))
+        case InSituation():
+            check_situation(place, mistake.raft(), tmp_path, monkeypatch)
+        case _:
+            check_verdict(place, mistake.raft(), tmp_path, capsys)
+
+
+def check_lesson(place, raft, scenario_name):
+    lesson = LESSONS[place.number - 1]
+    (scenario,) = lesson.scenarios(only=scenario_name)
+
+    failure = attempt(raft, lesson.number, scenario).failure
+
+    assert place.rule in failure.rule
+    assert not fails(raft, lesson.number, lesson.probe()), "the lesson counts as attempted"
+    assert failure.unsafe or not place.is_unsafe
+    assert place.blames in (None, failure.code.removeprefix("def ").partition("(")[0])
+
+
+def check_safety_tests(place, file):
+    found = first_violation(file, place.prefix)
+
+    assert found.rule_id == place.rule.id
+    assert found.simulated
+    assert place.blames in (None, found.function.partition("(")[0])
+    assert re.search(place.says, " ".join([found.what, *found.why, found.usual_causes[0]]))
+
+
+def check_situation(place, raft, folder, monkeypatch):
+    monkeypatch.setattr(run, "PHASES", [PHASE_OF[place.situation]])
+    monkeypatch.setattr(driver, "ELECTION_TIMEOUT_S_MAX", 0.375)  # which an earlier phase would have measured
+
+    missed = {rule.id for rule in place.broken}
+    for seed in SEEDS:
+        if missed:
+            missed -= broken_in(place.situation, SimulatedLab(folder, place.nodes, raft, seed=seed))
+
+    assert not missed
+
+
+def broken_in(situation, lab):
+    """The IDs of the rules that the verdict reports as broken during the situation."""
+    facts, verdict = lab.verdict()
+
+    attempted = [*facts.fault_scenario.reached, facts.fault_scenario.stopped_in]
+    spans = [(each.begin, each.end) for each in attempted if each and each.title == situation.title]
+    return {found.rule_id for found in verdict.violations for begin, end in spans if begin <= found.ts <= end}
+
+
+def check_verdict(place, raft, folder, capsys):
+    _, verdict = SimulatedLab(folder, 3, raft).verdict()
+    assert verdict.violations[0].rule_id == place.rule.id
+
+    printed_verdict.show(verdict)
+    printed = capsys.readouterr().out
+    assert printed.startswith("FAILED")
+    assert printed.count("FAILED") == printed.count("Usual causes") == 1
+    assert len(printed.splitlines()) <= 45
 
 
 def test_manual_lists_each_mistake_and_a_mistake_for_each_scenario():
     scenarios = {scenario.name for lesson in LESSONS for scenario in lesson.scenarios() if not scenario.seed}
 
-    assert SCENARIO_OF.keys() == set(map(name_of, MISTAKES)), "run: python -m tests.simulation.mistakes --write"
+    assert SCENARIO_OF.keys() == {each.name for each in IN_LESSONS}, "run: python -m tests.simulation.mistakes --write"
     assert scenarios <= set(SCENARIO_OF.values())
 
 
-@pytest.mark.parametrize("mistake", CASES, ids=name_of)
-def test_mistake_fails_its_scenario(mistake, tmp_path):
-    raft, lesson = load(mistake.write(tmp_path)), LESSONS[mistake.lesson - 1]
-    (scenario,) = lesson.scenarios(only=SCENARIO_OF[mistake.name])
+def test_each_check_that_a_situation_claims_to_test_has_a_mistake():
+    places = [place for mistake in MISTAKES for place in mistake.places if isinstance(place, InSituation)]
 
-    failure = attempt(raft, lesson.number, scenario).failure
-
-    assert mistake.rule in failure.rule
-    assert not fails(raft, lesson.number, lesson.probe()), "the lesson counts as attempted"
-    if mistake.is_unsafe:
-        assert failure.unsafe
-    if mistake.blames is not None:
-        assert failure.code.removeprefix("def ").partition("(")[0] == mistake.blames
-
-
-@pytest.mark.parametrize("mistake", sample([mistake for mistake in MISTAKES if mistake.safety]), ids=name_of)
-def test_safety_tests_name_the_root_cause(mistake, tmp_path):
-    rule, method = mistake.safety
-
-    found = first_violation(mistake.write(tmp_path))
-
-    assert (found.rule_id, found.function.partition("(")[0]) == (rule.id, method)
-    assert found.simulated
-    assert found.usual_causes
+    earned = {(place.situation.title, rule.id) for place in places for rule in place.broken}
+    assert earned == {(situation.title, rule.id) for situation in PHASE_OF for rule in situation.tests}

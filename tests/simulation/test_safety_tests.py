@@ -170,10 +170,3 @@ def test_pre_vote_that_counts_as_a_vote_is_found(monkeypatch):
     monkeypatch.setattr(elections, "handle_vote_reply", count_as_a_vote)
 
     assert first_violation().rule_id == rules.WON_BY_A_MAJORITY.id
-
-
-@pytest.mark.slow
-def test_mistake_that_never_commits_blames_no_method(tmp_path):
-    found = first_violation(changed(tmp_path, "self.commit_index = index\n", "pass\n"))
-
-    assert (found.rule_id, found.function) == (rules.MAJORITY_COMMITS.id, "")

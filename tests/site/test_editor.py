@@ -42,7 +42,7 @@ def test_solution_passes_all_lessons(page: Page) -> None:
 @pytest.mark.parametrize("mistake", EXPLAINED, ids=lambda mistake: mistake.name)
 def test_mistake_is_explained_with_its_line(page: Page, mistake: Any) -> None:
     found = page.grade(elections_only(mistake))
-    assert mistake.rule in found
+    assert mistake.places[0].rule in found
     assert "line " in found
     assert "Log replication (not attempted)" in found
     page.wait("!!document.querySelector('.cm-line.mistake')")

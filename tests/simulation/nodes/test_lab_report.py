@@ -16,7 +16,7 @@ from raftlab.checker.words import utc
 from raftlab.fault_scenario import situations
 from raftlab.report.page import render
 from raftlab.report.reported_logs import before_and_after
-from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
+from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.unit.report.pages import by_index, stories_of, text_of
 
@@ -56,7 +56,7 @@ def passed(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def failed(tmp_path_factory):
-    return Report(tmp_path_factory.mktemp("failed"), example_with(MISTAKES["commits alone"]))
+    return Report(tmp_path_factory.mktemp("failed"), named("commits alone").raft())
 
 
 def numbers(pattern, text):

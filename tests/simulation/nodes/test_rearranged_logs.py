@@ -12,7 +12,7 @@ from raftlab.checker.check import check_run
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
-from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
+from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.unit.verify_samples import Sample
 
@@ -29,7 +29,13 @@ SAMPLE_BUGS = {  # the node, the event and its fields, and their new values
     "lower term after a restart": ("raft-0", "node_started", {"term": 1}, {"term": 0}),
     "deleted committed entries": ("raft-0", "log_truncated", {}, {"first_index": 40}),
 }
-LAB_BUGS = ("never saves", "votes twice", "longer log wins", "skips the consistency check", "no volumes")
+LAB_BUGS = (
+    "never saves",
+    "votes twice in a term",
+    "compares logs only by length",
+    "does not compare the term of the previous entry",
+    "no volumes",
+)
 FAST_RUNS = ["correct sample", *SAMPLE_BUGS, "correct lab", "never saves"]
 ALL_RUNS = ["correct sample", *SAMPLE_BUGS, "correct lab", *LAB_BUGS]
 CASES = [
@@ -85,7 +91,7 @@ def record_sample(folder, name):
 
 
 def record_lab(folder, name):
-    raft = example_with(MISTAKES[name]) if name in MISTAKES else None
+    raft = None if name in ("correct lab", "no volumes") else named(name).raft()
     lab = SimulatedLab(folder, 3, raft, has_volumes=name != "no volumes")
     lab.verdict()
     return lab.evidence_folder

@@ -2,10 +2,11 @@
 
 import pytest
 
+from examples.my_raft import MyRaft
 from raftlab import rules
 from raftlab.fault_scenario import driver, run
 from raftlab.fault_scenario.phases import PHASES, diverge_and_repair
-from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
+from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 
 
@@ -21,7 +22,7 @@ def verdict_of(phase, monkeypatch, folder, raft=None):
 
 
 def test_elections_that_keep_failing_are_a_violation(monkeypatch, tmp_path):
-    raft = example_with(MISTAKES["needs the later term and the longer log"])
+    raft = named("votes only for the later term and the longer log").raft()
 
     (stall,) = verdict_of(diverge_and_repair, monkeypatch, tmp_path, raft).violations
 
@@ -63,6 +64,6 @@ def sync_slower_than_elections(lab):
 @pytest.mark.slow
 @pytest.mark.parametrize("phase", [deafen_the_leader, send_no_command, sync_slower_than_elections])
 def test_majority_that_had_no_chance_to_commit_is_not_accused(monkeypatch, tmp_path, phase):
-    verdict = verdict_of(phase, monkeypatch, tmp_path, example_with({}))
+    verdict = verdict_of(phase, monkeypatch, tmp_path, MyRaft)
 
     assert (verdict.result, verdict.violations) == ("inconclusive", ())
