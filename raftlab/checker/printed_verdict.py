@@ -10,11 +10,11 @@ from collections.abc import Iterator
 from rich.console import Console
 from rich.text import Text
 
-from raftlab import rules
+from raftlab.checker.explaining.broken_rules import broken_rules, is_of_the_lab
 from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.reading.gather import REPORT_FILE
 from raftlab.checker.times import with_run_times
-from raftlab.checker.verdict import Check, Coverage, NodeCoverage, Verdict, Violation, by_time, missing_evidence
+from raftlab.checker.verdict import Check, Coverage, NodeCoverage, Verdict, Violation, missing_evidence
 from raftlab.checker.words import capitalized, clock, counted
 
 STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
@@ -56,7 +56,7 @@ def show(verdict: Verdict, is_brief: bool = False) -> None:
         _show_limits(verdict, console)
         print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
         return
-    if verdict.violations and _is_of_the_lab(verdict):
+    if verdict.violations and is_of_the_lab(verdict):
         _show_cause_and_consequences(verdict, console)
         return
 
@@ -82,38 +82,25 @@ def _show_limits(verdict: Verdict, console: Console) -> None:
         print_wrapped(console, f"Not checked, because the nodes logged no events: {', '.join(verdict.not_checked)}")
 
 
-def _is_of_the_lab(verdict: Verdict) -> bool:
-    has_scenario = any(check.rule_id == rules.FAULT_SCENARIO.id for check in verdict.checks)
-    return has_scenario or any(violation.simulated for violation in verdict.violations)
-
-
 def _show_cause_and_consequences(verdict: Verdict, console: Console) -> None:
-    """The lab stops at the first violation, so one bug usually explains them all."""
-    cause, *others = verdict.violations
-    show_violation(cause, verdict.coverage.begin, console, verdict.coverage.zero)
-
-    simulated = [found for found in others if found.simulated and found.rule != cause.rule]
-    deployed = [found for found in others if not found.simulated and (cause.simulated or found.rule != cause.rule)]
-    _list_violations("Also in the simulator:", simulated, console)
-    _list_violations("On the deployed nodes:" if cause.simulated else "Probable consequences:", deployed, console)
+    [cause], consequences = broken_rules(verdict)
+    show_violation(verdict.violations[cause.first], verdict.coverage.begin, console, verdict.coverage.zero)
+    for heading, broken in consequences.items():
+        _list_violations(heading, [verdict.violations[each.first] for each in broken], console)
 
     print_wrapped(console, f"{REPORT_FILE} and verdict.json have all checks and their evidence.")
     print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
 
 
 def _list_violations(heading: str, violations: list[Violation], console: Console) -> None:
-    """Print a line for each rule, by the time of its first violation. The verdict has lost writes last."""
-    if not violations:
-        return
-
-    first: dict[str, Violation] = {}
-    for violation in sorted(violations, key=by_time):
-        first.setdefault(violation.rule, violation)
-
-    print_wrapped(console, heading, style="bold")
-    for violation in first.values():
+    """Print a line for each. A simulated one also gets its command, because it replays in seconds."""
+    print_wrapped(console, f"{heading}:", style="bold")
+    for violation in violations:
         when = f"{clock(violation.ts)}  " if violation.ts else ""
         print_wrapped(console, capitalized(violation.failure or violation.rule), f"  {when}")
+        if violation.simulated and violation.repeat:
+            label = "    Repeat  "
+            _print_lines(console, wrap_command(violation.repeat, console.width - len(label)), label)
     console.print()
 
 
@@ -142,9 +129,9 @@ def _source(section: str) -> str:
 
 
 def explain(verdict: Verdict, console: Console) -> None:
-    """Print the first violation of each rule, chronologically, because the first often causes the rest."""
-    shown = {violation.rule: violation for violation in reversed(verdict.violations)}
-    for violation in sorted(shown.values(), key=verdict.violations.index):
+    """Print one violation of each rule, chronologically, because the first often causes the rest."""
+    shown = [verdict.violations[cause.first] for cause in broken_rules(verdict).causes]
+    for violation in shown:
         show_violation(violation, verdict.coverage.begin, console, verdict.coverage.zero)
     if rest := len(verdict.violations) - len(shown):
         print_wrapped(console, f"verdict.json lists {counted(rest, 'more violation')} of these rules.")

@@ -71,7 +71,9 @@ class Columns:
         width = self.time + GAP + self.whole
         for line in textwrap.wrap(f"== {situation['text']}", width):
             yield click.style(f"{line} ".ljust(width, "=")[:width], bold=True)
-        yield from textwrap.wrap(situation["about"].strip(), width)
+        yield from _wrap(
+            with_run_times(situation["about"].strip(), situation["ts"], self._run_time_s(situation)), width
+        )
 
     def rows(self, events: Iterable[Event]) -> Iterator[str]:
         for event in events:

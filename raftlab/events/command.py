@@ -12,13 +12,13 @@ from click.core import ParameterSource
 
 from raft_zmq.errors import SettingsError
 from raftlab.checker.explaining.fault_words import faults_of
+from raftlab.checker.explaining.situations import Situation, situations_of, zero_ts
 from raftlab.checker.facts import Run
 from raftlab.checker.reading.gather import EXPERIMENT_FILE, gather
 from raftlab.checker.times import seconds, to_unix_s
 from raftlab.checker.words import clock, in_order
 from raftlab.events import columns, sources
-from raftlab.events.selection import Selection, check_key, check_nodes, find_situation, span
-from raftlab.events.situations import faults_as_situations, heading, listing, situations_of, zero_of
+from raftlab.events.selection import Selection, check_key, check_nodes, find_situation, listing, span
 from raftlab.events.sources import Event
 from raftlab.remote.kubernetes.release import Release, release_name_option, release_options
 
@@ -129,17 +129,13 @@ def _lines(run: Run, events: list[Event], selection: Selection, wanted: str, sin
     check_nodes(selection.nodes, nodes)
     check_key(selection.key, events)
 
-    zero_s = zero_of(run, events[0]["ts"])
-    situations = situations_of(run)
-    headings = [
-        {"ts": found.begin, "node": "", "event": "situation", "text": heading(found, zero_s), "about": found.about}
-        for found in situations
-    ]
+    zero_s = round(to_unix_s(zero_ts(run) or events[0]["ts"]), 3)
+    situations = dict(enumerate(situations_of(run), start=1))
+    headings = [_heading(number, found, zero_s) for number, found in situations.items() if run.fault_scenario]
 
     begin, end = span(since, until, zero_s)
     footer = []
     if wanted:
-        situations = situations or faults_as_situations(run, zero_s)
         situation = find_situation(wanted, situations)
         begin, end = max(begin, situation.begin), min(end, situation.end)
         footer = ["", "Select another situation with --situation NUMBER:", listing(situations)]
@@ -151,6 +147,12 @@ def _lines(run: Run, events: list[Event], selection: Selection, wanted: str, sin
     is_like_report = (wanted or since or until) and ":" not in since + until
     shown = [node for node in nodes if node in (selection.nodes or nodes)]
     return chain(columns.lines(shown, selected, zero_s if is_like_report else None), footer)
+
+
+def _heading(number: int, situation: Situation, zero_s: float) -> Event:
+    text = f"Situation {number}: {situation.title} (at {seconds(to_unix_s(situation.begin) - zero_s)})"
+    about = f"{situation.action} {situation.duty}"
+    return {"ts": situation.begin, "node": "", "event": "situation", "text": text, "about": about}
 
 
 def _extent(events: Sequence[Event], zero_s: float) -> str:

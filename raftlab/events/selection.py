@@ -2,14 +2,14 @@
 
 import datetime
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from raft_zmq import events as logged
 from raft_zmq.errors import SettingsError
+from raftlab.checker.explaining.situations import NEVER, Situation
 from raftlab.checker.times import DAY_S, to_unix_s
 from raftlab.checker.words import in_order, utc
-from raftlab.events.situations import NEVER, Situation, listing
 from raftlab.events.sources import Event
 
 KEYS_LISTED_MAX = 20
@@ -105,19 +105,24 @@ def check_key(key: str, events: Sequence[Event]) -> None:
     )
 
 
-def find_situation(wanted: str, situations: Sequence[Situation]) -> Situation:
+def find_situation(wanted: str, situations: Mapping[int, Situation]) -> Situation:
     """`wanted` is a number or a part of the title. Raises SettingsError."""
     if not situations:
         raise SettingsError("This log has no situations and no faults. Select a time span with --from and --to.")
 
-    if wanted.isdigit():
-        found = [situation for situation in situations if str(situation.number) == wanted]
-    else:
-        found = [situation for situation in situations if wanted.lower() in situation.title.lower()]
+    found = {
+        number: situation
+        for number, situation in situations.items()
+        if (str(number) == wanted if wanted.isdigit() else wanted.lower() in situation.title.lower())
+    }
     if len(found) != 1:
         problem = "Several situations match" if found else "No situation matches"
         raise SettingsError(f"{problem} {wanted!r}. Choose one by its number:\n{listing(found or situations)}")
-    return found[0]
+    return next(iter(found.values()))
+
+
+def listing(situations: Mapping[int, Situation]) -> str:
+    return "\n".join(f"{number:4}  {situation.title}" for number, situation in situations.items())
 
 
 def span(since: str, until: str, zero_s: float) -> tuple[str, str]:

@@ -8,11 +8,10 @@ FILE = "experiment.json"
 
 
 class Tried(msgspec.Struct, frozen=True):
-    """`zero_ts` is the time that the terminal shows as 0.0 s. `reached` lists the situations required for a pass."""
+    """`reached` lists the situations required for a pass."""
 
     name: str = ""
     lesson: str = ""
-    zero_ts: str = ""
     reached: dict[str, bool] = {}
 
 

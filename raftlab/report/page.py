@@ -12,13 +12,14 @@ import jinja2
 import msgspec
 from markupsafe import Markup, escape
 
+from raftlab.checker.explaining.broken_rules import broken_rules, first_violation
 from raftlab.checker.facts import Run
 from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.reading.gather import REPORT_FILE
 from raftlab.checker.times import seconds, to_unix_s, with_run_times
-from raftlab.checker.verdict import Verdict, Violation
+from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import capitalized, clock, counted, utc
-from raftlab.report import experiment, failovers, foreign, latency, situations, violations
+from raftlab.report import experiment, failovers, foreign, latency, situations
 from raftlab.report.deployment import describe_deployment
 from raftlab.report.timeline import begin_s, build_timeline
 from raftlab.rules import ACKNOWLEDGED_WRITES
@@ -41,8 +42,7 @@ def write_report(folder: Path, run: Run, verdict: Verdict) -> None:
 def render(folder: Path, run: Run, verdict: Verdict) -> str:
     """Render the page of the run in `folder` as HTML."""
     tried = experiment.read(folder)
-    faults_begin = run.fault_scenario.begin if run.fault_scenario else ""  # the logs may begin in an earlier run
-    timeline = build_timeline(folder, run, verdict, tried.zero_ts or faults_begin)
+    timeline = build_timeline(folder, run, verdict)
     lesson = tried.lesson if run.logs else ""  # another server need not work as Raft does
     gaps = [gap for node in verdict.coverage.nodes for gap in node.gaps]
     zero_s = begin_s(verdict) + timeline.zero
@@ -57,12 +57,11 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
         scenario=run.fault_scenario,
         safety_tests=run.safety_tests,
         verdict=verdict,
-        headline=headline(
-            verdict, counts_losses=run.primary is not None, first=violations.first_violation(run, verdict)
-        ),
+        headline=headline(verdict, counts_losses=run.primary is not None),
         leads=foreign.leads(run) if run.outputs or run.has_only_history else "",
-        broken=violations.broken_rules(run, verdict),
+        broken=broken_rules(verdict),
         timeline=timeline,
+        zero_ts=utc(zero_s),
         run_time=lambda ts: seconds(to_unix_s(ts) - zero_s),
         data=msgspec.json.encode(timeline, enc_hook=str)
         .decode()
@@ -108,8 +107,8 @@ def join_scripts() -> str:
     return "".join(_IMPORT_OR_EXPORT.sub("", (SOURCES / f"{name}.js").read_text(encoding="utf-8")) for name in SCRIPTS)
 
 
-def headline(verdict: Verdict, counts_losses: bool = False, first: Violation | None = None) -> str:
-    """The verdict in one sentence, which names the `first` violation.
+def headline(verdict: Verdict, counts_losses: bool = False) -> str:
+    """The verdict in one sentence, which names the first violation.
 
     With `counts_losses`, it states how many writes the database lost.
     """
@@ -117,8 +116,7 @@ def headline(verdict: Verdict, counts_losses: bool = False, first: Violation | N
     writes = next((check for check in verdict.checks if check.rule_id == ACKNOWLEDGED_WRITES.id), None)
     if counts_losses and writes and (writes.status == "fail" or verdict.result == "passed"):
         return f"{writes.detail}."
-    if verdict.violations:
-        first = first or verdict.violations[0]
+    if first := first_violation(verdict):
         others = len({violation.rule for violation in verdict.violations}) - 1
         more = f" {counted(others, 'other check')} failed too." if others else ""
         section = f" ({first.section})" if "§" in first.section else ""

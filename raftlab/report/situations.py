@@ -1,30 +1,29 @@
 """A run as a list of short stories: its first violation, and then its situations, or else its faults."""
 
+import math
 from bisect import bisect_left
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
 from raft_zmq.events import BecameLeader, LogTruncated
 from raftlab import rules
-from raftlab.checker.explaining.fault_words import describe, faults_before, faults_of
-from raftlab.checker.facts import Fault, FaultScenario, Reached, Run
+from raftlab.actions import action_named
+from raftlab.checker.explaining.broken_rules import first_violation
+from raftlab.checker.explaining.fault_words import SHAPES, faults_before, faults_of
+from raftlab.checker.explaining.situations import CLIENT_SCENARIO, Situation, situations_of
+from raftlab.checker.facts import Run
 from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.times import seconds, to_unix_s, to_utc, unix_s, utc_offset_s, with_run_times
 from raftlab.checker.verdict import Verdict, Violation
 from raftlab.checker.words import capitalized, counted, utc
-from raftlab.history import Operation
 from raftlab.report import quotes, reported_logs
 from raftlab.report.logs import Table, side_by_side
 from raftlab.report.picture import Picture, draw
 from raftlab.report.quotes import Quote
-from raftlab.report.timeline import Timeline, begin_s, fault_label
-from raftlab.report.violations import first_violation
-from raftlab.report.waits import describe_waits, idle_s_around, waits_s
+from raftlab.report.timeline import Timeline, begin_s
+from raftlab.report.waits import PROBE, describe_waits, idle_s_around, is_probe, waits_s
 
-FAULTS_MAX = 24  # the timeline has all
-RECOVERY_S = 1.0  # shown after a fault
+STORIES_MAX = 24  # the timeline has all faults
 LEAD_IN_S = 2.0  # shown before a violation outside the lab's situations
 AFTERMATH_S = 0.25  # shown after a violation
 ELECTIONS_MAX = 3  # named in a story
@@ -32,19 +31,19 @@ ELECTIONS_MAX = 3  # named in a story
 _RAFTS_DUTY = "The guarantees of Figure 3 hold, and no acknowledged write is lost."
 
 ABOUT_LOGS = {
-    "writes at an isolated leader",
-    "candidate with a conflicting log",
-    "repair of a diverged log",
-    "writes while a node is down",
-    "candidate with a shorter log",
+    "Writes at an isolated leader",
+    "Candidate with a conflicting log",
+    "Repair of a diverged log",
+    "Writes while a node is down",
+    "Candidate with a shorter log",
 }
 # What follows from the checks of a run that has passed, where the situation's proof shows only the attempt
 IF_PASSED = {
-    "writes at an isolated leader": "It acknowledged none of these writes.",
-    "candidate with a conflicting log": "The candidate did not win with that log.",
-    "read at a deposed leader": "It did not return the old value.",
-    "candidate with a shorter log": "The candidate did not win with that log.",
-    "two candidates in one term": "No node voted for both.",
+    "Writes at an isolated leader": "It acknowledged none of these writes.",
+    "Candidate with a conflicting log": "The candidate did not win with that log.",
+    "Read at a deposed leader": "It did not return the old value.",
+    "Candidate with a shorter log": "The candidate did not win with that log.",
+    "Two candidates in one term": "No node voted for both.",
 }
 
 
@@ -66,41 +65,41 @@ class Story(NamedTuple):
     clients: str = ""
     gaps: str = ""
     violation: Violation | None = None
+    number: int = 0  # as in `raftlab log --situation`
 
 
 def stories_of(run: Run, verdict: Verdict, timeline: Timeline, lesson: str = "") -> list[Story]:
     """`lesson` is what an experiment is meant to show."""
-    evidence = _Evidence(run, verdict, timeline)
-    found: list[Reached] = []
-    if scenario := run.fault_scenario:
-        found += [*scenario.reached, *filter(None, [scenario.stopped_in]), *evidence.client_scenario(scenario)]
-    if not any(situation.begin for situation in found):
-        found += evidence.faults(lesson)
+    evidence = _Evidence(run, verdict, timeline, lesson)
+    found = situations_of(run)
+    stories = [evidence.story(each)._replace(number=number) for number, each in enumerate(found[:STORIES_MAX], start=1)]
 
-    stories = [evidence.story(situation) for situation in found]
-    if violation := first_violation(run, verdict):
-        stories.insert(0, evidence.violation_story(violation, found if scenario else []))
+    reached = run.fault_scenario.reached if run.fault_scenario else []
+    stories[:0] = [evidence.untimed_story(each.title, each.proof) for each in reached if not each.begin]
+    if violation := first_violation(verdict):
+        stories.insert(0, evidence.violation_story(violation, found if run.fault_scenario else []))
     return stories
 
 
 def whole_story(run: Run, verdict: Verdict, timeline: Timeline) -> Story | None:
     """The first violation of a short experiment, or else all its faults as one story."""
-    evidence = _Evidence(run, verdict, timeline)
-    if violation := first_violation(run, verdict):
+    evidence = _Evidence(run, verdict, timeline, lesson="")
+    if violation := first_violation(verdict):
         return evidence.violation_story(violation, [])
 
-    faults = list(evidence.faults(lesson=""))
+    faults = situations_of(run)[:STORIES_MAX]
     if not faults:
         return None
     action = " ".join(fault.action for fault in faults)
-    return evidence.story(replace(faults[0], end=max(fault.end for fault in faults), action=action))
+    return evidence.story(faults[0]._replace(end=max(fault.end for fault in faults), action=action))
 
 
 class _Evidence:
     """A run's logs and operations, prepared for questions about a period."""
 
-    def __init__(self, run: Run, verdict: Verdict, timeline: Timeline) -> None:
+    def __init__(self, run: Run, verdict: Verdict, timeline: Timeline, lesson: str) -> None:
         self._run = run
+        self._lesson = lesson
         self._verdict = verdict
         self._timeline = timeline
         self._begin_s = begin_s(verdict)
@@ -111,34 +110,35 @@ class _Evidence:
         operations = sorted(run.histories.operations, key=lambda operation: operation.call)
         self._requests = list(zip(operations, waits_s(operations), strict=True))
 
-    def story(self, situation: Reached) -> Story:
-        title = self._sentence_case(situation.title)
-        proof = f"{self._sentence_case(situation.proof)}." if situation.proof else ""
-        if not situation.begin:
-            return Story(title, "passed" if self._verdict.ok else "", "", "", proof)
+    def untimed_story(self, title: str, proof: str) -> Story:
+        return Story(capitalized(title), "passed" if self._verdict.ok else "", "", "", self._sentence(proof))
 
-        begin, end = situation.begin, situation.end
+    def story(self, situation: Situation) -> Story:
+        begin = situation.begin
+        end = max(begin, min(situation.end, utc(self._begin_s + self._timeline.end)))
         period = self._at(begin), self._at(end)
-        is_cut_short = self._run.fault_scenario and situation is self._run.fault_scenario.stopped_in
+        proof = self._sentence(self._proof(situation))
+
         noticed = [found for found in self._verdict.violations if begin <= found.ts <= end]
-        broken = [found for found in noticed if not is_cut_short or found.rule_id in situation.tests]
+        broken = [found for found in noticed if not situation.is_cut_short or found.rule_id in situation.tests]
         names = ", ".join(dict.fromkeys(found.rule for found in broken or noticed))
         deletions = [line for line in self._run.of(LogTruncated) if begin <= line.ts <= end]
         outcome = [
             f"{'Failed' if broken else 'Noticed in these seconds'}: {names}." if names else "",
-            "The scenario stopped here." if is_cut_short else proof,
+            "The scenario stopped here." if situation.is_cut_short else proof,
             IF_PASSED.get(situation.title, "") if self._verdict.ok else "",
             self._deletion(deletions[0].node, deletions[0].event, proof) if deletions else "",
+            self._end_of_contested_term(situation),
             *self._leaders(*period),
         ]
 
-        lines = quotes.of_period(self._timeline, period, situation)
+        lines = self._quotes(period, situation)
         is_about_logs = situation.title in ABOUT_LOGS or (deletions and situation.title not in quotes.BY_SITUATION)
         return Story(
-            title,
+            situation.title,
             result="failed" if broken else "passed" if self._verdict.ok else "",
-            action=self._in_run_time(self._action(situation)),
-            duty=situation.duty,
+            action=self._in_run_time(situation.action),
+            duty=situation.duty or self._general_duty(),
             outcome=" ".join(filter(None, outcome)),
             period=period,
             picture=draw(self._timeline, period, lines, None),
@@ -148,7 +148,7 @@ class _Evidence:
             gaps=self._gaps(begin, end),
         )
 
-    def violation_story(self, violation: Violation, found: list[Reached]) -> Story:
+    def violation_story(self, violation: Violation, found: list[Situation]) -> Story:
         """The text, the picture and the lines are all about this one violation."""
         what = self._in_run_time(violation.what)
         story = Story(f"First violation: {violation.rule}", "failed", "", violation.claim, what, violation=violation)
@@ -161,11 +161,11 @@ class _Evidence:
         times = [at, *(line.at for line in lines)]
         begin = min(self._at(situation.begin) if situation else max(at - LEAD_IN_S, 0), *times)
         end = max(*times, min(max(times) + AFTERMATH_S, self._timeline.end))
-        lines = lines or quotes.of_period(self._timeline, (begin, end), situation)
+        lines = lines or self._quotes((begin, end), situation)
 
         simulated = side_by_side(self._run.simulated.logs if self._run.simulated else ())
         table = simulated or reported_logs.at_violation(self._run, self._verdict, violation)
-        action = self._action(situation) if situation else " ".join(faults_before(self._run, violation.ts))
+        action = situation.action if situation else " ".join(faults_before(self._run, violation.ts))
         return story._replace(
             action=self._in_run_time(action),
             period=(begin, end),
@@ -175,48 +175,33 @@ class _Evidence:
             gaps=self._gaps(utc(self._begin_s + begin), utc(self._begin_s + end)),
         )
 
-    def client_scenario(self, scenario: FaultScenario) -> Iterator[Reached]:
-        """The client runs after the fault scenario, and kills a leader too. It records no situation."""
-        check = next((check for check in self._verdict.checks if check.rule_id == rules.CLIENT_SCENARIO.id), None)
-        later = [operation for operation, _ in self._requests[self._requests_before(scenario.end) :]]
-        if not (check and later and any(situation.begin for situation in scenario.reached)):
-            return
+    def _proof(self, situation: Situation) -> str:
+        if situation.title != CLIENT_SCENARIO:
+            return situation.proof
 
-        begin, end = self._span(later)
-        faults = " ".join(describe(fault) for fault in self._faults if begin <= fault.ts <= end)
-        action = f"Ran the steps in the client log. {faults}".strip()
-        duty = "Every step gets the response that the client expects."
-        yield Reached("the client's scenario", check.detail, (), begin, end, action, duty)
+        details = (check.detail for check in self._verdict.checks if check.rule_id == rules.CLIENT_SCENARIO.id)
+        return next(details, "").removeprefix("passed, ")
 
-    def faults(self, lesson: str) -> Iterator[Reached]:
-        """A situation for each fault, or one for the clients' whole time if there was none."""
+    def _general_duty(self) -> str:
         claims = (check.claim for check in self._verdict.checks if check.rule_id != rules.EXPECTATION.id)
-        duty = lesson or (_RAFTS_DUTY if self._run.logs else " ".join(claims))
-        for fault in self._faults[:FAULTS_MAX]:
-            effect = f" Effect: {fault.effect}." if fault.effect else ""
-            yield Reached(fault_label(fault), "", (), fault.ts, self._recovered(fault), describe(fault) + effect, duty)
+        return self._lesson or (_RAFTS_DUTY if self._run.logs else " ".join(claims))
 
-        if self._requests and not self._faults:
-            operations = [operation for operation, _ in self._requests]
-            action = f"Clients sent {counted(len(operations), 'request')}. The run records no fault."
-            yield Reached("without faults", "", (), *self._span(operations), action, duty)
+    def _quotes(self, period: tuple[float, float], situation: Situation | None) -> list[Quote]:
+        """Nodes do not log reads, so those that the lab sent to a single node come from the client's history."""
+        lines = quotes.of_period(self._timeline, period, situation)
+        for read, _ in self._requests:
+            at = read.call / 1e9 + self._offset_s - self._begin_s
+            if period[0] <= at <= period[1] and is_probe(read) and not read.is_write and self._run.fault_scenario:
+                response = f"returned {read.output}" if read.result == "ok" else "did not serve it"
+                text = f"was sent a read of {read.key}, and {response} (from the client's history)"
+                lines.append(Quote(at, str(read.client).removeprefix(PROBE), text))
+        return sorted(lines, key=lambda line: line.at)
 
-    def _action(self, situation: Reached) -> str:
-        """If the scenario stopped in the situation, the lab may not have done all that it had planned."""
-        if not (self._run.fault_scenario and situation is self._run.fault_scenario.stopped_in):
-            return situation.action
-
-        faults = [describe(fault) for fault in self._faults if situation.begin <= fault.ts <= situation.end]
-        return " ".join(["Began to set up this situation.", *faults])
-
-    def _recovered(self, fault: Fault) -> str:
-        run_end_s = self._begin_s + self._timeline.end
-        end_s = min(to_unix_s(fault.end_ts) + RECOVERY_S, run_end_s) if fault.end_ts else run_end_s
-        return max(fault.ts, utc(end_s))
-
-    def _span(self, operations: list[Operation]) -> tuple[str, str]:
-        end_ns = max(operation.return_ or operation.call for operation in operations)
-        return self._to_utc(operations[0].call), self._to_utc(end_ns)
+    def _end_of_contested_term(self, situation: Situation) -> str:
+        named = quotes.CONTESTED_TERM.search(situation.proof)
+        if not (named and self._verdict.ok) or any(line.term == int(named[1]) for line in self._run.of(BecameLeader)):
+            return ""
+        return f"Neither received a majority's votes in time, so term {named[1]} ended without a leader."
 
     def _deletion(self, node: str, deleted: LogTruncated, proof: str) -> str:
         first, last = deleted.first_index, deleted.last_index
@@ -224,11 +209,12 @@ class _Evidence:
         told = "" if f"{node} deleted" in proof else f"{node} deleted its {entries}. "
         if not self._verdict.ok:
             return f"{told}Its commit index was {deleted.commit_index}."
-        reason = "they conflicted with a later leader's log, which has every committed entry (§5.4)"
-        return f"{told}That was safe: the deleted entries were never committed, because {reason}."
+        reason = "A later leader has every committed entry (§5.4), so what conflicts with its log was never committed."
+        return f"{told}That was safe. {reason}"
 
     def _leaders(self, begin: float, end: float) -> Iterator[str]:
         if not self._run.logs:
+            yield from self._cut_off(begin, end)
             yield from self._acknowledgments(begin, end)
             return
 
@@ -242,12 +228,28 @@ class _Evidence:
         if later := won[ELECTIONS_MAX:]:
             yield f"{counted(len(later), 'more election')} followed."
         if not after:
-            yield f"The logs show {'' if won else 'no election won, and '}no leader at the end."
+            yield f"The events show {'' if won else 'no election won, and '}no leader at the end."
 
     def _leader_at(self, at: float) -> tuple[int, str] | None:
         """The term and the name of the newest leader. An isolated node may still lead an older term."""
         states = {lane.name: lane.state_at(at) for lane in self._timeline.nodes}
         return max(((state.term, node) for node, state in states.items() if state.role == "leader"), default=None)
+
+    def _cut_off(self, begin: float, end: float) -> Iterator[str]:
+        """What each partitioned node did with the writes that it was sent while the partition certainly held."""
+        for fault in self._faults:
+            is_partition = action_named(fault.action).cuts_links and fault.target not in SHAPES
+            if not (is_partition and begin <= self._at(fault.ts) <= end):
+                continue
+
+            since, until = fault.acted or (fault.ts, fault.end_ts)
+            during = self._requests[self._requests_before(since) : self._requests_before(until) if until else None]
+            until_ns = (to_unix_s(until) - self._offset_s) * 1e9 if until else math.inf
+            for node in fault.nodes:
+                writes = [operation for operation, _ in during if operation.is_write and operation.node == node]
+                count = sum(write.result == "ok" and write.end <= until_ns for write in writes)
+                sent = counted(len(writes), "write")
+                yield f"While it was partitioned, {node} was sent {sent}, and acknowledged {count or 'none'}."
 
     def _acknowledgments(self, begin: float, end: float) -> Iterator[str]:
         """Another server logs no events, so only its responses show what its nodes did."""
@@ -277,8 +279,9 @@ class _Evidence:
         ]
         return self._in_run_time(" ".join(sentences))
 
-    def _sentence_case(self, text: str) -> str:
-        return text if text.startswith(tuple(lane.name for lane in self._timeline.nodes)) else capitalized(text)
+    def _sentence(self, text: str) -> str:
+        begins_with_node = text.startswith(tuple(lane.name for lane in self._timeline.nodes))
+        return f"{text if begins_with_node else capitalized(text)}." if text else ""
 
     def _in_run_time(self, text: str) -> str:
         return with_run_times(text, utc(self._begin_s + self._timeline.zero), 0.0)

@@ -13,10 +13,11 @@ import msgspec
 
 from raft_zmq.events import Applied
 from raft_zmq.sentences import HEAD, sentence
-from raftlab.actions import action_named
+from raftlab.checker.explaining.broken_rules import broken_rules
 from raftlab.checker.explaining.client_words import describe, successive_clients
 from raftlab.checker.explaining.fault_words import describe as describe_fault
 from raftlab.checker.explaining.fault_words import faults_of
+from raftlab.checker.explaining.situations import fault_label, zero_ts
 from raftlab.checker.facts import Fault, NodeLog, Run
 from raftlab.checker.reading.gather import MESSAGES_FILE
 from raftlab.checker.times import ROUNDING_MS, to_unix_s, unix_s, utc_offset_s, with_run_times
@@ -26,7 +27,6 @@ from raftlab.history import Operation
 from raftlab.report import foreign
 from raftlab.report.selection import choose
 from raftlab.report.states import NodeState, gaps_of, states_of
-from raftlab.report.violations import broken_rules
 
 
 class Event(msgspec.Struct, array_like=True):
@@ -84,7 +84,6 @@ class Timeline(msgspec.Struct, kw_only=True):
     unix_begin: float | None  # None in simulated time
     zero: float
     end: float
-    scenario_begin: float | None = None  # of the lab's fault scenario
     nodes: list[Lane]
     events: list[Event]
     faults: list[Period]
@@ -99,13 +98,13 @@ class Timeline(msgspec.Struct, kw_only=True):
     messages: list[tuple[float, float | None, int, int, str, str]]  # sent, received, from, to, kind, text
 
 
-def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") -> Timeline:
-    """Put the checker's facts and the messages on one time axis. `zero_ts` is displayed as 0 s."""
+def build_timeline(folder: Path, run: Run, verdict: Verdict) -> Timeline:
+    """Put the checker's facts and the messages on one time axis."""
     covered = verdict.coverage
     begin = begin_s(verdict)
     # The simulator finds a violation after the last log line.
     end = to_unix_s(max(covered.end, covered.clients_end, *(violation.ts for violation in verdict.violations))) - begin
-    zero = round(to_unix_s(zero_ts) - begin, 3) if zero_ts else 0.0
+    zero = round(to_unix_s(zero_ts(run)) - begin, 3) if zero_ts(run) else 0.0
     offset, exact = utc_offset_s(run)
     operations, every = choose(run.histories.operations, run.histories.explanations)
     evidence = {place for violation in verdict.violations for place in violation.evidence}
@@ -126,12 +125,11 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
         unix_begin=None if run.simulated else begin,
         zero=zero,
         end=end,
-        scenario_begin=to_unix_s(run.fault_scenario.begin) - begin if run.fault_scenario else None,
         nodes=lanes,
         events=sorted(events, key=lambda event: event.at),
         faults=[_period(fault, begin, zero, end) for fault in faults],
         violations=violations,
-        first_violation=broken_rules(run, verdict).causes[0].first if violations else None,
+        first_violation=broken_rules(verdict).causes[0].first if violations else None,
         clients=[names[0] for names in client_rows],
         keys=list(keys),
         operations=[
@@ -142,17 +140,6 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
         clock_exact=exact,
         messages=list(_messages(folder, nodes)),
     )
-
-
-def fault_label(fault: Fault) -> str:
-    """A few words, such as "partition raft-1 from raft-2"."""
-    label = f"{fault.action.replace('_', ' ')} {', '.join(fault.nodes)}".strip()
-    if not action_named(fault.action).cuts_links:
-        return label
-
-    peers = f" from {', '.join(fault.peers)}" if fault.peers else ""
-    one_way = {"to": " (incoming)", "from": " (outgoing)"}
-    return label + peers + one_way.get(fault.direction, "")
 
 
 def begin_s(verdict: Verdict) -> float:

@@ -7,7 +7,7 @@ from raftlab.checker.words import counted
 from raftlab.history import Operation
 from raftlab.report.latency import duration
 
-_PROBE = "probe-"  # a client with this prefix asks only the node whose name follows, which the lab has usually cut off
+PROBE = "probe-"  # a client with this prefix asks only the node whose name follows, which the lab has usually cut off
 
 _Request = tuple[Operation, float | None]  # with its wait
 
@@ -34,7 +34,7 @@ def idle_s_around(elected_s: float, requests: Sequence[_Request]) -> float:
     """
     served_s = None
     for operation, wait_s in requests:
-        if wait_s is None or _is_probe(operation):
+        if wait_s is None or is_probe(operation):
             continue
 
         call_s = operation.call / 1e9
@@ -46,8 +46,8 @@ def idle_s_around(elected_s: float, requests: Sequence[_Request]) -> float:
 
 def describe_waits(requests: Sequence[_Request], idle_s: float) -> list[str]:
     """Sentences about these requests. `idle_s` is how much of an outage they may have missed."""
-    probes = [operation for operation, _ in requests if _is_probe(operation)]
-    waits = [wait_s for operation, wait_s in requests if not _is_probe(operation)]
+    probes = [operation for operation, _ in requests if is_probe(operation)]
+    waits = [wait_s for operation, wait_s in requests if not is_probe(operation)]
     served = [wait_s for wait_s in waits if wait_s is not None]
 
     sentences = []
@@ -62,12 +62,12 @@ def describe_waits(requests: Sequence[_Request], idle_s: float) -> list[str]:
     return sentences or ["No requests began."]
 
 
-def _is_probe(operation: Operation) -> bool:
-    return str(operation.client).startswith(_PROBE)
+def is_probe(operation: Operation) -> bool:
+    return str(operation.client).startswith(PROBE)
 
 
 def _describe_probes(probes: Sequence[Operation]) -> Iterator[str]:
     succeeded = Counter(probe.client for probe in probes if probe.result == "ok")
     for client, count in Counter(probe.client for probe in probes).items():
-        node = str(client).removeprefix(_PROBE)
+        node = str(client).removeprefix(PROBE)
         yield f"{succeeded[client]} of {counted(count, 'direct request')} to {node} succeeded."

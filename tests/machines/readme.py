@@ -110,8 +110,8 @@ TUTORIAL_STEPS = {
         r"\A\Z"
     ),
     "make lab LAB_CONVERGE=true": Step(
-        r"nodes are n1.*✗ Inject faults(?!.*Run the client).*On the deployed nodes:"
-        r".*A write was acknowledged before a majority.*VERDICT: failed",
+        r"nodes are n1.*✗ Inject faults(?!.*Run the client).*FAILED +A write was acknowledged before a majority"
+        r".*Also in the simulator:.*VERDICT: failed",
         exit_code=2,
     ),
     "mv raft_zmq/core/rules.py.bak raft_zmq/core/rules.py": Step(r"\A\Z"),

@@ -11,7 +11,7 @@ from raftlab.checker.command import VERDICT_FILE
 from raftlab.checker.reading.gather import REPORT_FILE, gather
 from raftlab.checker.verdict import Verdict
 from raftlab.experiments.show import NOT_RUN, Row, fill, overall
-from raftlab.report import experiment, page, situations
+from raftlab.report import page, situations
 from raftlab.report.timeline import build_timeline
 
 LOGS = "logs"
@@ -56,6 +56,6 @@ def _story_of(folder: Path) -> tuple[situations.Story, float] | None:
         return None
 
     run = gather(folder)
-    timeline = build_timeline(folder, run, verdict, experiment.read(folder).zero_ts)
+    timeline = build_timeline(folder, run, verdict)
     story = situations.whole_story(run, verdict, timeline)
     return (story, timeline.zero) if story else None

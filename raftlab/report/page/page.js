@@ -1,7 +1,7 @@
 // The entry point: draws the timeline and handles the pointer, keyboard, buttons and URL.
 
-import { end, events, faults, firstAfter, firstViolation, messages, scenarioBegin, violations } from "./run.js";
-import { View } from "./view.js";
+import { end, events, faults, firstAfter, firstViolation, messages, violations, zero } from "./run.js";
+import { View, wholeMs } from "./view.js";
 import { readPalette } from "./palette.js";
 import { arrange, height } from "./rows.js";
 import { drawAxis, drawFaults, drawMoment, drawOverview, drawViolations } from "./draw_axis.js";
@@ -244,7 +244,7 @@ addEventListener("beforeprint", () => {
 addEventListener("hashchange", followAddress);
 new ResizeObserver(draw).observe(canvas);
 
-const ownFaults = faults.filter(({ begin }) => begin >= scenarioBegin); // the logs may also have those of earlier labs
+const ownFaults = faults.filter(({ begin }) => wholeMs(begin - zero) >= 0); // the logs may also have those of earlier runs
 const [fault] = ownFaults;
 if (fault) {
   const moments = timedViolation ? [fault.begin, fault.end, timedViolation.at] : [fault.begin, ...ownFaults.map((each) => each.end)];

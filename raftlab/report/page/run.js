@@ -5,7 +5,6 @@ const data = JSON.parse(document.getElementById("run").textContent);
 export const end = Math.max(data.end, 0.001);
 export const unixBegin = data.unix_begin; // null in simulated time
 export const zero = data.zero; // displayed as 0 s, as in the terminal
-export const scenarioBegin = data.scenario_begin ?? -Infinity; // of the lab's fault scenario, if the run has one
 export const nodes = data.nodes.map(({ name, states }) => ({
   name,
   states: states.map(([at, role, term, leader, vote, applied]) => ({ at, role, term, leader, vote, applied })),

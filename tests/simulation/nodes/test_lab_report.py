@@ -5,6 +5,7 @@ import re
 from datetime import datetime
 
 import pytest
+from click.testing import CliRunner
 from msgspec.structs import replace
 
 from raftlab import rules
@@ -12,8 +13,10 @@ from raftlab.checker import printed_verdict
 from raftlab.checker.check import check_run
 from raftlab.checker.safety_tests import SafetyTests
 from raftlab.checker.verdict import Violation, of
-from raftlab.checker.words import utc
+from raftlab.checker.words import capitalized, utc
+from raftlab.events.command import log
 from raftlab.fault_scenario import situations
+from raftlab.fault_scenario.phases import SYNC_S
 from raftlab.report.page import render
 from raftlab.report.reported_logs import before_and_after
 from tests.simulation.mistakes import named
@@ -27,7 +30,7 @@ class Report:
     """The page of a simulated lab, and its files as plain JSON."""
 
     def __init__(self, folder, raft=None):
-        lab = SimulatedLab(folder, 3, raft)
+        lab = SimulatedLab(folder, 3, raft, log_level="debug")
         self.run, self.verdict = lab.verdict()
         self.folder = lab.evidence_folder
         self.page = render(self.folder, self.run, self.verdict)
@@ -97,7 +100,7 @@ def test_repair_shows_which_entries_were_lost_and_why_that_was_safe(passed):
     line = passed.logged("log_truncated")[0]
     node, first, last = line["node"], line["first_index"], line["last_index"]
     row = passed.row(situations.LOG_REPAIR)
-    assert "never committed, because they conflicted with a later leader's log" in row
+    assert "so what conflicts with its log was never committed" in row
     assert f"{passed.at(line['ts']):.3f} s {node} deleted entries {first} to {last}" in row
 
     [repair] = [each for each in passed.run.fault_scenario.reached if each.title == situations.LOG_REPAIR.title]
@@ -176,7 +179,7 @@ def test_consequences_are_in_chronological_order(failed, capsys):
         assert consequences.index(earlier.failure.lower()) < consequences.index(later.failure.lower())
 
 
-def test_simulated_violation_follows_those_on_the_deployed_nodes(failed):
+def test_simulated_violation_follows_those_on_the_deployed_nodes(failed, capsys):
     found = Violation(what="n9 lacks <entry> 3.", simulated=True, repeat="raftlab safety --only X", function="f()")
     tests = SafetyTests(
         code="mine.py", passed=["Y"], violations=[of(rules.LEADER_COMPLETENESS, found)], not_tested=["Snapshots."]
@@ -190,3 +193,64 @@ def test_simulated_violation_follows_those_on_the_deployed_nodes(failed):
     assert f"Failed:</span> {rules.ACKNOWLEDGED_BY_A_MAJORITY.failure}" in page
     assert "mine.py passed 1 scenario and broke 1 rule" in text_of(page, "coverage")
     assert text_of(page, "coverage").endswith("Not tested Snapshots.")
+
+    printed_verdict.show(check_run(run))
+    cause, _, others = capsys.readouterr().out.partition("Probable consequences:")
+    assert cause.startswith(f"FAILED  {capitalized(rules.ACKNOWLEDGED_BY_A_MAJORITY.failure)}")
+    assert "raftlab safety --only X" in others.partition("Also in the simulator:")[2]
+
+
+def test_log_and_report_agree_on_each_situation(passed):
+    told = stories_of(passed.page)
+    assert len(told) >= 10
+    for label, story in told.items():
+        number, title = re.fullmatch(r"✓ (\d+)\. (.*)", label).groups()
+        [begin] = re.findall(r"^\D*([\d.]+ s) to", story.removeprefix(title))
+        shown = CliRunner().invoke(log, [str(passed.folder), "--situation", number], env={"COLUMNS": "200"}).output
+        assert shown.startswith(f"== Situation {number}: {title} (at {begin})")
+
+
+def logs_of(report, situation):
+    [found] = [each for each in report.run.fault_scenario.reached if each.title == situation.title]
+    return found, *map(by_index, before_and_after(report.run, report.verdict, found.begin, found.end))
+
+
+@pytest.mark.parametrize("result", ["passed", "failed"])
+def test_isolated_leaders_entries_are_all_drawn(request, result):
+    found, _, after = logs_of(request.getfixturevalue(result), situations.ISOLATED_LEADER_WRITES)
+    first, last = map(int, numbers(r"entries (\d+) to (\d+)", found.proof))
+    own = after[found.proof.split()[0]]
+
+    assert own[first].term
+    assert {own[index].term for index in range(first, last + 1)} == {own[first].term}
+
+
+def test_lines_with_the_same_time_are_quoted_in_their_order(failed):
+    assert re.search(r"synced entry (\d+) .* committed entry \1:", text_of(failed.page, "violations"))
+
+
+def test_node_that_goes_down_has_a_known_log_before(passed):
+    found, before, after = logs_of(passed, situations.FOLLOWER_DOWN)
+    node = found.proof.split()[-1]
+    assert before[node][max(after[node])] is None
+
+
+def test_slow_syncs_quote_one_write_from_the_leaders_append_to_its_commit(passed):
+    quoted = re.findall(r"([\d.]+) s \S+ (synced|committed) entry (\d+)", passed.row(situations.SLOW_SYNCS))
+    assert len({index for _, _, index in quoted}) == 1
+    [committed_s] = [float(at) for at, step, _ in quoted if step == "committed"]
+    assert committed_s - float(quoted[0][0]) >= SYNC_S - MS
+
+
+@pytest.mark.parametrize(
+    ("situation", "told"),
+    [
+        (situations.DEPOSED_LEADER_READ, r"committed entry \d+: put (\S+)=.* read of \1, and did not serve it"),
+        (situations.CONFLICTING_CANDIDATE, r"(\S+) requested pre-votes.* \1 had not won, and again requested"),
+        (situations.SHORTER_CANDIDATE, r"(\S+) requested pre-votes.* \1 had not won, and again requested"),
+        (situations.LOG_REPAIR, r" s (\S+) deleted entries .* \1 synced entry"),
+        (situations.RIVAL_CANDIDATES, r"vote in term (\d+)\..*(term \1 ended without a leader|won term \1 )"),
+    ],
+)
+def test_story_has_what_proves_its_rule(passed, situation, told):
+    assert re.search(told, passed.row(situation))

@@ -141,7 +141,7 @@ def test_situations_of_an_experiment_are_its_faults(run):
     write(run / "experiment.json", {"zero_ts": at(12)})
 
     assert times(run, "--situation=1") == ["0.100", "0.500", "1.000"]
-    assert shown(run, "--situation=1")[-1] == " 1 n1 was paused from 0.100 s to 0.200 s"
+    assert shown(run, "--situation=1")[-1] == " 1 Pause n1"
 
 
 def test_suggested_command_shows_a_failover_and_leads_to_the_other_situations(run):

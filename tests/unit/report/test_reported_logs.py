@@ -10,6 +10,7 @@ from raftlab.checker.reading.gather import gather
 from raftlab.report.logs import UNKNOWN, Cell
 from raftlab.report.page import render
 from raftlab.report.reported_logs import at_violation, before_and_after
+from raftlab.rules import LOG_MATCHING
 from tests.unit.report.faulty_samples import ts
 from tests.unit.report.pages import by_index
 from tests.unit.verify_samples import Sample, digest
@@ -37,19 +38,31 @@ def diverged_at_entry_64():
     return sample
 
 
-@pytest.mark.parametrize(("is_ok", "term"), [(True, 1), (False, None)])
-def test_only_a_pass_infers_the_terms_between_reported_entries(tmp_path, is_ok, term):
+@pytest.mark.parametrize(("status", "term"), [("pass", 1), ("fail", None), ("inconclusive", None)])
+def test_terms_between_reported_entries_are_inferred_only_from_log_matching(tmp_path, status, term):
     run = gather(Sample().write(tmp_path))
-    _, after = before_and_after(run, replace(check_run(run), ok=is_ok), ts(1.1), ts(4.2))
-    assert by_index(after)["raft-0"][12].term == term
+    verdict = check_run(run)
+    checks = [replace(check, status=status) if check.rule_id == LOG_MATCHING.id else check for check in verdict.checks]
+
+    _, after = before_and_after(run, replace(verdict, checks=checks), ts(1.1), ts(4.2))
+    assert by_index(after)["raft-2"][12].term == term
 
 
-def test_entry_is_absent_only_if_the_node_has_just_reported_the_end_of_its_log(tmp_path):
+def test_terms_before_a_reported_entry_are_those_of_the_leader_that_created_it(tmp_path):
+    """raft-1 was elected in term 2 with entries up to 40. raft-2 reports nothing between 32 and 64."""
+    sample = Sample()
+    sample.logs["raft-2"] = [line for line in sample.logs["raft-2"] if not 32 < line.get("index", 0) < 64]
+    run = gather(sample.write(tmp_path))
+
+    _, after = before_and_after(run, check_run(run), ts(4.2), ts(50))
+    assert [by_index(after)["raft-2"][index].term for index in (40, 41, 63)] == [1, 2, 2]
+
+
+def test_entry_is_absent_beyond_the_reported_end_of_the_log(tmp_path):
     cells = cells_of(elected_without_entry_32(), tmp_path)
     assert list(cells["raft-1"]) == [1, 2, 4, 8, 16, 31, 32], "later reports do not count"
     assert [cells["raft-1"][index] for index in (16, 31, 32)] == [Cell(1, digest(16), True), Cell(1, "", False), None]
-    # raft-0 started with an empty log, and has entry 31 in fact.
-    assert [cells["raft-0"][index] for index in (31, 32)] == [UNKNOWN, Cell(1, digest(32), True)]
+    assert [cells["raft-0"][index] for index in (31, 32)] == [Cell(1, "", True), Cell(1, digest(32), True)]
 
 
 def test_node_is_shown_at_its_evidence_if_that_came_later(tmp_path):
@@ -95,4 +108,7 @@ def test_page_marks_unknown_entries_and_skipped_indexes(tmp_path):
     assert rows[0] == "index 1 2 … 4 … 8 … 16 … 31 32"
     assert rows[2].startswith("raft-1 leader, term 2 ")
     assert rows[2].endswith(f"term 1 {digest(16)[:6]} term 1")
-    assert rows[3].endswith(f"term 1 {digest(16)[:6]} ? term 1 {digest(32)[:6]}")
+    assert rows[3].endswith(f"term 1 {digest(16)[:6]} term 1 term 1 {digest(32)[:6]}")
+
+    run = gather(diverged_at_entry_64().write(tmp_path))
+    assert '<td class="unknown">?</td>' in render(tmp_path, run, check_run(run))

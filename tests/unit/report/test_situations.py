@@ -2,12 +2,14 @@
 
 import msgspec
 import pytest
+from click.testing import CliRunner
 from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
-from raftlab.checker.facts import FaultScenario, Reached
+from raftlab.checker.facts import Fault, FaultScenario, Reached
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import Gap, NodeCoverage
+from raftlab.events.command import log
 from raftlab.experiments.own_deployment.summary import write_summary
 from raftlab.experiments.show import Row
 from raftlab.fault_scenario.phases import PHASES
@@ -45,13 +47,38 @@ def test_client_scenario_follows_with_its_fault(tmp_path):
     assert client.endswith("Waited up to 400.0 ms (2 requests).")
 
 
+def test_log_begins_the_client_scenario_when_the_report_does(tmp_path):
+    reached = [Reached("x", "y", (), ts(2), ts(3))]
+    page = page_of(tmp_path, [put("a", 3.6, 3.7), put("a", 4.0, 4.4)], reached=reached)
+    (tmp_path / "situations.json").write_bytes(msgspec.json.encode(FaultScenario(ts(2), ts(3.5), reached)))
+
+    assert "1.600 s to" in text_of(page, "story-2")
+    assert "Situation 2: The client's scenario (at 1.600 s)" in CliRunner().invoke(log, [str(tmp_path)]).output
+
+
+@pytest.mark.parametrize(("return_s", "count"), [(None, "none"), (2.3, "1")])
+def test_isolated_server_is_said_to_acknowledge_nothing(tmp_path, return_s, count):
+    sample = Sample()
+    sample.operations = [replace(put("a", *times), node="n1") for times in ((2.2, return_s), (3.2, 3.3))]
+    (tmp_path / "n1.out").touch()
+    isolation = Fault(ts(2), "partition", nodes=("n1",), end_ts=ts(3))
+    run = replace(gather(sample.write(tmp_path)), logs=[], outputs={"n1": tmp_path / "n1.out"}, faults=[isolation])
+
+    *_, story = stories_of(render(tmp_path, run, check_run(run))).values()
+    assert f"While it was partitioned, n1 was sent 1 write, and acknowledged {count}." in story
+
+
 def test_situations_come_before_the_hidden_timeline(tmp_path):
     page = page_of(tmp_path, [], reached=[Reached("x", "y", (), ts(2), ts(3))])
     assert page.index("<h1>") < page.index('id="story-1"') < page.index('id="run-view" class="card" hidden')
 
 
+def test_report_is_dated_by_its_faults_and_not_by_the_logs_of_earlier_runs(tmp_path):
+    assert "2026-05-04 12:00:02 UTC" in page_of(tmp_path, [])
+
+
 def test_report_knows_the_titles_of_the_labs_situations():
-    titles = {situation.title for phase in PHASES for situation in phase.situations}
+    titles = {situation.title.capitalize() for phase in PHASES for situation in phase.situations}
     assert set(BY_SITUATION) == titles >= {*ABOUT_LOGS, *IF_PASSED}
 
 
@@ -68,9 +95,9 @@ def test_run_without_situations_tells_each_fault(tmp_path):
     run = gather(Sample().write(tmp_path))
     stories = stories_of(render(tmp_path, run, check_run(run)))
 
-    assert list(stories) == ["✓ Delay raft-2", "✓ Kill raft-0"]
-    assert "What the lab did raft-0 was killed at 4.300 s" in stories["✓ Kill raft-0"]
-    assert "4.360 s raft-1 became leader of term 2" in stories["✓ Kill raft-0"]
+    assert list(stories) == ["✓ 1. Delay raft-2", "✓ 2. Kill raft-0"]
+    assert "What the lab did raft-0 was killed at 4.300 s" in stories["✓ 2. Kill raft-0"]
+    assert "4.360 s raft-1 became leader of term 2" in stories["✓ 2. Kill raft-0"]
 
 
 def test_stage_of_a_deployment_has_its_story(tmp_path):

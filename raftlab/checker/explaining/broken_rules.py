@@ -1,9 +1,9 @@
-"""The violations of a run by rule, in the order in which the report explains them."""
+"""The violations of a run by rule, in the order in which the terminal and the report explain them."""
 
 from typing import NamedTuple
 
+from raftlab import rules
 from raftlab.checker.explaining.finding_text import by_severity
-from raftlab.checker.facts import Run
 from raftlab.checker.verdict import Verdict, Violation, by_time
 
 
@@ -22,26 +22,35 @@ class BrokenRules(NamedTuple):
     consequences: dict[str, list[Broken]]
 
 
-def first_violation(run: Run, verdict: Verdict) -> Violation | None:
-    """The violation that the report opens on."""
-    return verdict.violations[broken_rules(run, verdict).causes[0].first] if verdict.violations else None
+def first_violation(verdict: Verdict) -> Violation | None:
+    """The violation that is explained first."""
+    return verdict.violations[broken_rules(verdict).causes[0].first] if verdict.violations else None
 
 
-def broken_rules(run: Run, verdict: Verdict) -> BrokenRules:
+def is_of_the_lab(verdict: Verdict) -> bool:
+    has_scenario = any(check.rule_id == rules.FAULT_SCENARIO.id for check in verdict.checks)
+    return has_scenario or any(violation.simulated for violation in verdict.violations)
+
+
+def broken_rules(verdict: Verdict) -> BrokenRules:
     """The lab stops at the first violation, so one bug usually explains them all.
 
     A violation on the deployed nodes is preferred to a simulated one, because the run can show it.
     """
-    if not (verdict.violations and (run.fault_scenario or run.safety_tests)):
+    if not (verdict.violations and is_of_the_lab(verdict)):
         return BrokenRules(_by_rule(verdict, by_severity(verdict.violations)), {})
 
     by_rule = _by_rule(verdict, list(range(len(verdict.violations))))
     cause, *others = sorted(by_rule, key=lambda broken: verdict.violations[broken.first].simulated)
     consequences: dict[str, list[Broken]] = {}
-    for broken in sorted(others, key=lambda broken: by_time(verdict.violations[broken.first])):
+    for broken in sorted(others, key=lambda broken: _deployed_by_time(verdict.violations[broken.first])):
         heading = "Also in the simulator" if verdict.violations[broken.first].simulated else "Probable consequences"
         consequences.setdefault(heading, []).append(broken)
     return BrokenRules([cause], consequences)
+
+
+def _deployed_by_time(violation: Violation) -> tuple[bool, str]:
+    return violation.simulated, by_time(violation)
 
 
 def _by_rule(verdict: Verdict, order: list[int]) -> list[Broken]:
