@@ -167,7 +167,8 @@ def _write_without_quorum(seen: Seen, fault: Fault) -> str:
     if not isolates_leader and not (fault.stops_majority and kind.isolates and target not in SHAPES):
         return ""
 
-    hits_minority = isolates_leader or (kind.cuts_links and target == "all")
+    is_leader_alone = fault.unseats and len(fault.nodes) == 1 and bool(fault.links)  # also in a cluster of two
+    hits_minority = isolates_leader or is_leader_alone or (kind.cuts_links and target == "all")
     # Clients that record no node send their writes to the leader.
     writes = (
         operation

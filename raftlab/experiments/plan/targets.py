@@ -84,7 +84,10 @@ def choose(
     else:
         nodes = _nodes(step.target, node_ids, leader, busy, rng)
     unseats = (leader in nodes or step.target in EVERY_NODE) and (step.kind.isolates or step.kind.hands_over)
-    stops_majority = 2 * len(nodes) > len(node_ids)
+
+    # The other half is no majority, unless the target only gives up its role and still votes.
+    stops_half = 2 * len(nodes) == len(node_ids) and step.kind.isolates
+    stops_majority = 2 * len(nodes) > len(node_ids) or stops_half
     return Fault(step, tuple(nodes), links(step, nodes, node_ids), unseats, stops_majority, now_s)
 
 
