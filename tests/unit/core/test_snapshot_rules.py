@@ -499,7 +499,7 @@ def test_chunks_that_the_caller_did_not_send_follow_after_its_pause():
 
 def test_a_lost_snapshot_does_not_disturb_a_follower_that_gets_entries():
     server = leader()
-    for node_id in ("n2", "stranger"):
+    for node_id in ("n2", "non-member"):
         server.step(inputs.SnapshotGone(node_id))
     assert (server.follower("n2").state, server.sent) == ("replicate", [])
 

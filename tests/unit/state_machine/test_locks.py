@@ -146,7 +146,7 @@ def test_only_a_queued_claim_is_waiting(log):
     claim(log, b"holder")
     claim(log, b"waiter")
 
-    waiting = [log.replica.locks.is_waiting(b"job", owner) for owner in (b"holder", b"waiter", b"stranger")]
+    waiting = [log.replica.locks.is_waiting(b"job", owner) for owner in (b"holder", b"waiter", b"other")]
     assert waiting == [False, True, False]
     assert not log.replica.locks.is_waiting(b"free", b"waiter")
 
@@ -154,7 +154,7 @@ def test_only_a_queued_claim_is_waiting(log):
 def test_only_the_release_of_a_claim_changes_a_lock(log):
     claim(log, b"a")
     claim(log, b"b")
-    log.add(ReleaseLock(b"job", b"stranger"))
+    log.add(ReleaseLock(b"job", b"other"))
     log.add(ReleaseLock(b"free", b"a"))
     assert (len(log.replica.locks), log.replica.locks.changed) == (2, set())
 

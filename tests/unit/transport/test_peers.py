@@ -124,6 +124,36 @@ def test_only_a_descendant_replaces_a_cluster(sender: PeerHeader, successor: str
     assert n1.transport.successor == successor
 
 
+@pytest.mark.parametrize(
+    ("leaving", "away_s", "is_kept"),
+    [([], 3600.0, True), (["n2"], 59.0, True), (["n2"], 61.0, False)],
+    ids=["member", "leaving, within a minute", "leaving, after a minute"],
+)
+def test_only_a_node_that_leaves_is_given_up(new_node: NewNode, leaving, away_s, is_kept) -> None:
+    n1 = new_node("n1", None)
+    absent = Member("n2", f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}")
+    n1.transport.set_members([n1.member, absent], leaving=leaving)
+
+    now_s = time.monotonic()
+    n1.transport.check_connections(now_s)
+    n1.transport.check_connections(now_s + away_s)
+
+    assert ("n2" in n1.transport._links) == is_kept
+
+
+def test_connected_node_that_leaves_is_not_given_up(new_node: NewNode) -> None:
+    """It has yet to learn that its removal is committed."""
+    n1, n2 = new_node("n1", None), new_node("n2", None)
+    connect_all(n1, n2)
+    n1.transport.set_members([n1.member, n2.member], leaving=["n2"])
+
+    now_s = time.monotonic()
+    n1.transport.check_connections(now_s)
+    n1.transport.check_connections(now_s + 61.0)
+
+    assert "n2" in n1.transport._links
+
+
 @pytest.mark.parametrize("leaving", [["n2"], []], ids=["is being removed", "unknown member"])
 def test_removed_node_is_not_searched_for_ever(new_node: NewNode, monkeypatch: pytest.MonkeyPatch, leaving) -> None:
     """Its host name may not exist any more, and each attempt to connect looks it up."""
