@@ -93,8 +93,9 @@ test-kind: $(DEV) ## run and test the lab on kind; only CI insists on Docker
 	@if [ "$${CI-}" = true ] || docker version >/dev/null; then $(MAKE) test-on-kind; \
 	  else echo 'test-kind: skipped, because Docker fails.'; fi
 
+# The README's first command creates the lab that the tests share.
 test-on-kind:
-	LAB_PLATFORM=kind ansible-playbook site.yml
+	LAB_PLATFORM=kind $(MAKE) lab
 	pytest -q -n 3 -m "kind and not slow" $(addprefix tests/infra/,test_failed_install.py test_pods.py test_images.py)
 	pytest -q -m "kind and not slow" tests/infra/test_experiments.py
 

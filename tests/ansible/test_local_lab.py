@@ -24,6 +24,19 @@ def lab(tmp_path: Path) -> dict[str, str]:
     }
 
 
+def raftctl(folder: Path, *arguments: str) -> str:
+    command = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={folder}/client.yaml", *arguments]
+    return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
+
+
+def restore(folder: Path, artifacts: Path) -> None:
+    """Replace the cluster with one node that starts from the only backup."""
+    (backup,) = artifacts.glob("*.backup")
+    raftctl(folder, "local", "down", f"--dir={folder}")
+    shutil.rmtree(folder)
+    raftctl(folder, "local", "up", "--nodes=1", f"--dir={folder}", f"--restore={backup}")
+
+
 @pytest.mark.slow
 def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     started = play("playbooks/deploy.yml", lab_nodes="3", **lab)
@@ -60,17 +73,13 @@ def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_pa
     """The nodes are running, and have lost their majority."""
     folder = tmp_path / "build" / "local"
 
-    def raftctl(*arguments: str) -> str:
-        command = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={folder}/client.yaml", *arguments]
-        return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
-
     def replace(**settings: str) -> Play:
         return play("playbooks/deploy.yml", lab_nodes="1", last_backup_timeout_s="2", **lab, **settings)
 
     try:
-        raftctl("local", "up", "--nodes=2", f"--dir={folder}")
-        raftctl("put", "key", "kept")
-        raftctl("local", "kill", f"--dir={folder}", "n2")
+        raftctl(folder, "local", "up", "--nodes=2", f"--dir={folder}")
+        raftctl(folder, "put", "key", "kept")
+        raftctl(folder, "local", "kill", f"--dir={folder}", "n2")
         shutil.rmtree(folder / "n2")
 
         assert "template.py is incomplete" in replace(lab_raft="raftlab/learning/template.py").output
@@ -81,13 +90,10 @@ def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_pa
         assert "Nothing was deleted. To delete the lab and its data without a backup, run `" in refused
 
         assert "It has the data of n1 alone" in " ".join(replace().output.split())
-        (backup,) = (tmp_path / "artifacts").glob("*.backup")
-        raftctl("local", "down", f"--dir={folder}")
-        shutil.rmtree(folder)
-        raftctl("local", "up", "--nodes=1", f"--dir={folder}", f"--restore={backup}")
-        assert raftctl("get", "key") == "kept"
+        restore(folder, tmp_path / "artifacts")
+        assert raftctl(folder, "get", "key") == "kept"
     finally:
-        raftctl("local", "down", f"--dir={folder}")
+        raftctl(folder, "local", "down", f"--dir={folder}")
 
 
 def test_scenario_without_nodes_is_rejected(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
@@ -143,10 +149,6 @@ def test_users_own_ansible_settings_do_not_matter(play: Run, lab: dict[str, str]
 def test_converging_run_keeps_the_data(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     folder = tmp_path / "build" / "local"
 
-    def raftctl(*arguments: str) -> str:
-        command = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={folder}/client.yaml", *arguments]
-        return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
-
     def converge() -> str:
         done = play("playbooks/deploy.yml", lab_converge="true", lab_nodes="1", **lab)
         assert done.returncode == 0, done.output
@@ -154,24 +156,21 @@ def test_converging_run_keeps_the_data(play: Run, lab: dict[str, str], tmp_path:
 
     try:
         assert "changed=1" in converge()
-        raftctl("put", "key", "kept")
+        raftctl(folder, "put", "key", "kept")
         (tmp_path / "artifacts").mkdir(exist_ok=True)
         (tmp_path / "artifacts" / ".passed").write_text("these processes")
-        raftctl("local", "down", f"--dir={folder}")
+        raftctl(folder, "local", "down", f"--dir={folder}")
         assert "changed=1" in converge()
-        assert raftctl("get", "key") == "kept"
+        assert raftctl(folder, "get", "key") == "kept"
         assert not (tmp_path / "artifacts" / ".passed").exists()  # the pass was for the earlier processes
         fresh = play("playbooks/deploy.yml", "--check", **lab)
         assert "Would delete the nodes' data in" in fresh.output
-        assert raftctl("get", "key") == "kept"
+        assert raftctl(folder, "get", "key") == "kept"
 
-        raftctl("local", "down", f"--dir={folder}")
+        raftctl(folder, "local", "down", f"--dir={folder}")
         assert "Saved a backup in" in play("playbooks/deploy.yml", lab_nodes="1", **lab).output
         assert "Saved a backup in" not in play("playbooks/deploy.yml", lab_nodes="1", **lab).output
-        (backup,) = (tmp_path / "artifacts").glob("*.backup")
-        raftctl("local", "down", f"--dir={folder}")
-        shutil.rmtree(folder)
-        raftctl("local", "up", "--nodes=1", f"--dir={folder}", f"--restore={backup}")
-        assert raftctl("get", "key") == "kept"
+        restore(folder, tmp_path / "artifacts")
+        assert raftctl(folder, "get", "key") == "kept"
     finally:
-        raftctl("local", "down", f"--dir={folder}")
+        raftctl(folder, "local", "down", f"--dir={folder}")

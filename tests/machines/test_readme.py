@@ -145,19 +145,14 @@ def check_installation(checkout: Path) -> None:
 
 @pytest.mark.kind
 @pytest.mark.slow
-def test_tutorial_on_kind(terminal: Terminal) -> None:
-    for command in TUTORIAL_COMMANDS:
+def test_readme_and_tutorial_on_kind(terminal: Terminal) -> None:
+    """The tutorial takes over the README's lab and removes it. The README then creates one step by step."""
+    follow_next_steps(terminal, terminal.follow("make lab"))
+
+    handover = COMMANDS.index("make test")
+    for command in [*COMMANDS[1:handover], *TUTORIAL_COMMANDS[1:], *COMMANDS[handover:]]:
         if not STEPS[command].local_only:
             terminal.follow(command)
-
-
-@pytest.mark.kind
-@pytest.mark.slow
-def test_readme_on_kind(terminal: Terminal) -> None:
-    for command in COMMANDS:
-        printed = terminal.follow(command)
-        if command == "make lab":
-            follow_next_steps(terminal, printed)
 
 
 def follow_next_steps(terminal: Terminal, printed: str) -> None:
