@@ -15,6 +15,7 @@ CHOICES = {
     "COMMITS": ("on a reply", "on its heartbeat"),
     "REPEATS_VOTE_REQUESTS": (False, True),
 }
+PLAIN = {"COMMITS": "on its heartbeat"}  # as slow as Figure 2 allows: one entry in a request, and no no-op
 
 
 def all_designs():

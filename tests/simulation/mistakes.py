@@ -32,7 +32,7 @@ injected into `examples/my_raft.py` and is listed under the first scenario that 
 """
 
 EXAMPLE = SOLUTION.read_text()
-TICKS = Path(__file__).with_name("tick_raft.py").read_text()
+PLAIN = generated_designs.source(generated_designs.PLAIN)
 OUTBOX = (Path(__file__).with_name("legal_designs") / "c_roles.py").read_text()
 SAVES_LATE = generated_designs.source({"LEADER_SAVES": "on its heartbeat", "FOLLOWER_SAVES": "on its tick"})
 
@@ -940,24 +940,24 @@ MISTAKES = (
     ),
     Mistake(
         "lets a late rejection move next_index below match_index",
-        "> self.match_index[sender] + 1:",
-        "> 1:",
-        stall(r"n\d leads term \d+, but its entries do not reach n\d", is_slow=False),
-        original=TICKS,
+        "max(wanted, self.match_index[peer] + 1)",
+        "max(wanted, 1)",
+        stall(r"n\d leads term \d+, but its entries do not reach n\d"),
+        original=PLAIN,
     ),
     Mistake(
         "never starts an election after it was deposed",
         'if self.role == "leader":\n            self.wait_for_leader()',
-        'if self.role == "leader":\n            self.ticks_left = 10**9',
+        'if self.role == "leader":\n            self.node.set_timer(3600)',
         stall("Elections keep failing|no server starts another election"),
-        original=TICKS,
+        original=PLAIN,
     ),
     Mistake(
         "never retries an election",
-        "self.votes = {self.me}\n        self.wait_for_leader()",
-        "self.votes = {self.me}\n        self.ticks_left = 10**9",
-        stall("no server starts another election"),
-        original=TICKS,
+        "self.sleep(REPEAT_S if REPEATS_VOTE_REQUESTS else self.election_left_s)",
+        "pass",
+        stall("no server starts another election", is_slow=False),
+        original=PLAIN,
     ),
     # -- in designs that save or send later than the example
     Mistake(

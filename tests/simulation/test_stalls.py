@@ -1,20 +1,17 @@
 """The check for stalls accuses no correct Raft, and the lessons use it too. mistakes.py has the stalls."""
 
-from pathlib import Path
-
 import pytest
 from click.testing import CliRunner
 
 from raftlab.cli import raftlab
+from tests.simulation.generated_designs import PLAIN, write
 from tests.simulation.mistakes import named
 from tests.simulation.planting import first_violation
 
-CORRECT = Path(__file__).with_name("tick_raft.py")
-
 
 @pytest.mark.slow
-def test_raft_without_a_mistake_passes():
-    assert first_violation(CORRECT, prefix="BareMajority") is None
+def test_raft_without_a_mistake_passes(tmp_path):
+    assert first_violation(write(PLAIN, tmp_path), prefix="BareMajority") is None
 
 
 @pytest.mark.slow

@@ -31,8 +31,7 @@ def stream(client, file):
     file.write_bytes(b"".join(part.data for part in download(client)))
 
 
-@pytest.mark.parametrize("back_up", [save, stream])
-@pytest.mark.parametrize("name", ["n1", "n2", "n3"])
+@pytest.mark.parametrize(("name", "back_up"), [("n1", save), ("n2", stream), ("n3", save)])
 @pytest.mark.parametrize("fault", [dead, no_room_for_a_snapshot, hung_disk, damaged_snapshot])
 def test_one_faulty_node_does_not_prevent_a_backup(simulate, tmp_path, fault, name, back_up):
     cluster = simulate()

@@ -57,7 +57,7 @@ def test_built_in_raft_passes_with_slow_timeouts(tmp_path):
         ("legal_designs/c_roles.py", 2),
         ("legal_designs/b_everything.py", 3),
         ("legal_designs/b_everything.py", 4),
-        ("tick_raft.py", 3),
+        ("configurable_raft.py", 3),
     ],
 )
 def test_legal_design_passes(tmp_path, design, nodes):

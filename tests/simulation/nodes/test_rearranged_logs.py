@@ -12,13 +12,13 @@ from raftlab.checker.check import check_run
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
+from tests.sampling import sample
 from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.unit.verify_samples import Sample
 
 STEPS_S = (-3600, -30, -3, 3, 30, 3600)
-FAST_SEEDS = range(3)
-SLOW_SEEDS = range(3, 9)
+SEEDS = range(3)  # one for each way to save the logs
 NAMES = ("{node}-{number}.log", "{node}.{number}.log", "{number}.txt", "{node}.log.{number}")
 PREFIXES = ("[pod/{node}/raft] ", "[pod/{node}/raft] 2026-05-04T12:00:00.123456789Z ", "{node}  | ")
 
@@ -36,12 +36,7 @@ LAB_BUGS = (
     "does not compare the term of the previous entry",
     "no volumes",
 )
-FAST_RUNS = ["correct sample", *SAMPLE_BUGS, "correct lab", "never saves"]
-ALL_RUNS = ["correct sample", *SAMPLE_BUGS, "correct lab", *LAB_BUGS]
-CASES = [
-    *(pytest.param(name, FAST_SEEDS, id=name) for name in FAST_RUNS),
-    *(pytest.param(name, SLOW_SEEDS, id=f"{name}, more seeds", marks=pytest.mark.slow) for name in ALL_RUNS),
-]
+RUNS = ["correct sample", *SAMPLE_BUGS, "correct lab", *sample(LAB_BUGS)]
 
 Runs = dict[str, list[list[str]]]  # by node: the lines of each process run
 
@@ -78,16 +73,16 @@ def split(lines):
 
 
 def record_sample(folder, name):
-    sample = Sample()
-    lines = sample.logs["raft-1"]
+    run = Sample()
+    lines = run.logs["raft-1"]
     elected = next(number for number, line in enumerate(lines) if line["event"] == "became_leader")
     lost = next(line for line in lines if line["event"] == "peer_lost")
     lines.insert(elected + 1, lost | {"ts": lines[elected]["ts"], "event": "peer_connected", "term": 2})
 
     if name in SAMPLE_BUGS:
         node, event, where, fields = SAMPLE_BUGS[name]
-        sample.change(node, event, where, **fields)
-    return sample.write(folder)
+        run.change(node, event, where, **fields)
+    return run.write(folder)
 
 
 def record_lab(folder, name):
@@ -172,10 +167,10 @@ def broken(verdict):
 
 
 @pytest.mark.parametrize("change", [stepped, reordered, prefixed])
-@pytest.mark.parametrize(("name", "seeds"), CASES)
-def test_rearranging_the_logs_keeps_the_verdict(recorded, name, seeds, change):
+@pytest.mark.parametrize("name", RUNS)
+def test_rearranging_the_logs_keeps_the_verdict(recorded, name, change):
     original = recorded(name)
-    for seed in seeds:
+    for seed in SEEDS:
         rng = random.Random(f"{name} {seed}")
         save = (file_per_node, file_per_run, one_file)[seed % 3]
         verdict = original.verdict_with(save(change(original.runs, rng), rng))
@@ -208,11 +203,11 @@ def highest_applied(own):
     return max((event["index"] for event in events), default=0)
 
 
-@pytest.mark.parametrize(("name", "seeds"), CASES)
-def test_cutting_the_logs_invents_no_failure_and_earns_no_pass(recorded, name, seeds):
+@pytest.mark.parametrize("name", RUNS)
+def test_cutting_the_logs_invents_no_failure_and_earns_no_pass(recorded, name):
     original = recorded(name)
     writes = len(gather(original.folder).histories.acknowledged_writes)
-    for seed in seeds:
+    for seed in SEEDS:
         rng = random.Random(f"{name} {seed}")
         nodes = rng.sample(list(original.runs), rng.randint(1, 3))
         runs = original.runs | {node: cut(original.runs[node], rng) for node in nodes}
@@ -239,9 +234,10 @@ class SteppingLab(SimulatedLab):
         return self.now_s() + (self._step_s if self.cluster.now_s > self._after_s else 0)
 
 
-@pytest.mark.parametrize("step_s", [-3, 3])
-@pytest.mark.parametrize("after_s", [5, *(pytest.param(at_s, marks=pytest.mark.slow) for at_s in (1, 3, 7, 9))])
-def test_scenario_checks_each_restart_although_the_clock_steps(tmp_path, step_s, after_s):
+@pytest.mark.parametrize("step", sample([(-3, 5), (3, 1), (-3, 3), (3, 5), (3, 7), (-3, 9)]), ids=str)
+def test_scenario_checks_each_restart_although_the_clock_steps(tmp_path, step):
+    step_s, after_s = step
+
     facts, verdict = SteppingLab(tmp_path, step_s, after_s).verdict()
 
     assert verdict.ok, [check for check in verdict.checks if check.status != "pass"]

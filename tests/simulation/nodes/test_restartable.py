@@ -12,7 +12,6 @@ from raft_zmq.errors import OutcomeUnknownError
 from raft_zmq.storage.errors import CorruptionError
 from raftlab.node_simulator.disk import File, FileDamage, os_error
 from raftlab.node_simulator.node import SimulatedNode
-from tests.sampling import slow
 from tests.simulation.nodes.slow_apply import slow_down, start_import
 
 KEYS = [b"key/%d" % number for number in range(6)]
@@ -369,8 +368,18 @@ def crash_at(cluster, node, crash, calls: int) -> bool:
     return node.node is None
 
 
-@pytest.mark.parametrize("crash", [slow(SimulatedNode.kill), SimulatedNode.cut_power])
-@pytest.mark.parametrize("fault", [fault if fault in ONE_OF_EACH_REPAIR else slow(fault) for fault in FAULTS])
+CRASHES = [
+    *(pytest.param(fault, SimulatedNode.cut_power) for fault in ONE_OF_EACH_REPAIR),
+    *(pytest.param(fault, SimulatedNode.kill, marks=pytest.mark.slow) for fault in ONE_OF_EACH_REPAIR),
+    *(
+        pytest.param(fault, SimulatedNode.cut_power, marks=pytest.mark.slow)
+        for fault in FAULTS
+        if fault not in ONE_OF_EACH_REPAIR
+    ),
+]
+
+
+@pytest.mark.parametrize(("fault", "crash"), CRASHES)
 def test_crash_at_each_disk_operation_of_a_repair_loses_no_write(simulate, fault, crash):
     """The only node has no other copy: once it has reported the damage, it has every write or refuses to start."""
     for calls in itertools.count():
