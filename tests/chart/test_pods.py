@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.chart.conftest import pod_spec, pod_template, read_manifests, template
+from tests.chart.conftest import pod_spec, pod_template, read_manifests, template_once
 
 SHARED_SPEC = {
     "nodeSelector": {"disk": "ssd"},
@@ -16,7 +16,7 @@ NO_SIDECAR = {"sidecar.istio.io/inject": "false"}
 
 def pods(helm, values):
     """All pods and pod templates, including the one that exists only with `helm template`."""
-    manifests = read_manifests(template(helm, values=json.dumps({"backup": {"schedule": "@daily"}, **values})))
+    manifests = read_manifests(template_once(helm, values=json.dumps({"backup": {"schedule": "@daily"}, **values})))
     return {key: pod for key, manifest in manifests.items() if (pod := pod_template(manifest))}
 
 

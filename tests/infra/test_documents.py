@@ -141,6 +141,9 @@ def test_performance_page_shows_the_stored_results():
     assert document.tables(results) in document.APPENDIX.read_text()
 
 
+CHECKOUT_ONLY = r"(docs|examples|tests|tools)/|make (simulate|tools|test|bench)\b"
+
+
 def messages(path: Path) -> Iterator[str]:
     """The texts of an installed file that users can read: all but comments, and docstrings that are no help text."""
     text = path.read_text(encoding="utf-8")
@@ -166,8 +169,9 @@ def test_messages_name_no_file_of_the_checkout():
     found = [
         f"{path.relative_to(ROOT)}: {line.strip()}"
         for path in tracked("raft_zmq", "raftlab", "experiments", "chart/templates", "chart/values*")
+        if re.search(CHECKOUT_ONLY, path.read_text(encoding="utf-8"))  # parsing takes longer
         for message in messages(path)
         for line in message.splitlines()
-        if re.search(r"\b(docs|examples|tests|tools)/|\bmake (simulate|tools|test|bench)\b", line)
+        if re.search(rf"\b(?:{CHECKOUT_ONLY})", line)
     ]
     assert found == [], "these files are only in the checkout: write the needed sentence instead"

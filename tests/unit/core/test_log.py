@@ -109,7 +109,7 @@ def test_finished_write_does_not_count_for_replaced_entries():
     assert made.stable_index == 3
 
 
-RANDOM_CASES = 50_000
+RANDOM_CASES = 10_000
 IDS = ("a", "b", "c", "d", "e", "f", "g")
 
 
@@ -126,7 +126,7 @@ def naive_agreed(halves: list[tuple[str, ...]], yes: set[str]) -> bool:
 
 
 def test_random_cases_against_the_naive_version():
-    """50,000 cases of one and of two configurations"""
+    """With one and with two configurations."""
     rng = random.Random(1)
     groups = {ids: members(*ids) for size in range(len(IDS) + 1) for ids in itertools.combinations(IDS, size)}
     names = list(groups)

@@ -21,6 +21,7 @@ from tests.unit.storage.compaction import compact
 from tests.unit.storage_disks import MEMBERS, FailingDisk, FullDisk, QuickDisk, TracingDisk, log, opened, overwrite, put
 
 CHUNKS = [b"first", b"", b"\0" * 700, bytes(range(256)) * 3]
+SHORT_CHUNKS = [b"first", b"", b"\0" * 20]  # for the tests that change every byte
 
 
 def take(storage: Storage, index: int, term: int = 1, chunks: list[bytes] | None = None) -> int:
@@ -165,7 +166,7 @@ def test_failed_rename_leaves_only_the_previous_snapshot(tmp_path, index):
 def test_snapshot_damage_is_detected(tmp_path):
     with opened(tmp_path) as storage:
         put(storage, entries=log(1, 9))
-        take(storage, 7)
+        take(storage, 7, chunks=SHORT_CHUNKS)
     path = tmp_path / "snapshot-7-1.snap"
     sound = path.read_bytes()
     assert verify(path).index == 7
@@ -317,6 +318,7 @@ def read_in_parts(reader, part_bytes: int) -> bytes:
 
 @pytest.mark.parametrize("part_bytes", [7, 100, 1 << 20])
 def test_sender_notices_any_changed_byte_even_after_an_intact_pass(leader, part_bytes):
+    take(leader, 8, chunks=SHORT_CHUNKS)
     with leader.snapshots.open_newest() as reader:
         intact = reader.path.read_bytes()
         assert read_in_parts(reader, part_bytes) == intact

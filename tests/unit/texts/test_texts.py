@@ -44,8 +44,9 @@ TRANSLATIONS = {name: texts.translations(name) for name in LANGUAGES if name != 
 
 def of_python() -> Iterator[str]:
     """The template of each `Text("…")`."""
-    for file in ROOT.rglob("*.py"):
-        for node in ast.walk(ast.parse(file.read_text(encoding="utf-8"))):
+    sources = (file.read_text(encoding="utf-8") for file in ROOT.rglob("*.py"))
+    for source in (source for source in sources if "Text(" in source):
+        for node in ast.walk(ast.parse(source)):
             if isinstance(node, ast.Call) and getattr(node.func, "id", "") == "Text":
                 match node.args[0]:
                     case ast.Constant(str(template)):
