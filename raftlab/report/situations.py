@@ -245,22 +245,24 @@ class _Evidence:
             since, until = fault.acted or (fault.ts, fault.end_ts)
             during = self._requests[self._requests_before(since) : self._requests_before(until) if until else None]
             until_ns = (to_unix_s(until) - self._offset_s) * 1e9 if until else math.inf
+            when = f"while it was partitioned (from {seconds(self._at(since) - self._timeline.zero)})"
             for node in fault.nodes:
                 writes = [operation for operation, _ in during if operation.is_write and operation.node == node]
                 count = sum(write.result == "ok" and write.end <= until_ns for write in writes)
                 sent = counted(len(writes), "write")
-                yield f"While it was partitioned, {node} was sent {sent}, and acknowledged {count or 'none'}."
+                yield f"{node} was sent {sent} {when}, and acknowledged {count or 'none'}."
 
     def _acknowledgments(self, begin: float, end: float) -> Iterator[str]:
-        """Another server logs no events, so only its responses show what its nodes did."""
+        """Another server logs no events, so only its responses to this period's writes show what it did."""
         times: dict[str, list[float]] = {}
-        for operation, _ in self._requests:
+        for operation, _ in self._requests[self._requests_before(utc(self._begin_s + begin)) :]:
             at = operation.end / 1e9 + self._offset_s - self._begin_s
-            if operation.is_write and operation.result == "ok" and begin <= at <= end:
+            if operation.is_write and operation.result == "ok" and at <= end:
                 times.setdefault(operation.node or "The server", []).append(at - self._timeline.zero)
 
         for node, own in times.items():
-            yield f"{node} acknowledged {counted(len(own), 'write')} from {seconds(min(own))} to {seconds(max(own))}."
+            when = f"from {seconds(min(own))} to {seconds(max(own))}" if own[1:] else f"at {seconds(own[0])}"
+            yield f"{node} acknowledged {counted(len(own), 'write')} {when}."
         if not times:
             yield "No write was acknowledged."
 

@@ -59,13 +59,16 @@ def test_log_begins_the_client_scenario_when_the_report_does(tmp_path):
 @pytest.mark.parametrize(("return_s", "count"), [(None, "none"), (2.3, "1")])
 def test_isolated_server_is_said_to_acknowledge_nothing(tmp_path, return_s, count):
     sample = Sample()
-    sample.operations = [replace(put("a", *times), node="n1") for times in ((2.2, return_s), (3.2, 3.3))]
+    sample.operations = [replace(put("a", *times), node="n1") for times in ((1.9, 2.15), (2.2, return_s), (3.2, 3.3))]
     (tmp_path / "n1.out").touch()
-    isolation = Fault(ts(2), "partition", nodes=("n1",), end_ts=ts(3))
+    isolation = Fault(ts(2), "partition", nodes=("n1",), end_ts=ts(3), acted=(ts(2.1), ts(3)))
     run = replace(gather(sample.write(tmp_path)), logs=[], outputs={"n1": tmp_path / "n1.out"}, faults=[isolation])
+    run.zero_ts = ts(0)
 
     *_, story = stories_of(render(tmp_path, run, check_run(run))).values()
-    assert f"While it was partitioned, n1 was sent 1 write, and acknowledged {count}." in story
+    assert f"n1 was sent 1 write while it was partitioned (from 2.100 s), and acknowledged {count}." in story
+    assert "2.150 s" not in story, "that write began before the partition"
+    assert "3.300 s to 3.300 s" not in story
 
 
 def test_situations_come_before_the_hidden_timeline(tmp_path):
