@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
-from raft_zmq.events import EVENTS
+from raft_zmq.events import EVENTS, LogTruncated
 
 HEAD = ("ts", "level", "event", "node", "term")  # fields of every event
 
@@ -22,6 +22,8 @@ def sentence(event: Mapping[str, Any]) -> str:
         fields = ", ".join(f"{name} {in_words(value)}" for name, value in event.items() if name not in HEAD)
         return f"{event.get('event')}: {fields}" if fields else str(event.get("event"))
     texts = {name: in_words(value) for name, value in event.items()}
+    if kind is LogTruncated and "first_index" in event and event["first_index"] == event.get("last_index"):
+        return f"deleted entry {texts['first_index']}, which conflicts with the leader's log"
     text = kind.words.format_map(_Fields(texts, log=_log(event)))
     if event.get("learners"):
         text += f", learners {in_words(event['learners'])}"

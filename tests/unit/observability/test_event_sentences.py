@@ -25,6 +25,14 @@ def test_words_use_existing_fields(event: str) -> None:
             "became leader of term 3 with the votes of n1, n2",
         ),
         ({"event": "stepped_down", "term": 3, "reason": "no_quorum"}, "stepped down as leader of term 3: no quorum"),
+        (
+            {"event": "log_truncated", "first_index": 13, "last_index": 13},
+            "deleted entry 13, which conflicts with the leader's log",
+        ),
+        (
+            {"event": "log_truncated", "first_index": 6, "last_index": 18},
+            "deleted entries 6 to 18, which conflict with the leader's log",
+        ),
         ({"event": "node_stopped"}, "stopped: ?"),
         ({"event": "fault_injected", "kind": "kill", "peers": []}, "has an injected fault: kill"),
         ({"event": "fault_injected", "kind": "delay", "peers": ["n2"]}, "has an injected fault: delay toward n2"),
