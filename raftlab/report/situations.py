@@ -201,7 +201,7 @@ class _Evidence:
         named = quotes.CONTESTED_TERM.search(situation.proof)
         if not (named and self._verdict.ok) or any(line.term == int(named[1]) for line in self._run.of(BecameLeader)):
             return ""
-        return f"Neither received a majority's votes in time, so term {named[1]} ended without a leader."
+        return f"A vote counts once it arrives. Neither had a majority in time, so term {named[1]} had no leader."
 
     def _deletion(self, node: str, deleted: LogTruncated, proof: str) -> str:
         first, last = deleted.first_index, deleted.last_index

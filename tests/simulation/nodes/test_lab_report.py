@@ -249,7 +249,7 @@ def test_slow_syncs_quote_one_write_from_the_leaders_append_to_its_commit(passed
         (situations.CONFLICTING_CANDIDATE, r"(\S+) requested pre-votes.* \1 had not won, and again requested"),
         (situations.SHORTER_CANDIDATE, r"(\S+) requested pre-votes.* \1 had not won, and again requested"),
         (situations.LOG_REPAIR, r" s (\S+) deleted entries .* \1 synced entry"),
-        (situations.RIVAL_CANDIDATES, r"vote in term (\d+)\..*(term \1 ended without a leader|won term \1 )"),
+        (situations.RIVAL_CANDIDATES, r"vote in term (\d+)\..*(term \1 had no leader|won term \1 )"),
     ],
 )
 def test_story_has_what_proves_its_rule(passed, situation, told):
