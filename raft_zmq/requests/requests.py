@@ -65,7 +65,7 @@ class Requests:
             waiting_bytes_max,
             self._protocol_version,
             is_store=self._is_store,
-            has_cheap_puts=type(replica.machine) is KeyValueStore,
+            built_in=replica.store if type(replica.machine) is KeyValueStore else None,
             clock=clock,
         )
         self._reads = Reads(responses, measures, query, clock, self._hold)

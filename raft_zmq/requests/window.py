@@ -1,8 +1,10 @@
 """Limit the writes that are in the log but not applied yet, because every later request has to wait for them.
 
-The window holds about QUEUED_S of work, both for the state machine and for the majority's links and disks. It judges by
-the latest writes, but the next ones may cost far more. AHEAD_MAX bounds the damage. It also costs throughput,
-so writes that are known to be cheap have a higher limit.
+The window holds about QUEUED_S of work for the state machine, and as much for the majority's links and disks.
+
+Two fixed limits would be simpler, but each would be wrong somewhere. A number of writes that keeps a slow `apply` from
+delaying a failover would leave the built-in store idle during syncs. A number of bytes that a link of 2 MiB/s carries
+in time would take most of the throughput of large values on slow disks.
 """
 
 import math
@@ -12,11 +14,9 @@ from typing import Final
 
 import msgspec
 
+from raft_zmq.requests.costs import UNKNOWN_US
+
 QUEUED_S: Final = 0.1
-AHEAD_MAX: Final = 100  # writes, besides one for each waiting connection
-AHEAD_MIN: Final = 32  # the same while the cluster is nearly idle
-GROWTH: Final = 4  # between the two, per round trip
-CHEAP_AHEAD_MAX: Final = 2048  # puts, which take tens of microseconds each
 BYTES_MIN: Final = 256 << 10  # one message to a follower
 
 
@@ -25,6 +25,7 @@ class _Proposal(msgspec.Struct, gc=False):
 
     first_index: int
     sizes: list[int]
+    costs_us: list[int]
     at_s: float
     passed_bytes: int  # what was ahead of it in the log, and its own applied writes
     had_smallest_window: bool
@@ -37,40 +38,43 @@ class Window:
         self._largest_bytes = bytes_max
         self._clock = clock
         self._proposals: deque[_Proposal] = deque()
-        self.writes = 0
+        self._writes = 0
+        self._used_us = 0
         self.used_bytes = 0
 
-        self._ahead = AHEAD_MIN
-        self._affordable = math.inf  # writes that take QUEUED_S to apply
+        self._affordable = math.inf  # writes that take QUEUED_S to apply, judging by the latest ones
         self._size_bytes = BYTES_MIN
         self._base_s = math.inf  # latency with the smallest window
+
+    @property
+    def room_writes(self) -> float:
+        """Not a whole number."""
+        return self._affordable - self._writes
 
     @property
     def room_bytes(self) -> int:
         return self._size_bytes - self.used_bytes
 
-    def room(self, connections: int, are_cheap: bool) -> int:
-        """How many more writes may enter the log while this many connections are waiting."""
-        ahead = CHEAP_AHEAD_MAX if are_cheap else self._ahead + connections
-        return int(min(self._affordable, ahead)) - self.writes
+    def room_us(self, connections: int) -> int:
+        """Each waiting connection adds one write, so that many light clients can share a sync."""
+        return round(QUEUED_S * 1e6) + connections * UNKNOWN_US - self._used_us
 
-    def add(self, first_index: int, sizes: list[int], proposed_s: float) -> None:
+    def add(self, first_index: int, sizes: list[int], costs_us: list[int], proposed_s: float) -> None:
         is_smallest = self._size_bytes == BYTES_MIN
-        self._proposals.append(_Proposal(first_index, sizes, proposed_s, self.used_bytes, is_smallest))
-        self.writes += len(sizes)
+        self._proposals.append(_Proposal(first_index, sizes, costs_us, proposed_s, self.used_bytes, is_smallest))
+        self._writes += len(sizes)
+        self._used_us += sum(costs_us)
         self.used_bytes += sum(sizes)
 
     def applied(self, last_applied: int, entry_s: float) -> None:
         """`entry_s` is the time that an entry has recently taken to apply."""
-        writes_before = self.writes
         if newest := self._release(last_applied):
-            self._ahead = max(AHEAD_MIN, min(GROWTH * writes_before, AHEAD_MAX))
             self._affordable = max(1.0, QUEUED_S / entry_s) if entry_s else math.inf
             self._resize(newest)
 
     def clear(self) -> None:
         self._proposals.clear()
-        self.writes = self.used_bytes = 0
+        self._writes = self._used_us = self.used_bytes = 0
         self._size_bytes = BYTES_MIN
 
     def _release(self, last_applied: int) -> _Proposal | None:
@@ -78,17 +82,18 @@ class Window:
         proposal = None
         while self._proposals and self._proposals[0].first_index <= last_applied:
             proposal = self._proposals[0]
-            sizes = proposal.sizes[: last_applied + 1 - proposal.first_index]
-            released_bytes = sum(sizes)
+            count = min(len(proposal.sizes), last_applied + 1 - proposal.first_index)
+            released_bytes = sum(proposal.sizes[:count])
 
-            del proposal.sizes[: len(sizes)]
-            proposal.first_index += len(sizes)
+            self._writes -= count
+            self._used_us -= sum(proposal.costs_us[:count])
+            self.used_bytes -= released_bytes
+
+            del proposal.sizes[:count], proposal.costs_us[:count]
+            proposal.first_index += count
             proposal.passed_bytes += released_bytes
             if not proposal.sizes:
                 self._proposals.popleft()
-
-            self.writes -= len(sizes)
-            self.used_bytes -= released_bytes
         return proposal
 
     def _resize(self, newest: _Proposal) -> None:

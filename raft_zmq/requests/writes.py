@@ -1,21 +1,20 @@
 """Writes waiting to be proposed."""
 
-import math
 import time
 from collections import deque
 from collections.abc import Callable
 from operator import attrgetter
 
+from raft_zmq.requests.costs import UNKNOWN, Cost, cost_of
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.requests.turns import Turns
 from raft_zmq.requests.window import Window
-from raft_zmq.state_machine.kv import failed
+from raft_zmq.state_machine.kv import KeyValueStore, failed
 from raft_zmq.wire.commands import (
     SINCE_VERSION,
     UNREADABLE,
     ClaimLock,
     OpenSession,
-    Put,
     ReleaseLock,
     SessionCommand,
     decode_client_command,
@@ -32,8 +31,8 @@ command_of: Callable[[Pending], bytes] = attrgetter("request.command")  # of a w
 class Writes:
     """A node's queue of unproposed writes. It accepts only commands that every member can apply.
 
-    `protocol_version` returns the cluster's protocol version. `is_store` is true for the built-in key-value store,
-    and `has_cheap_puts` if no subclass has changed it.
+    `protocol_version` returns the cluster's protocol version. `is_store` is true for a key-value store, and
+    `built_in` is that store if no subclass has changed it, so that the costs of its operations are known.
 
     Connections take turns (turns.py) whenever the window has room (window.py). The urgent commands, for locks and new
     sessions, need neither. They are small and never reach the state machine, and a holder would lose its lock if the
@@ -47,17 +46,18 @@ class Writes:
         protocol_version: Callable[[], int],
         *,
         is_store: bool,
-        has_cheap_puts: bool = False,
+        built_in: KeyValueStore | None = None,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._protocol_version = protocol_version
         self._is_store = is_store
-        self._has_cheap_puts = has_cheap_puts
+        self._built_in = built_in
         self._responses = responses
         self._urgent: deque[Pending] = deque()
         self.turns = Turns(waiting_bytes_max)
         self.window = Window(waiting_bytes_max // 2, clock)
         self._taken_sizes: list[int] = []  # of the writes at the end of the latest proposal
+        self._taken_costs_us: list[int] = []
         self._taken_s = 0.0
         self._clock = clock
 
@@ -68,21 +68,22 @@ class Writes:
     def may_propose(self) -> bool:
         if self._urgent:
             return True
-        return self.turns.connections > 0 and self._room() > 0 and self.window.room_bytes > 0
 
-    def _room(self) -> int:
-        return self.window.room(self.turns.connections, self.turns.are_cheap)
+        window, connections = self.window, self.turns.connections
+        return connections > 0 and window.room_writes >= 1 and window.room_bytes > 0 and window.room_us(connections) > 0
 
     def add(self, pending: Pending, command: bytes, memory_full: str) -> None:
         """Queue a write for the next proposal. `memory_full`: why only deletes are accepted, or ""."""
         decoded = decode_client_command(command)
-        kind: type = type(decoded)
+        operation = None
         if self._is_store and type(decoded) is SessionCommand and len(command) <= COMMAND_BYTES_MAX:
             try:
-                kind = type(decode_operation(decoded.operation))
+                operation = decode_operation(decoded.operation)
             except UNREADABLE as error:
                 self._responses.done_encoded(pending, failed(f"expected an encoded operation, found: {error}"))
                 return
+
+        kind = type(operation or decoded)
         if decoded is None:
             self._responses.reject(pending, "invalid", "expected an encoded client command")
         elif SINCE_VERSION[kind] > 1 and SINCE_VERSION[kind] > self._protocol_version():
@@ -99,24 +100,48 @@ class Writes:
             self._urgent.append(pending)
         elif self.turns.is_waiting(pending):  # the client has resent it, and one response will do
             self._responses.admission.ended(pending.client)
-        elif not self.turns.add(pending, len(command), kind is Put and self._has_cheap_puts):
-            self._responses.retry_later(pending)
+        else:
+            cost = UNKNOWN if self._built_in is None or operation is None else cost_of(operation)
+            if not self.turns.add(pending, len(command), cost):
+                self._responses.retry_later(pending)
 
     def take(self, count: int) -> list[Pending]:
         """Remove at most `count` urgent commands, and as many other writes, for the next proposal."""
         urgent = [self._urgent.popleft() for _ in range(min(count, len(self._urgent)))]
-        others, self._taken_sizes = self.turns.take(min(count, self._room()), self.window.room_bytes)
         self._taken_s = self._clock()
-        return urgent + others
+        return urgent + self._take_turns(int(min(count, len(self.turns), self.window.room_writes)))
+
+    def _take_turns(self, count: int) -> list[Pending]:
+        """Only the last write may exceed the window's room."""
+        window = self.window
+        room_bytes, room_us = window.room_bytes, window.room_us(self.turns.connections)
+        writes: list[Pending] = []
+        self._taken_sizes, self._taken_costs_us = [], []
+        taken_bytes = taken_us = 0
+
+        while len(writes) < count and taken_bytes < room_bytes and taken_us < room_us:
+            write, size_bytes, cost = self.turns.pop()
+            write_us = self._append_us(cost, taken_bytes) if cost.copied_key else cost.fixed_us
+
+            writes.append(write)
+            self._taken_sizes.append(size_bytes)
+            self._taken_costs_us.append(write_us)
+            taken_bytes += size_bytes
+            taken_us += write_us
+        return writes
+
+    def _append_us(self, cost: Cost, taken_bytes: int) -> int:
+        """The writes ahead of an append may extend its value."""
+        assert self._built_in is not None
+        return cost.with_copy_us(self._built_in.value_bytes(cost.copied_key) + self.window.used_bytes + taken_bytes)
 
     def accepted(self, first_index: int, count: int) -> None:
         """The latest proposal is in the log."""
         if sizes := self._taken_sizes:
             self._taken_sizes = []
-            self.window.add(first_index + count - len(sizes), sizes, self._taken_s)
+            self.window.add(first_index + count - len(sizes), sizes, self._taken_costs_us, self._taken_s)
 
     def take_all(self) -> list[Pending]:
-        others, _ = self.turns.take(len(self.turns), math.inf)
-        taken = [*self._urgent, *others]
+        taken = [*self._urgent, *(self.turns.pop()[0] for _ in range(len(self.turns)))]
         self._urgent.clear()
         return taken

@@ -52,6 +52,10 @@ class KeyValueStore:
     def __len__(self) -> int:
         return len(self._values)
 
+    def value_bytes(self, key: bytes) -> int:
+        """The length of the key's value; 0 if it has none."""
+        return len(self._values.get(key) or b"")
+
     def apply(self, operation: bytes) -> bytes:
         """Execute an encoded `Operation`, and return an encoded `Outcome`."""
         try:
@@ -228,8 +232,7 @@ def _revision() -> int:
 
 def _integer(value: bytes) -> int | None:
     """Parse a decimal integer as Increment writes it; None if the value is something else."""
-    digits = value.removeprefix(b"-")
-    if len(value) > INTEGER_DIGITS_MAX or not digits.isdigit():
+    if len(value) > INTEGER_DIGITS_MAX or not value.removeprefix(b"-").isdigit():
         return None
     return int(value)
 

@@ -225,7 +225,7 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
 def _check_promises(plan: Plan, finished: SimulatedCluster) -> None:
     """The events of the new clusters continue the trace of the `finished` one."""
     for name in plan.promises:
-        with CostlyCluster(plan.seed) as cluster:
+        with CostlyCluster(plan.seed, is_built_in=plan.seed % 2 == 0) as cluster:
             try:
                 watch_loop_files(cluster)
                 PROMISES[name](cluster, cluster.random(name))

@@ -1,51 +1,73 @@
-"""A cluster whose writes take as long to apply as their keys say, and clients that import into it."""
+"""Clusters whose writes take time to apply, and clients that import into them."""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 
 from raft_zmq.client.async_client import AsyncClient
 from raft_zmq.state_machine.kv import KeyValueStore
-from raft_zmq.wire.commands import Operation, Put
+from raft_zmq.wire.commands import Operation, Put, Transact
 from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.node_simulator.host import SimulatedHost
 
 PATIENT_S = 120.0  # a client's timeout, so that it reports a latency instead of an error
+KEY_S = 50e-6  # for each key of a transaction, on a slow machine
 _PREFIX = b"costs/"
 
+Write = Callable[[AsyncClient], Awaitable[object]]
 
-class _CostlyStore(KeyValueStore):
-    def __init__(self, cluster: "CostlyCluster") -> None:
-        super().__init__()
-        self._cluster = cluster
 
-    def execute(self, operation: Operation) -> bytes:
-        if isinstance(operation, Put) and operation.key.startswith(_PREFIX):
-            (host,) = (node.host for node in self._cluster if node.state_machine is self)
-            assert host is not None
-            host.sleep(float(operation.key.removeprefix(_PREFIX)))
-        return super().execute(operation)
+class _Subclass(KeyValueStore):
+    """A node can assume nothing about the cost of its operations."""
 
 
 class CostlyCluster(SimulatedCluster):
-    """Three running nodes with the default settings."""
+    """Three running nodes with the default settings. Puts can be costly only in a subclass of the store."""
 
-    def __init__(self, seed: int) -> None:
-        super().__init__(seed, machine=lambda: _CostlyStore(self), fault_injection=True)
+    def __init__(self, seed: int, is_built_in: bool = False) -> None:
+        self.is_built_in = is_built_in
+        super().__init__(seed, machine=self._new_store, fault_injection=True)
 
-    def start_import(self, *bursts: Sequence[float], value_bytes: int = 0) -> SimulatedHost:
-        """From a new client, send the writes of each burst at once. A write is given by the seconds that it costs."""
+    def _new_store(self) -> KeyValueStore:
+        """The time is added to the instance, so that the node still recognizes the built-in class."""
+        store = KeyValueStore() if self.is_built_in else _Subclass()
+        execute = store.execute
+
+        def execute_slowly(operation: Operation) -> bytes:
+            if cost_s := _cost_s(operation):
+                (host,) = (node.host for node in self if node.state_machine is store)
+                assert host is not None
+                host.sleep(cost_s)
+            return execute(operation)
+
+        vars(store)["execute"] = execute_slowly
+        return store
+
+    def costing(self, cost_s: float) -> Write:
+        """A small write that takes this long to apply."""
+        if self.is_built_in:
+            missing = {b"%d" % number: None for number in range(round(cost_s / KEY_S))}
+            return lambda client: client.transact(expect=missing, put={b"done": b""})
+        return lambda client: client.put(_PREFIX + b"%f" % cost_s, b"")
+
+    def start_import(self, *bursts: Sequence[Write]) -> SimulatedHost:
+        """From a new client, send the writes of each burst at once."""
         host = self.client_host()
-
-        def key(cost_s: float) -> bytes:
-            return _PREFIX + b"%f" % cost_s if cost_s else b"free"
 
         async def write_all() -> None:
             async with AsyncClient(self.client_config(), timeout_s=PATIENT_S, host=host) as client:
                 for burst in bursts:
-                    await asyncio.gather(*(client.put(key(cost_s), bytes(value_bytes)) for cost_s in burst))
+                    await asyncio.gather(*(write(client) for write in burst))
 
         host.start_thread("importer", lambda: host.new_loop().run(write_all()))
         return host
 
     def wait_for_imports(self, *importers: SimulatedHost) -> None:
         self.run_until(lambda: not any(host.process.threads for host in importers), "the imports to end", PATIENT_S)
+
+
+def _cost_s(operation: Operation) -> float:
+    if isinstance(operation, Transact):
+        return KEY_S * len(operation.expected)
+    if isinstance(operation, Put) and operation.key.startswith(_PREFIX):
+        return float(operation.key.removeprefix(_PREFIX))
+    return 0.0

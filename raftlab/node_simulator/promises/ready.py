@@ -9,7 +9,7 @@ from raftlab.simulator.simulation import TooSlowError
 
 FAILOVER_S = 2.0  # three elections, and the work that a ready node may have left
 MISSED_WORK_S = (3.5, 5.0)  # minimum and maximum
-MISSED_WRITES = 60
+MISSED_WRITES = 100  # so that each fits into a transaction
 ABSENCES = ("restart", "pause", "partition")
 
 
@@ -41,7 +41,7 @@ def _miss_writes(cluster: CostlyCluster, late: str, absence: str, work_s: float)
     else:
         cluster.partition([late], [name for name in cluster.nodes if name != late])
 
-    cluster.wait_for_imports(cluster.start_import([work_s / MISSED_WRITES] * MISSED_WRITES))
+    cluster.wait_for_imports(cluster.start_import([cluster.costing(work_s / MISSED_WRITES)] * MISSED_WRITES))
 
     cluster.heal()
     cluster.network.reset_connections(late)  # otherwise, TCP would take seconds to notice

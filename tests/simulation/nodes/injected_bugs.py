@@ -4,6 +4,7 @@ A bug replaces one function while seeds run. To keep the tests short, it also se
 for those seeds. `python -m tests.simulation.nodes.injected_bugs` updates the table in docs/known-bugs.md.
 """
 
+import math
 import pkgutil
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -14,8 +15,9 @@ import msgspec
 
 from raft_zmq.core.messages import HardState
 from raft_zmq.errors import OutcomeUnknownError, StorageError
+from raft_zmq.requests.costs import UNKNOWN
 from raft_zmq.wire.client_messages import Write
-from raft_zmq.wire.commands import SessionCommand, decode_client_command
+from raft_zmq.wire.commands import Put, SessionCommand, decode_client_command
 from raftlab.node_simulator.run import Plan, draw, run_plan
 from raftlab.simulator.known_bugs import write_table
 
@@ -234,14 +236,27 @@ def ready_with_a_backlog(_original: Any, **_: Any) -> bool:
 @_bug("requests.turns.Turns.add", "snapshot", promise="bystander")
 def connections_share_one_queue(original: Any, turns: Any, write: Any, *details: Any) -> Any:
     """Writes enter the log in the order of their arrival, so every client waits for an import."""
-    turns._ends[write.connection] = max(turns._ends.values(), default=0.0)
+    turns._round = max((connection.end for connection in turns._connections.values()), default=0.0)
     return original(turns, write, *details)
 
 
-@_bug("requests.window.Window.room", "snapshot", promise="bystander")
-def window_trusts_cheap_writes(_original: Any, window: Any, *_: Any) -> Any:
+@_bug("requests.turns.Turns.add", "snapshot", promise="bystander")
+def turns_are_charged_by_bytes(original: Any, *arguments: Any) -> Any:
+    """A large write waits until every other connection has sent as many bytes."""
+    with patch.multiple("raft_zmq.requests.turns", ROUNDS_MAX=math.inf, ROUND_BYTES=1024):
+        return original(*arguments)
+
+
+@_bug("requests.window.Window.room_us", "snapshot", promise="bystander")
+def window_trusts_cheap_writes(*_: Any) -> float:
     """After cheap writes, any number of costly ones enter the log at once."""
-    return int(min(window._affordable, 1e6)) - window.writes
+    return math.inf
+
+
+@_bug("requests.writes.cost_of", "snapshot", promise="bystander")
+def only_puts_are_cheap(original: Any, operation: Any) -> Any:
+    """The window holds as few deletes or increments as operations of an unknown state machine."""
+    return original(operation) if type(operation) is Put else UNKNOWN
 
 
 @_bug("node.worker.Worker.submit", "slow_open")

@@ -52,6 +52,7 @@ def test_resent_writes_wait_only_once(simulate):
     cluster = simulate()
     leader = cluster[cluster.leader()]
     slow_down(leader, 0.05)
+    start_import(cluster, 2).wait()  # now the leader knows their cost, and lets the next ones wait
     start_import(cluster, 100)
 
     cluster.run_for(3.5)

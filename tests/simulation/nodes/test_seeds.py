@@ -25,7 +25,10 @@ from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
 print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
-LIKELY_SEEDS = {"log_is_not_kept": 9}  # they only shorten the search, which continues with the other seeds
+LIKELY_SEEDS = {
+    "log_is_not_kept": 9,
+    "only_puts_are_cheap": 2,
+}  # they only shorten the search, which continues with the other seeds
 
 
 @pytest.mark.parametrize("load", sample(["light", "store", "large", "heavy", "filling", "minority"], first=2))

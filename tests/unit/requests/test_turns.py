@@ -2,9 +2,11 @@
 
 from itertools import count
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from raft_zmq.requests.costs import UNKNOWN
 from raft_zmq.requests.responses import Pending
 from raft_zmq.requests.turns import Turns
 from raft_zmq.wire.client_messages import Write
@@ -14,12 +16,11 @@ _numbers = count()
 
 
 def add(turns, connection, size_bytes=0):
-    return turns.add(Pending(connection, "client", Write(next(_numbers), b""), 0.0), size_bytes)
+    return turns.add(Pending(connection, "client", Write(next(_numbers), b""), 0.0), size_bytes, UNKNOWN)
 
 
 def take(turns, number):
-    writes, _ = turns.take(number, float("inf"))
-    return [write.connection for write in writes]
+    return [turns.pop()[0].connection for _ in range(number)]
 
 
 def test_late_connection_alternates_with_an_import():
@@ -33,23 +34,42 @@ def test_late_connection_alternates_with_an_import():
     assert take(turns, 6) == [b"import", b"other"] * 3
 
 
-def test_small_write_overtakes_large_ones():
+@pytest.mark.parametrize("writes_at_once", [1, 2])
+def test_small_write_overtakes_large_ones_at_any_moment(writes_at_once):
     turns = Turns(64 * MIB)
-    for number in range(20):
-        add(turns, b"%d" % number, MIB)
-    take(turns, 1)
+    for number in range(20 * writes_at_once):
+        add(turns, b"%d" % (number % 20), MIB)
 
-    add(turns, b"small")
-    assert take(turns, 1) == [b"small"]
+    for _ in range(10):
+        for _ in range(17):
+            add(turns, *take(turns, 1), MIB)
+
+        add(turns, b"small", 2048)
+        assert take(turns, 1) == [b"small"]
 
 
-def test_small_writes_do_not_starve_a_large_one():
-    turns, taken = Turns(MIB), []
-    add(turns, b"large", 64 << 10)
-    for _ in range(200):
-        add(turns, b"small")
-        taken += take(turns, 1)
-    assert b"large" in taken
+@pytest.mark.parametrize("writes_at_once", [1, 50])
+@pytest.mark.parametrize("size_bytes", [0, 32 << 10, 16 * MIB])
+def test_write_of_any_size_waits_for_at_most_four_of_each_connection(size_bytes, writes_at_once):
+    turns = Turns(64 * MIB)
+    for number in range(8 * writes_at_once):
+        add(turns, b"%d" % (number % 8))
+
+    add(turns, b"light", size_bytes)
+    for _ in range(4 * 8 + 1):
+        if (taken := take(turns, 1)) == [b"light"]:
+            return
+        add(turns, *taken)
+    pytest.fail("it still waits")
+
+
+def test_imports_leave_space_for_each_other_and_for_the_largest_value():
+    turns = Turns(64 * MIB)
+    while add(turns, b"first", MIB // 8):
+        pass
+
+    assert all(add(turns, b"second", 1024) for _ in range(1000))
+    assert add(turns, b"light", 16 * MIB)
 
 
 def test_large_writes_that_have_left_delay_nobody():
@@ -82,16 +102,8 @@ def fill(turns, size_bytes):
 
 def test_the_waiting_writes_have_a_limit_and_taken_ones_free_their_space():
     turns = Turns(10 * MIB)
-    assert (fill(turns, MIB), turns.waiting_bytes) == (8, 8 * MIB)
+    assert (fill(turns, MIB), turns.waiting_bytes) == (9, 9 * MIB)
 
     for _ in range(10):
         take(turns, 3)
         assert fill(turns, MIB) == 3
-
-
-def test_only_the_last_write_of_a_proposal_may_exceed_the_room():
-    turns = Turns(MIB)
-    for _ in range(10):
-        add(turns, b"import", 100)
-
-    assert [turns.take(10, room_bytes)[1] for room_bytes in (0, 1, 100, 101)] == [[], [100], [100], [100, 100]]

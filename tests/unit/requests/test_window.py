@@ -2,14 +2,15 @@
 
 import pytest
 
-from raft_zmq.requests.window import AHEAD_MAX, AHEAD_MIN, BYTES_MIN, GROWTH, QUEUED_S, Window
+from raft_zmq.requests.costs import UNKNOWN_US
+from raft_zmq.requests.window import BYTES_MIN, QUEUED_S, Window
 from raft_zmq.wire.client_messages import Write
-from raft_zmq.wire.commands import Append, ClaimLock, OpenSession, Put, ReleaseLock
+from raft_zmq.wire.commands import ClaimLock, OpenSession, Put, ReleaseLock, Transact
 from tests.unit.raft_server import append
 from tests.unit.requests.serving_node import encode, leading_node
 
 LARGEST_BYTES = 100 * BYTES_MIN
-COSTLY = Append(b"key", b"value")
+COSTLY = Transact((), (), ((b"key", b"value"),) * 20)
 LARGE = Put(b"key", bytes(BYTES_MIN))
 
 
@@ -22,7 +23,7 @@ class Leader:
         self.window = Window(LARGEST_BYTES, lambda: self.now_s)
 
     def propose(self, *sizes):
-        self.window.add(self.last_index + 1, list(sizes), self.now_s)
+        self.window.add(self.last_index + 1, list(sizes), [1] * len(sizes), self.now_s)
         self.last_index += len(sizes)
 
     def round_trip(self, *sizes, latency_s=0.001, entry_s=0.0):
@@ -30,17 +31,13 @@ class Leader:
         self.now_s += latency_s
         self.window.applied(self.last_index, entry_s)
 
-    @property
-    def room(self):
-        return self.window.room(connections=0, are_cheap=False)
-
 
 @pytest.fixture
 def leader():
     return Leader()
 
 
-@pytest.mark.parametrize(("operation", "count"), [(COSTLY, AHEAD_MIN + 1), (LARGE, 1)], ids=["writes", "bytes"])
+@pytest.mark.parametrize(("operation", "count"), [(COSTLY, 101), (LARGE, 1)], ids=["writes", "bytes"])
 def test_a_deposed_leader_starts_its_next_term_with_an_empty_window(operation, count):
     """The next leader has dropped the writes that filled the window, so they are never applied."""
     node = leading_node()
@@ -63,7 +60,7 @@ def test_a_deposed_leader_redirects_the_writes_behind_its_window():
     assert [type(response).__name__ for response in node.take_responses()] == ["Unknown", "Redirect"]
 
 
-@pytest.mark.parametrize(("operation", "count"), [(COSTLY, AHEAD_MIN + 1), (LARGE, 1)], ids=["writes", "bytes"])
+@pytest.mark.parametrize(("operation", "count"), [(COSTLY, 101), (LARGE, 1)], ids=["writes", "bytes"])
 def test_a_write_waits_until_the_window_has_room(operation, count):
     node = leading_node()
     node.submit(*(node.write(operation) for _ in range(count + 1)))
@@ -135,23 +132,18 @@ def test_applied_writes_leave_the_window_one_by_one(leader):
     left = []
     for index in (0, 1, 2, 4, 5):
         leader.window.applied(index, 0.0)
-        left.append((leader.window.writes, leader.window.used_bytes))
+        left.append((100 * UNKNOWN_US - leader.window.room_us(0), leader.window.used_bytes))
 
     assert left == [(5, 11_111), (4, 11_110), (3, 11_100), (1, 10_000), (0, 0)]
 
 
-def test_the_number_of_writes_follows_the_load(leader):
-    rooms = []
-    for writes in (AHEAD_MIN // 2, AHEAD_MAX, 1):
-        leader.round_trip(*[1] * writes)
-        rooms.append(leader.room)
-
-    assert rooms == [GROWTH * AHEAD_MIN // 2, AHEAD_MAX, AHEAD_MIN]
+def test_each_waiting_connection_may_add_a_write(leader):
+    assert leader.window.room_us(connections=50) == 150 * UNKNOWN_US
 
 
 def test_one_write_fits_however_slow_the_state_machine_is(leader):
     leader.round_trip(1, entry_s=10 * QUEUED_S)
-    assert leader.room == 1
+    assert leader.window.room_writes == 1
 
 
 @pytest.mark.parametrize(("latency_s", "growth"), [(QUEUED_S / 4, 5), (4 * QUEUED_S, 2)], ids=["near", "far"])
@@ -200,4 +192,10 @@ def test_a_cleared_window_starts_small_again(leader):
     leader.window.clear()
     leader.window.applied(leader.last_index, 0.0)
 
-    assert (leader.window.writes, leader.window.room_bytes) == (0, BYTES_MIN)
+    assert (leader.window.room_us(0), leader.window.room_bytes) == (100 * UNKNOWN_US, BYTES_MIN)
+
+
+def test_only_the_last_write_of_a_proposal_may_exceed_the_room():
+    node = leading_node()
+    node.submit(*(node.write(Put(b"key", bytes(BYTES_MIN * 2 // 5))) for _ in range(10)))
+    assert node.uncommitted_writes == 3

@@ -1,0 +1,33 @@
+"""How long a write is assumed to take when it is applied. The window (window.py) needs to know that in advance."""
+
+from typing import Final, NamedTuple
+
+from raft_zmq.wire.commands import Append, Operation, Transact
+
+KEY_US: Final = 50  # an operation of the built-in store on one key
+UNKNOWN_US: Final = 1000  # so that the window holds 100 of them, which is the bound that the manual promises
+COPIED_BYTES_PER_US: Final = 4096
+
+
+class Cost(NamedTuple):
+    """`copied_key` is the key of an append, which also takes the time to copy its value."""
+
+    fixed_us: int
+    copied_key: bytes = b""
+
+    def with_copy_us(self, copied_bytes: int) -> int:
+        return min(UNKNOWN_US, self.fixed_us + copied_bytes // COPIED_BYTES_PER_US)
+
+
+UNKNOWN: Final = Cost(UNKNOWN_US)
+_ONE_KEY: Final = Cost(KEY_US)
+
+
+def cost_of(operation: Operation) -> Cost:
+    """The cost in the built-in store."""
+    if type(operation) is Transact:
+        keys = len(operation.locks) + len(operation.expected) + len(operation.writes)
+        return Cost(min(UNKNOWN_US, KEY_US * max(1, keys)))
+    if type(operation) is Append:
+        return Cost(KEY_US, operation.key)
+    return _ONE_KEY
