@@ -21,6 +21,7 @@ END = "<!-- measured: end -->"
 HEADLINES = {  # title: (row, figure)
     "writes/s, 1 client": ("compare", "writes/s, 1 client"),
     "writes/s, 64 clients": ("compare", "writes/s, 64 clients"),
+    "reads/s, 1 client": ("compare", "reads/s, 1 client"),
     "reads/s, 64 clients": ("compare", "reads/s, 64 clients"),
     "writes/s, one Python program with 64 tasks": ("libraries", "writes/s, 64 tasks"),
 }
@@ -45,7 +46,9 @@ def _write_between_markers(page: Path, text: str) -> None:
 
 
 def summary(results: dict[str, Result]) -> str:
-    lines = ["| measurement | raft-zmq | etcd |", "|---|---:|---:|"]
+    versions = results["compare"].versions
+    heads = f"| measurement | raft-zmq {versions['raft-zmq']} | etcd {versions.get('etcd', '')} |"
+    lines = [heads, "|---|---:|---:|"]
     for title, (row, what) in HEADLINES.items():
         note = next((figure.note for figure in results[row].figures if figure.what == what), "")
         rates = dict(re.findall(r"(ours|etcd) ([\d,]+)/s", note))

@@ -11,6 +11,7 @@ from tests.performance.rows import (
     failover,
     libraries,
     minority,
+    mixed,
     overload,
     planned,
     release,
@@ -23,6 +24,7 @@ from tests.performance.rows import (
 ROWS: dict[str, ModuleType] = {
     "compare": compare,
     "libraries": libraries,
+    "mixed": mixed,
     "watchers": watchers,
     "failover": failover,
     "minority": minority,
