@@ -39,6 +39,7 @@ HERE = Path(__file__).parent
 CLUSTERS = ("ec09934-cluster", "ec09934-large-values", "ea85944-cluster", "23e9ff46-cluster")
 CLUSTERS += ("ab6bd159-cluster", "a38d18e7-cluster", "a5a3668f-cluster", "a5a3668f-cluster/restored")
 CLUSTERS += ("fb44c36f-cluster", "fb44c36f-cluster/restored", "15bab09a-cluster", "15bab09a-cluster/restored")
+CLUSTERS += ("c456ef61-cluster", "c456ef61-cluster/restored")
 
 
 class OldVersion:

@@ -52,7 +52,15 @@ def test_sound_run_passes(tmp_path: Path, kubectl_stamps: bool) -> None:
 
 @pytest.mark.parametrize(
     ("version", "checks"),
-    [("ec09934", 12), ("ea85944", 12), ("23e9ff46", 12), ("a5a3668f", 12), ("fb44c36f", 15), ("15bab09a", 16)],
+    [
+        ("ec09934", 12),
+        ("ea85944", 12),
+        ("23e9ff46", 12),
+        ("a5a3668f", 12),
+        ("fb44c36f", 15),
+        ("15bab09a", 16),
+        ("c456ef61", 16),
+    ],
 )
 def test_run_of_a_released_version_passes(tmp_path: Path, version: str, checks: int) -> None:
     result = run(extract(f"{version}-run", tmp_path))
