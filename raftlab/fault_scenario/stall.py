@@ -118,7 +118,8 @@ def _position(status: NodeStatus) -> Position:
 def _elections(nodes: Iterable[str], before: Logs, after: Logs) -> Elections:
     events = [(node, line.event) for node in nodes for line in after[node][len(before[node]) :]]
     return Elections(
-        started=Counter(node for node, event in events if isinstance(event, BecameCandidate | BecamePreCandidate)),
+        pre_votes=Counter(node for node, event in events if isinstance(event, BecamePreCandidate)),
+        started=Counter(node for node, event in events if isinstance(event, BecameCandidate)),
         won=Counter(node for node, event in events if isinstance(event, BecameLeader)),
         votes=Counter((node, event.candidate_id) for node, event in events if isinstance(event, VoteGranted)),
     )

@@ -57,12 +57,12 @@ class Stage:
         peers.boot(log, term, vote)
         return peers
 
-    def in_role(self, role: str, **options: Any) -> Peers:
+    def in_role(self, role: str, rival: str = "", **options: Any) -> Peers:
         peers = self.start(**options)
         if role == "candidate":
             peers.campaign()
         elif role == "leader":
-            peers.elect()
+            peers.elect(rival)
         return peers
 
     def play(self, script: Callable[["Stage"], None]) -> None:
@@ -84,8 +84,8 @@ def _require(condition: object, otherwise: str) -> None:
 
 def persistent_state(stage: Stage) -> None:
     """The term, the vote and the log are on the disk before a reply, whichever of them changes."""
-    peers = stage.start(vote="n2")
-    peers.request_vote("n3", TERM + 1, ())  # only the term
+    peers = stage.start(vote="n2", servers=4)
+    peers.request_vote("n4", TERM + 1, ())  # only the term
     _require(
         peers.request_vote("n2", TERM + 1, LOG), "n1 refused its vote to an up-to-date candidate."
     )  # only the vote
@@ -155,18 +155,21 @@ def one_vote_per_term(stage: Stage) -> None:
     }
     for role, names in cases.items():
         for name in names:
-            peers = stage.in_role(role)
+            peers = stage.in_role(role, rival="n5", servers=5)  # the others can elect n1 or n2
             if role == "follower":
                 _require(peers.request_vote("n2", TERM + 1, LOG), "n1 refused its vote to an up-to-date candidate.")
             term = peers.term
             interludes[name](peers)
-            peers.request_vote("n3", term, (*peers.log, max(TERM, *peers.log)))
+            peers.request_vote("n5", term, (*LOG, TERM))
 
 
 def election_restriction(stage: Stage) -> None:
     """RequestVote, step 2: compare the logs, however the server got its log and the candidate's term."""
     for peers in _servers_with_the_log(stage):
         for log in CANDIDATE_LOGS:
+            if peers.checker.seen.commit_index and log[-1:] > LOG[-1:]:
+                continue  # no later leader replaces committed entries
+
             term = peers.term + 1
             peers.request_vote("n2", term, log)  # in a new term
             peers.request_vote("n2", term + 1, ())

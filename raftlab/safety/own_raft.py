@@ -61,7 +61,7 @@ def snapshot_keeps_later_entries(fixtures: lab.Lab) -> None:
 
 def snapshot_replaces_a_conflict(fixtures: lab.Lab) -> None:
     """Figure 13, step 7: a log that conflicts with the leader's snapshot is discarded."""
-    server = fixtures.server(1, 1, 1, 1, 1, 1, term=3)
+    server = fixtures.server(1, 1, 1, 1, 1, 1, term=2)
     server.install(Entry(5, 3, server.raft.log[0].command))
     server.has_log("the log has a different term at index 5")
 

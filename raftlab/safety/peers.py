@@ -34,7 +34,7 @@ from raftlab.checker.explaining.usual_causes import STORES_WHAT_WAS_SENT
 from raftlab.rules import Rule
 from raftlab.safety.scenario import NotReachedError
 from raftlab.simulator.disk import seal
-from raftlab.simulator.invariants import Committed
+from raftlab.simulator.invariants import Committed, is_pre_vote
 from raftlab.simulator.options import Options
 from raftlab.simulator.server import Server
 from raftlab.simulator.simulation import TooSlowError
@@ -244,11 +244,12 @@ class Peers(World):
             self.deliver(voter, VoteReply(term=term, granted=granted, pre_vote=False))
         self.wait(REACTION_S, lambda: self.is_leader)
 
-    def elect(self) -> None:
+    def elect(self, rival: str = "") -> None:
+        """All peers vote for n1, except for a rival."""
         before = self.log
-        self.vote(self.names, self.campaign())
+        self.vote([name for name in self.names if name != rival], self.campaign())
         if not self.is_leader:
-            raise NotReachedError("n1 did not become the leader, although all servers voted for it.")
+            raise NotReachedError("n1 did not become the leader, although a majority voted for it.")
 
         what = f"n1 had {_in_words(before)}, but has {_in_words(self.log)} as the new leader."
         _check(self.log[: len(before)] == before, rules.LEADER_APPEND_ONLY, what)
@@ -361,11 +362,11 @@ class Peers(World):
 
     def _check_sent(self, _sender: str, to: str, message: PeerMessage, _arrives_s: float | None) -> None:
         self._sent.append((to, message))
-        if isinstance(message, VoteRequest) and message.pre_vote:
-            self.at(MESSAGE_S, self.deliver, to, VoteReply(term=message.term, granted=True, pre_vote=True))
-        elif isinstance(message, VoteRequest) and message.term < self.term:  # the pre-vote of a class
-            self.at(MESSAGE_S, self.deliver, to, VoteReply(term=self.term, granted=False, pre_vote=False))
-        elif isinstance(message, VoteRequest):
+        if isinstance(message, VoteRequest) and is_pre_vote(message):
+            is_built_in = message.pre_vote  # a user's Raft counts any reply, even a refusal
+            reply = VoteReply(term=max(message.term, self.term), granted=is_built_in, pre_vote=is_built_in)
+            self.at(MESSAGE_S, self.deliver, to, reply)
+        elif isinstance(message, VoteRequest) and message.term >= self.term:  # an older one has waited in an outbox
             self._check_vote(message.term, ME)
             claimed = f"entry {message.last_log_index} from term {message.last_log_term}"
             what = f"n1 requested votes for a log that ends with {claimed}, but it has {_in_words(self.log)}."

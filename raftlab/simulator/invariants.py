@@ -73,6 +73,11 @@ class Seen:
         return len(self.committed)
 
 
+def is_pre_vote(message: PeerMessage) -> bool:
+    """Whether it only asks for a pre-vote (thesis 9.6). A user's Raft does that with term 0, which no election has."""
+    return isinstance(message, VoteRequest) and (message.pre_vote or message.term == 0)
+
+
 def _remains_leader(before: View, after: View) -> bool:
     return before.role == after.role == LEADER and before.term == after.term
 
@@ -100,9 +105,9 @@ def one_vote_per_term(seen: Seen, node_id: str, incarnation: str, hard_state: Ha
 
 @checks(msgspec.structs.replace(rules.ONE_VOTE_PER_TERM, decided="sent"))
 def candidate_records_its_vote(after: View, sent: Iterable[tuple[str, PeerMessage]]) -> Iterator[str]:
-    if after.role != CANDIDATE or after.voted_for or after.term == 0:  # a request with term 0 is a pre-vote
+    if after.role != CANDIDATE or after.voted_for:
         return
-    if any(isinstance(each, VoteRequest) and not each.pre_vote and each.term == after.term for _, each in sent):
+    if any(isinstance(each, VoteRequest) and not is_pre_vote(each) and each.term == after.term for _, each in sent):
         problem = "{0} requested votes in term {1} without recording its own vote, so it can vote again in that term."
         yield Text(problem, after.node_id, after.term)
 
@@ -383,7 +388,7 @@ def read_is_fresh(seen: Seen, server: View, log: LogView, read_index: int, commi
 
 @checks(rules.PROMISE_IS_DURABLE)
 def promise_is_durable(sender: str, to: str, message: PeerMessage, synced: HardState, log: LogView) -> Iterator[str]:
-    if getattr(message, "pre_vote", False):
+    if is_pre_vote(message) or (isinstance(message, VoteReply) and message.pre_vote):
         return  # a pre-vote needs no sync (thesis 9.6)
     if message.term > synced.current_term:
         yield Text("{0} sent term {1} before it was synced (synced: {2}).", sender, message.term, synced.current_term)

@@ -74,7 +74,8 @@ def _position(server: Server) -> Position:
 def _elections(trace: Sequence[Line], majority: Sequence[str]) -> Elections:
     lines = [(place, what, details) for _, place, what, details in trace if place in majority]
     return Elections(
-        started=Counter(place for place, what, _ in lines if what in ("became_candidate", "became_pre_candidate")),
+        pre_votes=Counter(place for place, what, _ in lines if what == "became_pre_candidate"),
+        started=Counter(place for place, what, _ in lines if what == "became_candidate"),
         won=Counter(place for place, what, _ in lines if what == "became_leader"),
         votes=Counter((place, details[0]["candidate_id"]) for place, what, details in lines if what == "vote_granted"),
     )

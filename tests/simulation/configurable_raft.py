@@ -1,19 +1,31 @@
-"""A Raft from Figure 2 that is correct with any combination of the choices in generated_designs.py."""
+"""A Raft that is correct with any combination of the choices in generated_designs.py, which lists their values."""
 
-from raftlab.learning import AppendEntries, AppendReply, Entry, RequestVote, VoteReply
+from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, RequestVote, VoteReply
 
 LEADER_SAVES = "before sending"  # or later; it counts its own copy only once it is saved (thesis 10.2.1)
 FOLLOWER_SAVES = "at once"  # or once for several requests, whose replies wait until then
 BATCH = 1  # entries in a request
 PIPELINES = False  # whether next_index advances when the entries are sent (thesis 10.2.2)
-BACKS_OFF = "by one"  # or to the end of the follower's log
+BACKS_OFF = "by one"  # or to the match_index of the rejection
 NO_OP = False  # whether a leader starts its term with an entry
 COMMITS = "on a reply"  # or only with the next heartbeat
 REPEATS_VOTE_REQUESTS = False  # whether a candidate asks again within a term (§5.1)
-
-TICK_S = 0.02  # until a follower saves
+SENDS_ENTRIES = "at once"  # or holds them until the next heartbeat
+ENTRIES = "a list"  # or a tuple
+REJECTS_WITH = "a hint"  # or with the default match_index
+PRE_VOTE = "none"  # or the role in which it asks for pre-votes (thesis 9.6)
+CHECKS_QUORUM = False  # whether a leader steps down when it loses its quorum (thesis 6.2)
+COUNTS_TICKS = False  # whether its only timer expires every 10 ms
 HEARTBEAT_S = 0.075
+ROLES = "lowercase"  # `source` rewrites the names
+HAS_READS = False
+HAS_SNAPSHOTS = False
+CHANGES_MEMBERS = False
+
+TICK_S = 0.01
+SAVE_S = 0.02  # until a follower saves
 REPEAT_S = 0.1
+QUORUM_S = 1.0  # between a leader's checks of its quorum
 
 
 class MyRaft:
@@ -25,25 +37,52 @@ class MyRaft:
         self.current_term = current_term
         self.voted_for = voted_for
         self.log = log or [Entry(0, 0)]
-        self.commit_index = 0
+        self.commit_index = self.log[0].index
 
-        self.saved_index = len(self.log) - 1
+        self.saved_index = self.log[-1].index
         self.held_replies = []  # until the next save
+        self.has_leader = False  # until its election timeout expires
+        self.pre_votes = set()  # empty unless it is asking for them
         self.votes = set()
+
         self.next_index = {}
         self.match_index = {}
         self.in_step = set()  # the followers that have accepted entries since their last rejection
+        self.heard = set()  # the followers that have replied since the last check of the quorum
+        self.quorum_left_s = QUORUM_S
+        self.round = 0
+        self.last_round = {}
+        self.reads = {}  # each with the round that must confirm it
+
+        self.members = {me, *peers}
+        self.members_index = 0
+        self.find_members()
+
+        if COUNTS_TICKS:
+            node.set_timer(TICK_S)
         self.wait_for_leader()
 
     def save(self):
         self.node.save()
-        self.saved_index = len(self.log) - 1
+        self.saved_index = self.log[-1].index
+
+        if FOLLOWER_SAVES == "on its tick, with one reply":
+            self.held_replies = sorted(self.held_replies, key=lambda held: held[1].match_index)[-1:]
         for leader, reply in self.held_replies:
             self.node.send(leader, reply)
         self.held_replies = []
 
     def is_majority(self, count):
-        return 2 * count > len(self.peers) + 1
+        return 2 * count > len(self.members)
+
+    def is_quorum(self, names):
+        return self.is_majority(len(self.members & {self.me, *names}))
+
+    def position(self, index):
+        return index - self.log[0].index
+
+    def term_at(self, index):
+        return self.log[self.position(index)].term if self.log[0].index <= index <= self.log[-1].index else None
 
     # -- the timer -----------------------------------------------------------------------------------------------------
 
@@ -55,13 +94,24 @@ class MyRaft:
     def sleep(self, seconds):
         seconds = min(seconds, self.election_left_s)
         self.election_left_s -= seconds
-        self.node.set_timer(seconds)
+        self.set_timer(seconds)
+
+    def set_timer(self, seconds):
+        self.ticks_left = round(seconds / TICK_S)
+        if not COUNTS_TICKS:
+            self.node.set_timer(seconds)
 
     def on_timer(self):
+        if COUNTS_TICKS:
+            self.node.set_timer(TICK_S)
+            self.ticks_left -= 1
+            if self.ticks_left > 0:
+                return
+
         if self.role == "leader":
             self.heartbeat()
         elif self.election_left_s <= 0:
-            self.campaign()
+            self.time_out()
         elif self.role == "candidate":
             self.request_votes()
         else:
@@ -70,12 +120,36 @@ class MyRaft:
 
     # -- elections -----------------------------------------------------------------------------------------------------
 
+    def time_out(self):
+        self.has_leader = False
+        if self.is_removed():
+            self.wait_for_leader()
+        elif PRE_VOTE == "none":
+            self.campaign()
+        else:
+            self.request_pre_votes()
+
+    def request_pre_votes(self):
+        self.role = "candidate" if PRE_VOTE == "as a candidate" else "follower"
+        self.pre_votes = {self.me}
+        self.wait_for_leader()
+
+        last = self.log[-1]
+        for peer in self.peers:
+            self.node.send(peer, RequestVote(0, last.index, last.term))
+        self.count_pre_votes()
+
+    def count_pre_votes(self):
+        if self.is_quorum(self.pre_votes):
+            self.campaign()
+
     def campaign(self):
         self.role = "candidate"
         self.current_term += 1
         self.voted_for = self.me
         self.save()
 
+        self.pre_votes = set()
         self.votes = {self.me}
         self.election_left_s = self.node.random(0.25, 0.5)
         self.request_votes()
@@ -89,13 +163,18 @@ class MyRaft:
         self.sleep(REPEAT_S if REPEATS_VOTE_REQUESTS else self.election_left_s)
 
     def count_votes(self):
-        if not self.is_majority(len(self.votes)):
+        if not self.is_quorum(self.votes):
             return
 
         self.role = "leader"
-        self.next_index = dict.fromkeys(self.peers, len(self.log))
+        self.next_index = dict.fromkeys(self.peers, self.log[-1].index + 1)
         self.match_index = dict.fromkeys(self.peers, 0)
         self.in_step = set()
+        self.heard = set()
+        self.quorum_left_s = QUORUM_S
+        self.last_round = {}
+        self.reads = {}
+
         if NO_OP:
             self.append(b"")
         self.heartbeat()
@@ -104,6 +183,8 @@ class MyRaft:
         if message.term > self.current_term:
             self.adopt_term(message.term)
         match message:
+            case RequestVote(term=0) if PRE_VOTE != "none":
+                self.on_pre_vote(sender, message)
             case RequestVote():
                 self.on_request_vote(sender, message)
             case VoteReply():
@@ -114,25 +195,39 @@ class MyRaft:
                 self.on_append_reply(sender, message)
 
     def adopt_term(self, term):
-        if self.role == "leader":
-            self.wait_for_leader()
-        self.role = "follower"
+        self.step_down()
         self.current_term = term
         self.voted_for = None
         self.save()
 
-    def on_request_vote(self, sender, request):
+    def step_down(self):
+        if self.role == "leader":
+            self.wait_for_leader()
+        self.role = "follower"
+
+    def is_up_to_date(self, request):
         last = self.log[-1]
-        is_fresh = (request.last_log_term, request.last_log_index) >= (last.term, last.index)
-        grants = request.term == self.current_term and self.voted_for in (None, sender) and is_fresh
+        return (request.last_log_term, request.last_log_index) >= (last.term, last.index)
+
+    def on_pre_vote(self, sender, request):
+        if self.is_up_to_date(request) and not self.has_leader and self.role != "leader":
+            self.node.send(sender, VoteReply(self.current_term, False))
+
+    def on_request_vote(self, sender, request):
+        grants = request.term == self.current_term and self.voted_for in (None, sender) and self.is_up_to_date(request)
         if grants:
+            self.role = "follower"
+            self.pre_votes = set()
             self.voted_for = sender
             self.save()
             self.wait_for_leader()
         self.node.send(sender, VoteReply(self.current_term, grants))
 
     def on_vote_reply(self, sender, reply):
-        if self.role == "candidate" and reply.term == self.current_term and reply.vote_granted:
+        if self.pre_votes:
+            self.pre_votes.add(sender)
+            self.count_pre_votes()
+        elif self.role == "candidate" and reply.term == self.current_term and reply.vote_granted:
             self.votes.add(sender)
             self.count_votes()
 
@@ -140,24 +235,32 @@ class MyRaft:
 
     def on_append_entries(self, sender, request):
         if request.term < self.current_term:
-            self.node.send(sender, AppendReply(self.current_term, False, 0))
+            self.node.send(sender, AppendReply(self.current_term, False))
             return
 
         self.role = "follower"
+        self.has_leader = True
+        self.pre_votes = set()
         self.wait_for_leader()
+
         previous = request.prev_log_index
-        if previous >= len(self.log) or self.log[previous].term != request.prev_log_term:
-            self.node.send(sender, AppendReply(self.current_term, False, min(previous, len(self.log)) - 1))
+        if not self.matches(previous, request.prev_log_term):
+            hint = min(previous - 1, self.log[-1].index) if REJECTS_WITH == "a hint" else 0
+            self.node.send(sender, AppendReply(self.current_term, False, hint, request.round))
             return
 
         for entry in request.entries:
-            if entry.index >= len(self.log) or self.log[entry.index].term != entry.term:
-                self.log[entry.index :] = [entry]
+            if not self.matches(entry.index, entry.term):
+                self.log[self.position(entry.index) :] = [entry]
                 self.saved_index = min(self.saved_index, entry.index - 1)
+        self.find_members()
 
         verified = previous + len(request.entries)
         self.commit_index = max(self.commit_index, min(request.leader_commit, verified))
-        self.acknowledge(sender, AppendReply(self.current_term, True, verified))
+        self.acknowledge(sender, AppendReply(self.current_term, True, verified, request.round))
+
+    def matches(self, index, term):
+        return index < self.log[0].index or self.term_at(index) == term
 
     def acknowledge(self, leader, reply):
         if reply.match_index <= self.saved_index:
@@ -169,44 +272,82 @@ class MyRaft:
             self.save()
         elif len(self.held_replies) == 1:
             self.election_left_s = self.node.random(0.25, 0.5)
-            self.sleep(TICK_S)
+            self.sleep(SAVE_S)
 
     # -- a leader ------------------------------------------------------------------------------------------------------
 
     def on_command(self, command):
         if self.role != "leader":
             return False
+        if isinstance(command, Configuration) and not self.may_change_to(command.members):
+            self.open_term()
+            return False
 
         self.append(command)
         for peer in self.peers:
-            if self.next_index[peer] == len(self.log) - 1:
+            if SENDS_ENTRIES == "at once" and self.next_index[peer] == self.log[-1].index:
                 self.replicate(peer)
         return True
 
     def append(self, command):
-        self.log.append(Entry(len(self.log), self.current_term, command))
+        self.log.append(Entry(self.log[-1].index + 1, self.current_term, command))
+        if isinstance(command, Configuration):
+            self.find_members()
+            self.next_index = {peer: self.next_index.get(peer, self.log[-1].index) for peer in self.peers}
+            self.match_index = {peer: self.match_index.get(peer, 0) for peer in self.peers}
+            self.in_step &= self.members
         if LEADER_SAVES == "before sending":
             self.save()
 
+    def open_term(self):
+        """Reads and changes of members wait for an entry from this term."""
+        if self.log[-1].term != self.current_term:
+            self.append(b"")
+
     def heartbeat(self):
-        self.node.set_timer(HEARTBEAT_S)
+        self.set_timer(HEARTBEAT_S)
         if LEADER_SAVES == "on its heartbeat":
             self.save()
         self.advance_commit_index()
+        if self.role != "leader":
+            return
+
         for peer in self.peers:
             self.replicate(peer)
+        if CHECKS_QUORUM:
+            self.check_quorum()
+
+    def check_quorum(self):
+        self.quorum_left_s -= HEARTBEAT_S
+        if self.quorum_left_s > 0:
+            return
+
+        if not self.is_quorum(self.heard):
+            self.step_down()
+        self.heard = set()
+        self.quorum_left_s = QUORUM_S
 
     def replicate(self, peer):
-        start = self.next_index[peer]
+        start = self.position(self.next_index[peer])
+        if start < 1:
+            self.node.snapshot(peer)
+            return
+
         before = self.log[start - 1]
         entries = self.log[start : start + BATCH]
-        self.node.send(peer, AppendEntries(self.current_term, before.index, before.term, entries, self.commit_index))
+        entries = tuple(entries) if ENTRIES == "a tuple" else entries
+        request = AppendEntries(self.current_term, before.index, before.term, entries, self.commit_index, self.round)
+        self.node.send(peer, request)
         if PIPELINES and peer in self.in_step:
             self.next_index[peer] += len(entries)
 
     def on_append_reply(self, sender, reply):
-        if self.role != "leader" or reply.term != self.current_term:
+        if self.role != "leader" or reply.term != self.current_term or sender not in self.peers:
             return
+
+        self.heard.add(sender)
+        self.last_round[sender] = max(reply.round, self.last_round.get(sender, 0))
+        self.serve_reads()
 
         if not reply.success:
             self.back_off(sender, reply.match_index)
@@ -216,7 +357,7 @@ class MyRaft:
             self.next_index[sender] = max(self.next_index[sender], reply.match_index + 1)
             if COMMITS == "on a reply":
                 self.advance_commit_index()
-            if self.next_index[sender] < len(self.log):
+            if self.role == "leader" and self.next_index[sender] <= self.log[-1].index:
                 self.replicate(sender)
 
     def back_off(self, peer, hint):
@@ -228,13 +369,65 @@ class MyRaft:
             self.replicate(peer)
 
     def advance_commit_index(self):
-        for index in range(self.commit_index + 1, len(self.log)):
-            if self.log[index].term == self.current_term and self.is_majority(self.copies(index)):
+        for index in range(self.commit_index + 1, self.log[-1].index + 1):
+            if self.term_at(index) == self.current_term and self.is_majority(self.copies(index)):
                 self.commit_index = index
+
+        self.serve_reads()
+        if self.is_removed():
+            self.step_down()
 
     def copies(self, index):
         others = sum(match >= index for match in self.match_index.values())
+        if self.me not in self.members:
+            return others
+
         is_decisive = self.is_majority(others + 1) and not self.is_majority(others)
         if LEADER_SAVES == "when it needs its copy" and is_decisive and self.saved_index < index:
             self.save()
         return others + (self.saved_index >= index)
+
+    def has_committed_own_term(self):
+        return self.term_at(self.commit_index) == self.current_term
+
+    # -- the optional lessons ------------------------------------------------------------------------------------------
+
+    if HAS_READS:
+
+        def on_read(self, read):
+            if self.role == "leader":
+                self.open_term()
+                self.round += 1
+                self.reads[read] = self.round
+                for peer in self.peers:
+                    self.replicate(peer)
+
+    def serve_reads(self):
+        for read, needed in list(self.reads.items()):
+            confirmed_by = [peer for peer, round_ in self.last_round.items() if round_ >= needed]
+            if self.has_committed_own_term() and self.is_quorum(confirmed_by):
+                del self.reads[read]
+                self.node.answer_read(read)
+
+    if HAS_SNAPSHOTS:
+
+        def on_snapshot(self, last):
+            later = self.log[self.position(last.index) + 1 :] if self.term_at(last.index) == last.term else []
+            self.log = [last, *later]
+            self.commit_index = max(self.commit_index, last.index)
+            self.find_members()
+            self.save()
+
+    def find_members(self):
+        configurations = (entry for entry in reversed(self.log) if isinstance(entry.command, Configuration))
+        if CHANGES_MEMBERS and (latest := next(configurations, None)):
+            self.members = set(latest.command.members)
+            self.members_index = latest.index
+            self.peers = sorted(self.members - {self.me})
+
+    def may_change_to(self, members):
+        is_settled = self.has_committed_own_term() and self.members_index <= self.commit_index
+        return CHANGES_MEMBERS and is_settled and len(self.members ^ set(members)) <= 1
+
+    def is_removed(self):
+        return self.me not in self.members and self.members_index <= self.commit_index

@@ -959,6 +959,13 @@ MISTAKES = (
         stall("no server starts another election", is_slow=False),
         original=PLAIN,
     ),
+    Mistake(
+        "ignores a pre-vote from a server with a lower term",
+        "        if self.pre_votes:\n",
+        "        if self.pre_votes and reply.term == self.current_term:\n",
+        stall(r"Pre-votes keep failing(?!.*never voted).*The candidate does not count a reply"),
+        original=generated_designs.source({"PRE_VOTE": "as a follower"}),
+    ),
     # -- in designs that save or send later than the example
     Mistake(
         "counts its copy before it saves on its heartbeat",
@@ -990,8 +997,8 @@ MISTAKES = (
     ),
     Mistake(
         "stops its commit scan at an earlier term",
-        "            if self.log[index].term == self.current_term and ",
-        "            if self.log[index].term != self.current_term:\n                break\n            if ",
+        "            if self.term_at(index) == self.current_term and ",
+        "            if self.term_at(index) != self.current_term:\n                break\n            if ",
         InSafetyTests(rules.MAJORITY_COMMITS, says="stops at an entry from an earlier term"),
         original=SAVES_LATE,
     ),

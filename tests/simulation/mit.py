@@ -33,7 +33,7 @@ BUGS = [
         "forgets its vote when it steps down",
         *adding("rf.role = follower\n", "rf.votedFor = nobody"),
         "OneVote",
-        "n1 receives AppendEntries as a follower in term 6: n1 replies vote_granted=True",
+        "n1 receives AppendEntries as a follower in term 9: n1 replies vote_granted=True",
     ),
     Bug(
         "restarts its timer for an old leader",
@@ -178,7 +178,7 @@ BUGS = [
             "if rf.role == leader && args.PrevLogIndex > rf.lastIndex() { defer func() { rf.role = leader }() }",
         ),
         "StepDown",
-        "n1 receives AppendEntries as a leader in term 6: role is 'leader'",
+        "n1 receives AppendEntries as a leader in term 9: role is 'leader'",
     ),
     Bug("clears its vote in Make", *adding("go rf.apply(", "rf.votedFor = nobody"), "SaveVote", "or Make loses it"),
     Bug(
@@ -250,7 +250,7 @@ BUGS = [
         "keeps its vote when AppendEntries raises the term",
         *adding("isCurrent := rf.follow", "defer func(vote int) { rf.votedFor = vote }(rf.votedFor)"),
         "NewerTerm",
-        "has not voted in term 8",
+        "has not voted in term 11",
     ),
     Bug(
         "sees a higher term only in replies to heartbeats",

@@ -1,10 +1,5 @@
-"""The checks judge what a Raft did, and not when it saved, sent or committed.
+"""The manual is the specification: no check accuses a design that it allows."""
 
-RAFTLAB_ALL_DESIGNS=1 tests every combination of the choices instead of every pair. It also adds the random runs of the
-safety tests and of the lessons, which take most of the time.
-"""
-
-import os
 from functools import partial
 from pathlib import Path
 
@@ -13,31 +8,23 @@ import pytest
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.runtime.load import load
-from raftlab.safety.figure_2 import SCRIPTS
+from raftlab.safety import progress
 from raftlab.safety.run import outcome_of, run_tests, scenarios_for
 from raftlab.safety.scenario import Outcome
-from raftlab.safety.scenario import name_of as script_name
-from tests.simulation.generated_designs import all_designs, name_of, pairwise_designs, write
-from tests.simulation.mistakes import named
+from tests.simulation.generated_designs import CHOICES, IN_THE_MANUAL, name_of, pairwise_designs, write
+from tests.simulation.mistakes import ROOT, named
 
-IS_EXHAUSTIVE = bool(os.environ.get("RAFTLAB_ALL_DESIGNS"))
-FIGURE_2_LESSONS = LESSONS[:4]
+DESIGNS = pairwise_designs()
+OPTIONAL_LESSONS = {5: "HAS_READS", 6: "HAS_SNAPSHOTS", 7: "CHANGES_MEMBERS"}
 GO_PIPELINE = Path(__file__).with_name("legal_designs") / "pipeline_raft.go"
 
 
-def assert_passes_safety(file):
-    tests = run_tests(file)
-
-    assert (tests.violations, tests.missing) == ([], [])
-    assert not tests.not_tested[0].startswith("The rest of the simulated")
-
-
-def assert_passes_scripts(file):
-    names = [script_name(script) for script in SCRIPTS]
+def failed_safety_tests(file, is_selected):
     with scenarios_for(file) as (scenarios, _):
-        outcomes = [outcome_of(scenario) for scenario in scenarios if scenario.name in names]
+        outcomes = [outcome_of(scenario) for scenario in scenarios if is_selected(scenario.name)]
 
-    assert outcomes == [Outcome(name) for name in names]
+    assert outcomes
+    return [outcome for outcome in outcomes if outcome != Outcome(outcome.scenario)]
 
 
 def lost_points(file, lessons, *, random_runs=True):
@@ -51,23 +38,51 @@ def lost_points(file, lessons, *, random_runs=True):
     return [result for result in results if result.failure or result.not_applicable]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("design", all_designs() if IS_EXHAUSTIVE else pairwise_designs(), ids=name_of)
-def test_correct_design_is_not_accused(design, tmp_path):
-    file = write(design, tmp_path)
+def test_each_choice_of_the_manual_is_generated():
+    manual = " ".join((ROOT / "docs" / "write-your-own.md").read_text(encoding="utf-8").split())
 
-    if IS_EXHAUSTIVE:
-        assert_passes_safety(file)
-    else:
-        assert_passes_scripts(file)
-    assert lost_points(file, FIGURE_2_LESSONS, random_runs=IS_EXHAUSTIVE) == []
+    assert [words for words in IN_THE_MANUAL.values() if words not in manual] == []
+    assert IN_THE_MANUAL.keys() <= CHOICES.keys()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("design", DESIGNS, ids=name_of)
+def test_correct_design_is_not_accused(design, tmp_path, monkeypatch):
+    """The designs share the seeds of the stall check, because those take most of the time."""
+    monkeypatch.setattr(progress, "SEEDS", [progress.SEEDS[DESIGNS.index(design) % len(progress.SEEDS)]])
+    file = write(design, tmp_path)
+    lessons = [lesson for lesson in LESSONS if design.get(OPTIONAL_LESSONS.get(lesson.number), True)]
+
+    assert failed_safety_tests(file, lambda name: "Random" not in name) == []
+    assert lost_points(file, lessons, random_runs=False) == []
+
+
+@pytest.mark.parametrize("role", ["as a follower", "as a candidate"])
+def test_pre_vote_in_term_0_is_no_vote(role, tmp_path):
+    file = write({"PRE_VOTE": role}, tmp_path)
+
+    for name in ("CountVotes", "InitialElection", "SaveAsLeader"):
+        (result,) = run_all(partial(examine, load(file)), LESSONS, name)
+        assert (result.failure, result.not_applicable) == (None, "")
+
+
+def test_follower_may_acknowledge_a_tick_later_before_a_snapshot(tmp_path):
+    file = write({"FOLLOWER_SAVES": "on its tick", "HAS_SNAPSHOTS": True}, tmp_path)
+
+    (result,) = run_all(partial(examine, load(file)), LESSONS, "Install")
+
+    assert (result.failure, result.not_applicable) == (None, "")
+    assert failed_safety_tests(file, "SnapshotReplacesAConflict".__eq__) == []
 
 
 @pytest.mark.go
 @pytest.mark.slow
 @pytest.mark.usefixtures("few_majorities")
 def test_go_leader_that_saves_only_when_it_needs_its_copy_is_not_accused():
-    assert_passes_safety(GO_PIPELINE)
+    tests = run_tests(GO_PIPELINE)
+
+    assert (tests.violations, tests.missing) == ([], [])
+    assert not tests.not_tested[0].startswith("The rest of the simulated")
     assert lost_points(GO_PIPELINE, [LESSONS[2]]) == []
 
 

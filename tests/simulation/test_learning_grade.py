@@ -324,7 +324,7 @@ def test_output_has_the_language_of_the_user():
     assert output.startswith(
         "\nLección 1: Elección del líder\n  FALLA   OlderTerm\n\n  Regla      Reglas para los servidores"
     )
-    assert "Problema n1 recibe RequestVote como seguidor en el mandato 6: n1 no llama a" in " ".join(output.split())
+    assert "Problema n1 recibe RequestVote como seguidor en el mandato 9: n1 no llama a" in " ".join(output.split())
     as_json = CliRunner().invoke(grade, [template.__file__, "--only", "OlderTerm", "--json"], env=spanish)
     assert json.loads(as_json.output)["lessons"][0]["title"] == "Leader election"
 

@@ -133,7 +133,7 @@ def test_lesson_with_a_bug_counts_as_attempted(program, monkeypatch, name, lesso
 def test_unusual_solution_passes(program, monkeypatch, habit):
     result = examine(program, monkeypatch, habit)
     assert (result.failure, result.not_applicable) == (None, "")
-    assert ("request of term 5" in result.printed) == (habit.name == "prints")
+    assert ("request of term 7" in result.printed) == (habit.name == "prints")
 
 
 @pytest.mark.parametrize("name", ["stays leader if the consistency check fails", "forgets its vote when it steps down"])

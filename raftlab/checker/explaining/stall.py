@@ -26,6 +26,7 @@ class Position(NamedTuple):
 class Elections(NamedTuple):
     """What happened during the stall. `votes` counts by (voter, candidate), and the others by server."""
 
+    pre_votes: Counter[str]  # rounds of requests
     started: Counter[str]
     won: Counter[str]
     votes: Counter[tuple[str, str]]
@@ -51,6 +52,8 @@ def explain_stall(majority: Sequence[Position], elections: Elections) -> Stall:
         return _no_commit(leader, positions)
     if elections.started.total() >= REPEATS_MIN:
         return _failed_elections(majority, elections, positions)
+    if elections.pre_votes.total() >= REPEATS_MIN:
+        return _failed_pre_votes(elections, positions)
     return _no_elections(positions)
 
 
@@ -118,6 +121,16 @@ def _refusals(majority: Sequence[Position], elections: Elections) -> Iterator[Te
 def _candidacies(elections: Elections) -> Iterator[Text]:
     for node, count in sorted(elections.started.items()):
         yield Text("Elections that {0} started: {1}.", node, count)
+
+
+def _failed_pre_votes(elections: Elections, positions: tuple[Text, ...]) -> Stall:
+    """A voter logs no pre-votes, so either side may be at fault."""
+    summary = Text("Pre-votes keep failing: {0} rounds were started.", elections.pre_votes.total())
+    causes = (
+        Text("The candidate does not count a reply to its pre-vote, such as one from a server with a lower term."),
+        Text("The voter refuses a pre-vote for a log that is at least as up to date, or waits for a lost leader."),
+    )
+    return Stall(summary, positions, causes)
 
 
 def _no_elections(positions: tuple[Text, ...]) -> Stall:

@@ -307,8 +307,8 @@ class Cluster(BaseCluster):
             if leader := self.world.leader():
                 if self.members() != list(names):
                     self.propose_members(*names)
-                elif leader.core.status().commit_index == leader.core.log.last_index:
-                    return
+                elif self.world.checker.seen.commit_index >= leader.core.log.last_index:
+                    return  # without a no-op, a new leader does not know yet what its predecessor has committed
             expect(self.world.now_s < deadline_s, "The change was not committed within 10 s.")
             self.wait(0.05)
 

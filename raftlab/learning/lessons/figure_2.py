@@ -14,9 +14,10 @@ from raftlab.learning.lessons.solo import ME, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import NotApplicableError, NotRunError, RuleBrokenError, UnreadableError
 from raftlab.texts import Text, said
 
-OLDER = 5
-TERM = 6  # of n1 in every case
-NEWER = 8
+# `Solo.catches_up` uses terms 4 and 5, and the term before TERM.
+OLDER = 7
+TERM = 9  # of n1 in every case
+NEWER = 11
 LOG = (1, 3, 3, 3)  # the terms of n1's entries, in the cases in which it has a log
 STATES = (("follower", None), ("follower", "n2"), ("candidate", ME), ("leader", ME))  # role and vote
 
@@ -40,7 +41,7 @@ LOG_ENDS = (
     _LogEnd(last_index=5, last_term=3),  # longer
     _LogEnd(last_index=4, last_term=2),  # as long, but from an earlier term
     _LogEnd(last_index=6, last_term=2),  # longer, but from an earlier term
-    _LogEnd(last_index=2, last_term=4),  # shorter, but from a later term
+    _LogEnd(last_index=2, last_term=6),  # shorter, but from a later term
 )
 # The sender's log, compared with an empty log
 _SHORT_LOG_ENDS = (
@@ -49,13 +50,13 @@ _SHORT_LOG_ENDS = (
 )
 # The entries of a request, compared with LOG
 ENTRIES = (
-    _Append(prev_index=4, prev_term=3, terms=(4, 4)),  # new entries
+    _Append(prev_index=4, prev_term=3, terms=(6, 6)),  # new entries
     _Append(prev_index=1, prev_term=1, terms=(3,)),  # a known entry
-    _Append(prev_index=3, prev_term=3, terms=(3, 4)),  # a known entry and a new one
+    _Append(prev_index=3, prev_term=3, terms=(3, 6)),  # a known entry and a new one
     _Append(prev_index=1, prev_term=1, terms=(2,)),  # a conflict in the middle of the log
-    _Append(prev_index=3, prev_term=3, terms=(4,)),  # a conflict at its end
-    _Append(prev_index=5, prev_term=3, terms=(4,)),  # after a gap
-    _Append(prev_index=4, prev_term=4, terms=(4,)),  # after a conflict
+    _Append(prev_index=3, prev_term=3, terms=(6,)),  # a conflict at its end
+    _Append(prev_index=5, prev_term=3, terms=(6,)),  # after a gap
+    _Append(prev_index=4, prev_term=6, terms=(6,)),  # after a conflict
 )
 
 
@@ -74,10 +75,9 @@ Check = Callable[[Solo, Case], None]
 def _messages(role: str, log: tuple[int, ...], term: int) -> Iterator[Message]:
     """The messages that a correct peer can send."""
     ends = LOG_ENDS if log else _SHORT_LOG_ENDS
-    for end in ends:
-        yield RequestVote(term, end.last_index, end.last_term)
-
-    if (role, term) != ("leader", TERM):  # a term has only one leader
+    if (role, term) != ("leader", TERM):  # n2 has voted for n1, so it neither campaigns nor leads
+        for end in ends:
+            yield RequestVote(term, end.last_index, end.last_term)
         for end in ends:
             yield append(term, end)
         if log:
@@ -131,7 +131,8 @@ def check_all(lab: Lab, selected: Iterable[Case], check: Check, *, needs_log: bo
 def _outcome(lab: Lab, case: Case, check: Check, unreached: set[str]) -> RuleBrokenError | NotApplicableError | None:
     lab.close()
     try:
-        server = lab.server(*case.log, term=TERM - 1 if case.vote else TERM)
+        has_leader = isinstance(case.message, AppendEntries) and case.message.term == TERM and not case.vote
+        server = lab.server(*case.log, term=TERM - 1 if case.vote else TERM, has_leader=has_leader)
         if _reaches(server, case):
             log = tuple(entry.term for entry in server.raft.log[1:])  # a leader may have added a no-op
             _check(server, case._replace(log=log, vote=case.vote or server.raft.voted_for), check)
@@ -153,7 +154,18 @@ def _reaches(server: Solo, case: Case) -> bool:
             else:
                 server.time_out()
         return (server.raft.role, server.raft.current_term) == (case.role, TERM)
-    return not case.vote or server.grants_vote(case.vote, RequestVote(TERM, 0, 0))
+    return not case.vote or server.grants_vote(case.vote, candidacy(case.message))
+
+
+def candidacy(message: Message) -> RequestVote:
+    """The vote request for TERM that the sender of this message may have sent before it."""
+    match message:
+        case RequestVote(term=term) if term == TERM:
+            return message
+        case AppendEntries(term, index, previous_term, entries) if term == TERM:
+            return RequestVote(TERM, index + len(entries), entries[-1].term if entries else previous_term)
+        case _:
+            return RequestVote(TERM, 0, 0)
 
 
 def _check(server: Solo, case: Case, check: Check) -> None:

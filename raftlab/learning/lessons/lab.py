@@ -113,12 +113,12 @@ class Lab:
     def _program(self, *variants: type[Program]) -> Any:
         return type("Server", (Forgiving, *variants, self.program), {"milliseconds": self.milliseconds})
 
-    def server(self, *terms: int, **state: Any) -> Solo:
+    def server(self, *terms: int, has_leader: bool = False, **state: Any) -> Solo:
         """A single server; see `Solo.start`. Unless it restarts, it receives its log in messages if it can."""
         if terms and self._replicates and state.keys() <= {"term", "servers"}:
             try:
                 solo = self._start(**state | {"term": 0})
-                if solo.catches_up(terms, state.get("term", terms[-1])):
+                if solo.catches_up(terms, state.get("term", terms[-1]), has_leader=has_leader):
                     return solo
             except ProgramError:  # the scenario that tests that code reports it
                 self._replicates = False

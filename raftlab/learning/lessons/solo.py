@@ -22,9 +22,11 @@ from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.failure import RuleBrokenError, expect
 from raftlab.rules import PROMISE_IS_DURABLE
+from raftlab.simulator.invariants import is_pre_vote
 from raftlab.texts import Text
 
 ME = "n1"
+LEADER = "n2"  # gives n1 its first entries, and its snapshots
 MESSAGE_S = 0.001  # simulated message latency
 REACTION_S = 0.05  # deadline for reacting to an event; shorter than any election timeout
 HEARTBEAT_S = 0.5  # deadline for a leader's next messages
@@ -126,18 +128,25 @@ class Solo:
         if self._starts_timer and self._timer_s == math.inf:
             self.set_timer(TIMER_S)
 
-    def catches_up(self, terms: Sequence[int], term: int) -> bool:
-        """Bring an empty server to this log and term through messages. Returns whether it got there."""
+    def catches_up(self, terms: Sequence[int], term: int, *, has_leader: bool) -> bool:
+        """Bring an empty server to this log and term through messages. Returns whether it got there.
+
+        LEADER leads the term if the last entry is from it, or if `has_leader` is set. Otherwise, n3 is a candidate.
+        """
         save_always = self._save_always
         self._save_always = True
         leader_term = terms[-1]
 
-        if term >= leader_term + 2:  # entries that it must forget: more of them, and from a later term
+        if term > leader_term + 2:  # entries that it must forget: more of them, and from a later term
             doomed_terms = [leader_term + 1] * (len(terms) + 1)
-            self.receive("n2", append(leader_term + 1, (0, 0), *doomed_terms))
+            self._replicate("n3", append(leader_term + 1, (0, 0), *doomed_terms))
             leader_term += 2
-        self.receive("n3", append(leader_term, (0, 0), *terms))
-        self.grants_vote("n3", RequestVote(term, 0, 0))  # raises the term, but cannot win the vote
+        self._replicate(LEADER, append(leader_term, (0, 0), *terms))
+
+        if has_leader:
+            self._replicate(LEADER, append(term, (0, 0)))
+        elif term > leader_term:
+            self.grants_vote("n3", RequestVote(term, 0, 0))  # raises the term, but cannot win the vote
         self.save()
 
         self._save_always = save_always
@@ -146,6 +155,11 @@ class Solo:
         expected = {"role": "follower", "current_term": term, "voted_for": None, "commit_index": 0}
         self.trust(*expected, "log")
         return self._has(expected) and tuple(self.raft.log[1:]) == _entries(1, terms)
+
+    def _replicate(self, leader: str, request: AppendEntries) -> None:
+        """Wait for the reply, which a follower may send only after its next save."""
+        self.receive(leader, request)
+        self.wait(REACTION_S, lambda: self.messages(leader, AppendReply))
 
     def trust(self, *attributes: str) -> None:
         """Do not blame the lines that gave these attributes their current values."""
@@ -162,7 +176,7 @@ class Solo:
             self._requests.append((to, message.prev_log_index + len(message.entries), message.round))
             if to in self.followers:
                 self._replies.append((to, self.followers[to].copy(message)))
-        if isinstance(message, RequestVote) and message.term < self.raft.current_term:  # it may be a pre-vote
+        if is_pre_vote(translate.outgoing(message, None, transfer=False)):
             self._replies.append((to, VoteReply(self.raft.current_term, False)))
         elif not self._save_always:
             self._check_saved(to, message)
@@ -205,7 +219,7 @@ class Solo:
         check(message.term <= term, problem, message.term, to, term)
 
         vote = ""
-        if isinstance(message, RequestVote):
+        if isinstance(message, RequestVote) and message.term == term:  # an older one has waited in an outbox
             vote = ME
         elif isinstance(message, VoteReply) and message.vote_granted:
             vote = to
@@ -255,15 +269,22 @@ class Solo:
         self._handle("a client sends a read to n1", "on_read", number)
 
     def node_has_snapshot(self, last: Entry) -> None:
-        """The node has written or received a snapshot."""
+        """The node takes a snapshot, after LEADER has committed its entries."""
+        end = self.raft.log[-1]
+        self._replicate(LEADER, append(self.raft.current_term, (end.index, end.term), commit=last.index))
+        self._report_snapshot(last)
+
+    def _report_snapshot(self, last: Entry) -> None:
         problem = "Your class has no on_snapshot(last) method, so its log grows without bound."
         expect(hasattr(self.raft, "on_snapshot"), problem)
         self.sent = []
         self._handle(Text("n1 has a snapshot up to entry {0} (term {1})", last.index, last.term), "on_snapshot", last)
 
     def install(self, last: Entry) -> None:
-        """The snapshot comes from a leader, which makes no difference to a class."""
-        self.node_has_snapshot(last)
+        """LEADER sends a snapshot in the last entry's term. As on a node, the class first sees a heartbeat."""
+        start = self.raft.log[0]
+        self._replicate(LEADER, append(last.term, (start.index, start.term)))
+        self._report_snapshot(last)
 
     def grants_vote(self, candidate: str, request: RequestVote) -> bool:
         self.receive(candidate, request)

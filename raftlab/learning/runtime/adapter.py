@@ -22,6 +22,7 @@ from raftlab.learning.runtime.failure import expect
 from raftlab.learning.runtime.log import Log, to_learner
 from raftlab.learning.runtime.observer import Observer
 from raftlab.learning.runtime.snapshots import Incoming, Outgoing
+from raftlab.simulator.invariants import is_pre_vote
 
 IDLE_S = 1.0  # interval between ticks while the class has no timer set
 
@@ -95,8 +96,6 @@ class Adapter:
         outbox = self._ready.messages_after_sync if waits else self._ready.messages
         if isinstance(message, learning.AppendEntries):
             message = translate.shortened(message, self._config.append_bytes_max)
-        if isinstance(message, learning.RequestVote) and self.calling:
-            self._observer.vote_requested()
         request = self._handling or self._requests.get(to)
         translated = translate.outgoing(translate.checked(message), request, self._transfer)
         if isinstance(translated, core.AppendEntries):
@@ -106,6 +105,8 @@ class Adapter:
                 self._settled_commit_index = max(self._settled_commit_index, announced)
         elif isinstance(translated, core.AppendReply) and translated.ok:
             self._acknowledged_term = translated.term
+        elif is_pre_vote(translated) and self.calling:
+            self._observer.pre_vote_requested()
         outbox.append((to, translated))
 
     def set_timer(self, seconds: float) -> None:

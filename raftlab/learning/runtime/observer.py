@@ -19,13 +19,13 @@ class Observer:
         self._vote = (raft.current_term, raft.voted_for or "")
         self.leader_id = ""  # the leader of this term, "" while unknown
         self._votes: set[str] = set()  # the servers that voted for this one in its current term
-        self._requests_votes = False  # during the current call
+        self._requests_pre_votes = False  # during the current call
         self._last_entry = raft.log[-1]  # before the current call, like the commit index
         self._commit_index = raft.commit_index
 
-    def vote_requested(self) -> None:
-        """Record that the class has sent a RequestVote."""
-        self._requests_votes = True
+    def pre_vote_requested(self) -> None:
+        """Record that the class has asked for a pre-vote (thesis 9.6)."""
+        self._requests_pre_votes = True
 
     def vote_received(self, sender: str, term: int) -> None:
         """Record a vote from another server."""
@@ -57,7 +57,7 @@ class Observer:
             if self.role is Role.LEADER:
                 self.leader_id = self._me
                 yield events.LeaderElected(term=self.term, leader_id=self._me)
-        if self._requests_votes and self.role in (Role.FOLLOWER, Role.PRE_CANDIDATE) and now[1] == before[1]:
+        if self._requests_pre_votes and now[1] == before[1]:
             yield self._became_pre_candidate()
 
         vote = (raft.current_term, raft.voted_for or "")
@@ -66,7 +66,7 @@ class Observer:
         if vote[1] or vote[0] != self._vote[0]:
             self._vote = vote
 
-        self._requests_votes = False
+        self._requests_pre_votes = False
         self._last_entry = raft.log[-1]
         self._commit_index = raft.commit_index
 
@@ -93,7 +93,6 @@ class Observer:
         return events.BecameFollower(term=term, leader_id=self.leader_id)
 
     def _became_pre_candidate(self) -> events.BecamePreCandidate:
-        """A class has no message for a pre-vote, so it requests votes without starting a term (thesis 9.6)."""
         self.leader_id = ""
         last = self._last_entry
         return events.BecamePreCandidate(term=self.term, last_log_index=last.index, last_log_term=last.term)

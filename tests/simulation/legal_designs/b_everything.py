@@ -79,8 +79,8 @@ class Server:
             self.node.set_timer(self.node.random(0.001, TIMEOUT_MAX - TIMEOUT_MIN))
         elif self.me not in self.members and self.config_index <= self.commit_index:
             self._wait_for_leader()
-        elif self.current_term == 0 or self._quorum([self.me]):
-            self._campaign()  # there is no leader to disturb
+        elif self._quorum([self.me]):
+            self._campaign()  # there is nobody to ask
         else:
             self.role = "follower"
             self.pre_votes = {self.me}

@@ -144,6 +144,7 @@ class MitLab:
         return self._open.enter_context(contextlib.closing(simulation))
 
     def server(self, *terms: int, **state: Any) -> MitSolo:
+        state.pop("has_leader", None)  # a faulty heartbeat handler could delete entries without our noticing
         restarts = self.scenario.name in RESTARTS
         checks_disk = self._lesson == SAVE_LESSON and not restarts
         self.made = solo = MitSolo(self._simulation, self._examiner.dialect(), checks_disk=checks_disk)

@@ -30,12 +30,22 @@ from raftlab.learning.lessons.mit.simulation import (
     StateChanged,
 )
 from raftlab.learning.lessons.mit.wording import DEADLOCK, PERSIST
-from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, ME, MESSAGE_S, REACTION_S, SAVES, Solo, append, show
+from raftlab.learning.lessons.solo import (
+    COPY_S,
+    HEARTBEAT_S,
+    LEADER,
+    ME,
+    MESSAGE_S,
+    REACTION_S,
+    SAVES,
+    Solo,
+    append,
+    show,
+)
 from raftlab.learning.runtime.failure import ExcusedError, ImpossibleCaseError, expect
 from raftlab.texts import Text
 
 SETTLE_S = 0.4  # until a committed entry is on the apply channel, even if the solution polls
-LEADER = "n2"  # the leader that gives the server its first entries, and its snapshots
 
 Request = RequestVote | AppendEntries
 

@@ -6,13 +6,14 @@ from msgspec.structs import replace
 
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from raftlab.learning.lessons import cluster as clusters
-from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
+from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, candidacy, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ELECTION_S, ME, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import ExcusedError, NotApplicableError, RuleBrokenError, expect
 from raftlab.texts import Text
 
 ISOLATED_S = 3.0  # several election timeouts
+RIVAL = RequestVote(TERM, 9, 6)  # its log is more up-to-date than LOG
 
 # Rules that are more specific than their scenario's, with their hints
 RESETS_TIMER = (
@@ -43,7 +44,8 @@ def newer_term(lab: Lab) -> None:
     server = lab.server()
     server.receive("n2", append(NEWER, (0, 0)))
     if server.grants_vote("n2", RequestVote(NEWER, 0, 0)):  # it need not vote once it knows the leader
-        selected = cases(AppendEntries | VoteReply | AppendReply, NEWER)
+        heartbeats = (case for case in cases(AppendEntries, NEWER) if not case.message.prev_log_index)
+        selected = [*heartbeats, *cases(VoteReply | AppendReply, NEWER)]
         check_all(lab, (case for case in selected if case.vote == ME and not case.log), _votes_again)
 
 
@@ -66,7 +68,7 @@ def _follows(server: Solo, case: Case) -> None:
     if isinstance(case.message, RequestVote) and not case.log:
         server.replies(Text("n1 has not voted in term {0} yet", term), vote_granted=True, term=term)
 
-    if case.role == "candidate":
+    if case.role == "candidate" and term > TERM:  # otherwise, n3 has voted for n2
         server.receive("n3", VoteReply(TERM, True))
         problem = "n1 must give up its election, but a late vote makes it the leader."
         expect(not server.wait(REACTION_S, lambda: server.raft.role == "leader"), problem, decided="role", unsafe=True)
@@ -111,7 +113,11 @@ def _keeps_vote(server: Solo, case: Case) -> None:
         server.is_now(because, voted_for=case.vote)
     if isinstance(case.message, RequestVote) and case.message.term == TERM:
         server.replies(because, vote_granted=case.vote == "n2")
-    server.receive("n3", RequestVote(TERM, 9, TERM))
+
+    if case.role == "candidate" and isinstance(case.message, AppendEntries) and case.message.term == TERM:
+        server.receive("n2", candidacy(case.message))  # it arrives late; n3 has voted for n2
+    else:
+        server.receive("n3", RIVAL)
     server.refuses_vote(because)
 
 
@@ -294,9 +300,12 @@ def _isolated_leader_keeps_vote(lab: Lab) -> None:
     if (server.raft.role, server.raft.current_term) != ("follower", TERM):
         return
 
-    votes_again = server.grants_vote("n3", RequestVote(TERM, 9, TERM))
+    votes_again = server.grants_vote("n3", RIVAL)
     problem = "n1 steps down in term {0} and votes for n3, although it has already voted for itself in that term."
     expect(not votes_again, problem, TERM, decided="role", rule=KEEPS_VOTE, unsafe=True)
+
+    problem = "n1 steps down in term {0} and clears voted_for, although it has already voted for itself in that term."
+    expect(server.raft.voted_for, problem, TERM, decided="role", rule=KEEPS_VOTE, unsafe=True)
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3A -----------------------------------------------------------

@@ -51,7 +51,7 @@ def removed_configuration(lab: Lab) -> None:
     _has_peers(server, "the entry that added n4 was overwritten", "n2", "n3")
 
     if hasattr(server.raft, "on_snapshot"):
-        server.install(Entry(5, 2, new.command))
+        server.install(Entry(5, 3, new.command))
     if server.raft.log[0].index:  # otherwise, lesson 6 is missing
         _has_peers(server, "the log contains a configuration that includes n4", "n2", "n3", "n4")
 

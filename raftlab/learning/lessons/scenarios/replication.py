@@ -92,7 +92,7 @@ def follower_commits(lab: Lab) -> None:
     committing = (case._replace(message=replace(case.message, leader_commit=5)) for case in selected)
     check_all(lab, committing, _commits, needs_log=True)
 
-    server = lab.server(1, 1, 1, term=2)
+    server = lab.server(1, 1, 1, term=2, has_leader=True)
     server.receive("n2", append(2, (1, 1), 2, 2, commit=2))
     server.is_now("the leader has committed entry 2", commit_index=2)
 

@@ -24,7 +24,7 @@ def compact(lab: Lab) -> None:
     found = server.raft.log[0].index
     expect(found == 2, "log[0].index is {0}; expected 2, the last entry in the snapshot.", found)
 
-    server.receive("n3", append(3, (3, 2), 3))
+    server.receive("n2", append(3, (3, 2), 3))
     server.replies("entry 3 matches", success=True)
     server.has_log("the leader's entry at index 4 is from term 3", 2, 3)
 
@@ -40,7 +40,7 @@ def install(lab: Lab) -> None:
     short_log = (1, 1)  # the terms of the entries
     conflicting_log = (1, 1, 1, 1, 1, 1)
     for terms, what in ((short_log, "ends before the snapshot"), (conflicting_log, "has a different term at index 5")):
-        server = lab.server(*terms, term=3)
+        server = lab.server(*terms, term=2)
         server.install(Entry(5, 3, server.raft.log[0].command))
         server.has_log(Text("the log {0}", what))
         server.is_now("the snapshot covers only committed entries", commit_index=5)
