@@ -335,6 +335,7 @@ ONE_CHANGE_AT_A_TIME = Rule(
     "One membership change at a time",
     "§6, thesis 4.1 and its erratum",
     "A leader changes the configuration only after the previous change is committed.",
+    "Refuse a change until the previous one and an entry from the current term are committed.",
     failure="a leader began a membership change before the previous one was committed",
 )
 MAJORITIES_OVERLAP = Rule(
@@ -342,6 +343,7 @@ MAJORITIES_OVERLAP = Rule(
     "Majorities overlap",
     "§6, thesis 4.1 and 4.3",
     "Each change affects at most one voter or uses a joint configuration, so majorities overlap.",
+    "Refuse a change that adds or removes more than one server.",
     failure="a membership change allowed two disjoint majorities",
 )
 LATEST_MEMBERSHIP_COUNTS = Rule(
@@ -349,6 +351,7 @@ LATEST_MEMBERSHIP_COUNTS = Rule(
     "Servers use their latest configuration",
     "§6",
     "A server uses the latest configuration in its log, even if it is not committed.",
+    "Count majorities among the members of the latest configuration, as soon as it is in the log.",
     failure="a server did not use the latest configuration in its log",
 )
 

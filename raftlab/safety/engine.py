@@ -9,11 +9,9 @@ import msgspec
 from msgspec.structs import replace
 
 from raft_zmq.core.raft import Raft
-from raft_zmq.errors import InvariantError
-from raftlab import rules
 from raftlab.node_simulator import run as nodes
 from raftlab.safety import figure_2, progress
-from raftlab.safety.scenario import NOT_SAFETY, NotReachedError, Scenario, crashed, name_of, with_details
+from raftlab.safety.scenario import NOT_SAFETY, NotReachedError, Scenario, crashed, guarded, name_of, with_details
 from raftlab.simulator import scripts
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.failure import explain
@@ -21,8 +19,6 @@ from raftlab.simulator.faults import Faults
 from raftlab.simulator.options import Options
 from raftlab.simulator.plan import Plan, draw
 from raftlab.simulator.run import CLIENTS_S, check_linearizable
-from raftlab.simulator.simulation import TooSlowError, UndecidedError
-from raftlab.simulator.violated import violated
 from raftlab.simulator.world import World
 
 NOT_TESTED = "Most combinations of faults, because only a few seeds ran. `raftlab simulate` runs hundreds."
@@ -76,7 +72,7 @@ BARE_MAJORITY_SEEDS = range(4, 10)  # each variant with three servers, twice, an
 
 def scenarios() -> Iterator[Scenario]:
     for scenario in _unguarded():
-        yield Scenario(scenario.name, partial(_guarded, scenario.run))
+        yield Scenario(scenario.name, partial(_run_engine, scenario.run))
 
 
 def _unguarded() -> Iterator[Scenario]:
@@ -96,18 +92,11 @@ def _unguarded() -> Iterator[Scenario]:
         yield Scenario(f"BareMajority{seed}", partial(progress.bare_majority, Raft, options, NOT_SAFETY, seed))
 
 
-def _guarded(run: Callable[[], object]) -> None:
-    """Whatever a simulator finds is a violation. Its checks of efficiency, NOT_SAFETY, are switched off."""
+def _run_engine(run: Callable[[], object]) -> None:
     try:
-        run()
+        guarded(run)
     except (ViolationError, NotReachedError):
         raise
-    except UndecidedError as error:
-        raise NotReachedError(str(error)) from None
-    except InvariantError as error:
-        raise violated(rules.ENGINE_GUARANTEES, str(error)) from None
-    except TooSlowError as error:
-        raise violated(rules.RECOVERS_FROM_FAULTS, f"A wait timed out: {str(error).splitlines()[0]}.") from None
     except Exception as error:  # noqa: BLE001 - the user may have edited the engine
         raise crashed(error) from None
 

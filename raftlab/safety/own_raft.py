@@ -5,38 +5,42 @@ import math
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
-from typing import Any, ClassVar
+from typing import Any
 
 import msgspec
 
 from raft_zmq.core.interface import RaftFactory
 from raftlab import rules
+from raftlab.checker.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES
 from raftlab.learning import Entry
-from raftlab.learning.lessons import attempts, explain, lab
+from raftlab.learning.lessons import advice, attempts, explain, lab
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.scenarios import election, membership, reads, recovery, replication, snapshots
-from raftlab.learning.lessons.solo import Solo, append
+from raftlab.learning.lessons.solo import SAVES, Solo, append
 from raftlab.learning.runtime.bootstrap import factory
-from raftlab.learning.runtime.failure import RuleBrokenError, expect
+from raftlab.learning.runtime.failure import RuleBrokenError, StalledError, expect
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.load import is_program
 from raftlab.learning.runtime.processes import Host
-from raftlab.learning.runtime.program import Program, ProgramError
+from raftlab.learning.runtime.program import ProgramError
 from raftlab.rules import Rule
 from raftlab.safety import figure_2, progress
 from raftlab.safety.scenario import (
+    EXCUSES,
     NOT_SAFETY,
     NotReachedError,
     Scenario,
     StuckError,
     function_at,
+    guarded,
     name_of,
     with_details,
 )
 from raftlab.simulator.checker import ViolationError
+from raftlab.simulator.liveness import COMMIT_S_MAX
 from raftlab.simulator.options import Options
-from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.violated import violated
+from raftlab.texts import said
 
 USUAL_TIMEOUT_S = 0.375  # the scenarios are written for election timeouts of 0.25 to 0.5 s
 TIMEOUT_S_MAX = 60.0
@@ -66,7 +70,7 @@ def snapshot_replaces_a_conflict(fixtures: lab.Lab) -> None:
     server.has_log("the log has a different term at index 5")
 
 
-# The lessons' scenarios for one server, with the rule that an unsafe reaction in each one breaks. The scripts for
+# The lessons' scenarios for one server, with the rule that a wrong reaction in each one breaks. The scripts for
 # Figure 2 cover the cases of the lessons' other tables with far fewer processes.
 SINGLE_SERVER: dict[int, dict[Callable[[lab.Lab], None], Rule]] = {
     1: {election.start_election: rules.ONE_VOTE_PER_TERM, election.count_votes: rules.WON_BY_A_MAJORITY},
@@ -92,15 +96,14 @@ SINGLE_SERVER: dict[int, dict[Callable[[lab.Lab], None], Rule]] = {
         membership.remove_leader: rules.LATEST_MEMBERSHIP_COUNTS,
     },
 }
-
-
-class _Scaled(Program):
-    """A server whose timers all run faster or slower. It has no other clock, so it behaves the same."""
-
-    scale: ClassVar[float]
-
-    def _set_timer(self, seconds: float) -> None:
-        super()._set_timer(seconds * self.scale)
+# The checks in those scenarios that test another rule, by their advice
+CHECKS: dict[tuple[str, str] | None, Rule] = {
+    SAVES: rules.PROMISE_IS_DURABLE,
+    advice.DESCRIBES_LOG: rules.ELECTION_RESTRICTION,
+    advice.PREVIOUS_ENTRY: SENDS_ITS_OWN_ENTRIES,
+    advice.ONLY_REQUESTS: rules.RECOVERS_FROM_FAULTS,
+    advice.ONE_SERVER: rules.MAJORITIES_OVERLAP,
+}
 
 
 class OwnRaft:
@@ -111,7 +114,7 @@ class OwnRaft:
         executable = built(file)
         self._host = Host(executable, is_class=not is_program(executable), scratch=scratch)
         scale = USUAL_TIMEOUT_S / _election_timeout_s(self._host.program)
-        self._program: Any = type("Scaled", (_Scaled, self._host.program), {"scale": scale})
+        self._program: Any = type("Scaled", (self._host.program,), {"timer_scale": scale})
 
         has = {
             READS: hasattr(self._program, "on_read"),
@@ -129,6 +132,10 @@ class OwnRaft:
         return [FEATURES[lesson] for lesson in self._absent]
 
     def scenarios(self) -> Iterator[Scenario]:
+        for scenario in self._unguarded():
+            yield msgspec.structs.replace(scenario, run=partial(guarded, scenario.run))
+
+    def _unguarded(self) -> Iterator[Scenario]:
         """Single servers come first, because they show a cause, and a cluster shows its consequence."""
         for script in figure_2.SCRIPTS:
             yield Scenario(name_of(script), partial(self._simulate, partial(_play, script), is_cluster=False))
@@ -145,14 +152,15 @@ class OwnRaft:
         for lesson, seeds in RANDOM_SEEDS.items():
             for seed in seeds if lesson not in self._absent else ():
                 scenario = next(LESSONS[lesson - 1].scenarios(only=f"Random{seed}"))
-                scenario = msgspec.structs.replace(scenario, brief=True, ignored=NOT_SAFETY)
-                yield Scenario(f"Lesson{lesson}{scenario.name}", partial(self._attempt, lesson, scenario, None))
+                scenario = msgspec.structs.replace(scenario, brief=True, ignored=NOT_SAFETY, agree_s=COMMIT_S_MAX)
+                run = partial(self._attempt, lesson, scenario, rules.RECOVERS_FROM_FAULTS)
+                yield Scenario(f"Lesson{lesson}{scenario.name}", run)
 
         for seed in progress.SEEDS:
-            yield Scenario(f"BareMajority{seed}", partial(self.bare_majority, seed))
+            yield Scenario(f"BareMajority{seed}", partial(self.bare_majority, seed), is_search=True)
 
     def bare_majority(self, seed: int) -> None:
-        options = Options(servers=progress.servers_for(seed))
+        options = progress.options_for(seed, has_snapshots=SNAPSHOTS not in self._absent)
         self._simulate(partial(progress.bare_majority, options=options, ignored=IGNORED, seed=seed), is_cluster=True)
 
     def _changes_members(self) -> bool:
@@ -167,10 +175,7 @@ class OwnRaft:
         except ViolationError as error:
             raise with_details(error, function=self._blame(run, error.rule)) from None
         except (ProgramError, RuleBrokenError) as error:
-            line = error.lines[0] if error.lines else 0
-            raise self._crashed(str(error), line, is_cluster=is_cluster) from None
-        except TooSlowError as error:
-            raise NotReachedError(str(error)) from None
+            raise self._crashed(error, is_cluster=is_cluster) from None
 
     def _blame(self, run: Callable[[RaftFactory], None], rule: Rule) -> str:
         """Run again with tracing, which is slow, to find the function that made the decision."""
@@ -185,31 +190,39 @@ class OwnRaft:
             lines = lines[-2:]  # the handler that on_message called, not the helper that it passed a wrong value to
         return function_at(self._file, lines[0])
 
-    def _attempt(self, lesson: int, scenario: lab.Scenario, rule: Rule | None) -> None:
-        result = explain.attempt(self._program, lesson, scenario)
-        if result.not_applicable:
-            raise NotReachedError(result.not_applicable)
-        failure = result.failure
-        if failure is None:
-            return
+    def _attempt(self, lesson: int, scenario: lab.Scenario, rule: Rule) -> None:
+        """Run a scenario of the lessons. A failure breaks `rule`, unless its check has a rule of its own."""
+        match error := explain.error_of(self._program, lesson, scenario):
+            case None:
+                return
+            case ProgramError():
+                raise self._crashed(error, is_cluster=bool(scenario.seed))
+            case _ if explain.is_inconclusive(error):
+                raise NotReachedError(explain.attempt(self._program, lesson, scenario).not_applicable or str(error))
+            case ViolationError():
+                rule, causes = error.rule, error.violation.usual_causes
+            case StalledError():
+                causes = error.usual_causes
+            case RuleBrokenError() if not isinstance(error, EXCUSES):
+                rule, causes = CHECKS.get(error.rule, rule), error.rule[1:] if error.rule else ()
+            case _:
+                raise error
 
-        if not failure.rule:
-            raise self._crashed(failure.problem, failure.line, is_cluster=not failure.alone)
-        broken = next((each for each in rules.RULES if each.id == failure.invariant), rule if failure.unsafe else None)
-        if broken is None:
-            raise NotReachedError(failure.problem)
-        events = tuple(str(event).strip() for event in failure.events[-EVENTS_MAX:])
-        function = function_at(self._file, failure.line)
-        raise with_details(violated(broken, str(failure.problem)), why=events, function=function)
+        found = with_details(violated(rule, str(said(error))), usual_causes=causes)
+        if failure := explain.attempt(self._program, lesson, scenario).failure:
+            events = tuple(str(event).strip() for event in failure.events[-EVENTS_MAX:])
+            found = with_details(found, why=events, function=function_at(self._file, failure.line))
+        raise found
 
-    def _crashed(self, problem: str, line: int, *, is_cluster: bool) -> Exception:
+    def _crashed(self, error: ProgramError | RuleBrokenError, *, is_cluster: bool) -> Exception:
         """Only a cluster proves that a crash can happen. A script may send what this design's peers never would."""
-        function = function_at(self._file, line)
+        problem = str(error)
+        function = function_at(self._file, error.lines[0] if error.lines else 0)
         if self._host.failures:
             return StuckError(f"{problem} It stopped in {function}." if function else problem)
         if not is_cluster:
             return NotReachedError(problem)
-        return with_details(violated(rules.SAFETY_TESTS, str(problem)), function=function)
+        return with_details(violated(rules.SAFETY_TESTS, problem), function=function)
 
 
 def _play(script: Callable[[figure_2.Stage], None], make_raft: RaftFactory) -> None:

@@ -30,7 +30,7 @@ from raft_zmq.core.stored import Stored
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raftlab import rules
-from raftlab.checker.explaining.usual_causes import STORES_WHAT_WAS_SENT
+from raftlab.checker.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES, STORES_WHAT_WAS_SENT
 from raftlab.rules import Rule
 from raftlab.safety.scenario import NotReachedError
 from raftlab.simulator.disk import seal
@@ -385,7 +385,7 @@ class Peers(World):
         sent = tuple(entry.term for entry in request.entries)
         is_own = request.prev_log_term == _end(log[:after])[0] and sent == log[after : after + len(sent)]
         what = f"n1 sent {_in_words(sent)} after entry {after} (term {request.prev_log_term})"
-        _check(is_own or after > len(log), SENDS_WHAT_MATCHES, f"{what}, but it has {_in_words(log)}.")
+        _check(is_own or after > len(log), SENDS_ITS_OWN_ENTRIES, f"{what}, but it has {_in_words(log)}.")
 
         committed = self.checker.seen.commit_index
         what = f"n1 sent the commit index {request.leader_commit}, but only {committed} entries are committed."

@@ -9,7 +9,7 @@ from raftlab.safety.scenario import with_details
 from raftlab.simulator import network
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.failure import explain
-from raftlab.simulator.liveness import demand_commit
+from raftlab.simulator.liveness import COMMIT_S_MAX, demand_commit
 from raftlab.simulator.network import NORMAL, Conditions
 from raftlab.simulator.options import Options
 from raftlab.simulator.world import World, noop_command
@@ -19,11 +19,15 @@ ROUNDS = 3  # of faults in one seed, each with a commit at its end
 FAULTS = (1, 3)  # the least and the most in a round
 RECOVERY_S_MAX = 1.5
 OUTAGE_S = 1.5  # of a follower
+IDLE_S = 0.5  # several heartbeats
 FAILOVER_S = (0.3, 0.9)  # usually enough for an election
 REPLICATION_S = (0.02, 0.2)
 OLD_LEADER_COMMANDS = (0, 2, 4, 8)  # at a time; a deposed leader's log is often longer than its successor's
 NEW_LEADER_COMMANDS = (0, 1, 1, 2)
 COMMAND_BYTES = (0, 0, 0, 1500)  # a leader may fill its requests by size
+FAR_BEHIND_ENTRIES = 260  # more than the usual limits on a batch or a window, such as 100 or 256
+BURST_COMMANDS = 10
+ENTRY_S_MAX = 0.5  # a leader may search for the match, and then catch up, by only one entry per heartbeat
 ROUGH = Conditions(loss=0.15, duplication=0.2, straggler=0.15, straggler_s=0.5)
 ECHOING = Conditions(loss=0.1, duplication=0.5, straggler=0.3, straggler_s=0.2)
 SLOW = Conditions(delay_s_min=0.1, delay_s_max=0.3)  # longer than the spread of the election timeouts
@@ -32,6 +36,12 @@ SLOW = Conditions(delay_s_min=0.1, delay_s_max=0.3)  # longer than the spread of
 def servers_for(seed: int) -> int:
     """Many sound designs cannot run as a single server, so the smallest cluster has three."""
     return 5 if seed % 4 == 0 else 3
+
+
+def options_for(seed: int, *, has_snapshots: bool) -> Options:
+    """Every third seed takes snapshots. With one after each entry, a log is often empty."""
+    snapshot_entries = (1 if seed % 2 else 4) if has_snapshots and seed % 3 == 0 else 0
+    return Options(servers=servers_for(seed), snapshot_entries=snapshot_entries, snapshot_s=0.005, trailing_entries=0)
 
 
 def healthy_majority(make_raft: RaftFactory, options: Options, ignored: frozenset[str]) -> None:
@@ -56,8 +66,14 @@ def bare_majority(make_raft: RaftFactory, options: Options, ignored: frozenset[s
     """After random faults, connect only a bare majority. A restart would reset the state that is stuck."""
     rng = Random(f"{seed}/bare majority")
     with _started(World(seed, options, make_raft), ignored) as world:
-        for _ in range(ROUNDS):
+        for round_ in range(1, ROUNDS + 1):
             victims = [_inject_fault(world, rng) for _ in range(rng.randint(*FAULTS))]
+            limit_s = COMMIT_S_MAX
+            if round_ == 1 and options.snapshot_entries:
+                victims.append(_restart_idle_leader(world))
+            if round_ == ROUNDS and seed % 8 == 5:  # rarely and last, because a long log slows everything down
+                victims.append(_fall_far_behind(world, rng))
+                limit_s += FAR_BEHIND_ENTRIES * ENTRY_S_MAX
 
             majority = _draw_majority(world, victims[-1], rng)
             world.partition([majority, *([name] for name in world.servers if name not in majority)])
@@ -65,7 +81,7 @@ def bare_majority(make_raft: RaftFactory, options: Options, ignored: frozenset[s
             world.run_for(rng.uniform(0.0, RECOVERY_S_MAX))
 
             world.network.conditions = NORMAL
-            demand_commit(world, majority, "after random faults")
+            demand_commit(world, majority, "after random faults", limit_s)
 
 
 @contextmanager
@@ -144,6 +160,37 @@ def _miss_entries(world: World, victim: str, rng: Random) -> None:
         _propose_to_leaders(world, rng, NEW_LEADER_COMMANDS)
         world.run_for(OUTAGE_S / 3)
     world.restart(victim)
+
+
+def _recover(world: World) -> str:
+    """End all faults, and let all servers learn of a commit. Returns the leader's name."""
+    world.heal()
+    world.network.conditions = NORMAL
+    _commit(world, "after random faults")
+    world.run_for(IDLE_S)
+    return str(world.run(until=world.leader).node_id)
+
+
+def _restart_idle_leader(world: World) -> str:
+    """The next election finds everything committed, so a snapshot can cover each whole log. Returns the victim."""
+    leader = _recover(world)
+    world.crash(leader)
+    world.restart(leader)
+    return leader
+
+
+def _fall_far_behind(world: World, rng: Random) -> str:
+    """A follower misses hundreds of entries. Returns its name."""
+    leader = _recover(world)
+    victim = rng.choice([name for name in world.servers if name != leader])
+
+    world.crash(victim)
+    for _ in range(FAR_BEHIND_ENTRIES // BURST_COMMANDS):
+        if world.leader():
+            world.propose(*(noop_command(f"{rng.random()}") for _ in range(BURST_COMMANDS)))
+        world.run_for(REPLICATION_S[0])
+    world.restart(victim)
+    return victim
 
 
 def _heal(world: World, _victim: str, _rng: Random) -> None:

@@ -24,7 +24,7 @@ from raftlab.simulator.checker import ViolationError
 
 JOBS = 2
 SCENARIO_CPU_S_MAX = 20.0  # a scenario needs about a second
-TESTS_S_MAX = 300.0  # for code that waits instead of computing; all scenarios together need about 5 s
+TESTS_S_MAX = 300.0  # in real time; all scenarios together need about 5 s
 
 
 class _OutOfTimeError(BaseException):
@@ -41,8 +41,8 @@ def run_tests(file: Path | None, only: str = "") -> SafetyTests:
     except (SettingsError, ProgramError) as error:  # a program may be built only for the nodes' platform
         return SafetyTests(code=code, not_tested=[f"{code} in the simulator, because it did not start there: {error}"])
     except multiprocessing.TimeoutError:
-        problem = f"The safety tests did not finish within {TESTS_S_MAX:g} s. Look for code that sleeps or waits."
-        return SafetyTests(code=code, missing=[problem])
+        problem = f"The safety tests did not finish within {TESTS_S_MAX:g} s."
+        return SafetyTests(code=code, missing=[f"{problem} Use an idle machine, or look for slow code."])
 
     outcomes = [outcome for outcome in chain(*zip_longest(*(found for found, _ in shares))) if outcome]
     if not outcomes:
@@ -60,8 +60,10 @@ def _run_share(file: Path | None, only: str, job: int, jobs: int) -> tuple[list[
     """Run one worker's scenarios, until the code gets stuck. Also returns what no scenario tests."""
     with scenarios_for(file) as (scenarios, not_tested):
         chosen = (scenario for scenario in scenarios if only in ("", scenario.name))
-        outcomes = []
+        outcomes: list[Outcome] = []
         for scenario in islice(chosen, job, None, jobs):
+            if scenario.is_search and any(outcome.violation for outcome in outcomes):
+                break
             outcomes.append(outcome_of(scenario))
             if outcomes[-1].missing:
                 break

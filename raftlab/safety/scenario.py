@@ -8,10 +8,12 @@ from pathlib import Path
 
 import msgspec
 
-from raft_zmq.errors import RaftLabError
+from raft_zmq.errors import InvariantError, RaftLabError
 from raftlab import rules
 from raftlab.checker.verdict import Violation
+from raftlab.learning.runtime.failure import NotApplicableError, SlowServerError, TooManyMessagesError
 from raftlab.simulator.checker import ViolationError
+from raftlab.simulator.simulation import TooSlowError, UndecidedError
 from raftlab.simulator.violated import violated
 
 # These rules measure efficiency: a Raft that breaks only them is slow or wasteful, but safe. All other checks count.
@@ -33,11 +35,22 @@ class StuckError(RaftLabError):
     """The code did not return in time. Later scenarios would only wait for it again."""
 
 
+# The errors that prove no bug, so that their scenario is not tested. Every other error fails.
+EXCUSES = (
+    NotReachedError,
+    NotApplicableError,
+    UndecidedError,
+    SlowServerError,  # the script may not fit the design; a cluster shows whether it really stalls
+    TooManyMessagesError,  # an inefficiency
+)
+
+
 class Scenario(msgspec.Struct, frozen=True):
     """`run` returns if the code passes, and otherwise raises ViolationError, NotReachedError or StuckError."""
 
     name: str
     run: Callable[[], object]
+    is_search: bool = False  # one of many random runs, which would only find the consequences of an earlier violation
 
 
 class Outcome(msgspec.Struct, frozen=True):
@@ -47,6 +60,20 @@ class Outcome(msgspec.Struct, frozen=True):
     violation: Violation | None = None
     not_reached: str = ""
     missing: str = ""  # why it could not run
+
+
+def guarded(run: Callable[[], object]) -> None:
+    """Whatever a simulator finds is a violation, unless it is one of the EXCUSES or NOT_SAFETY switches it off."""
+    try:
+        run()
+    except (ViolationError, StuckError):
+        raise
+    except EXCUSES as error:
+        raise NotReachedError(str(error)) from None
+    except InvariantError as error:
+        raise violated(rules.ENGINE_GUARANTEES, str(error)) from None
+    except TooSlowError as error:
+        raise violated(rules.RECOVERS_FROM_FAULTS, f"A wait timed out: {str(error).splitlines()[0]}.") from None
 
 
 def name_of(function: Callable[..., object]) -> str:

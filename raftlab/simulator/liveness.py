@@ -4,9 +4,9 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from raft_zmq.core.interface import Role
-from raft_zmq.core.messages import AppendReply, EntryKind
+from raft_zmq.core.messages import AppendReply, EntryKind, VoteReply
 from raftlab import rules
-from raftlab.checker.explaining.stall import REPEATS_MIN, Elections, Position, explain_stall
+from raftlab.checker.explaining.stall import REPEATS_MIN, Elections, Position, Stall, explain_stall
 from raftlab.checker.verdict import Violation
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.server import Server
@@ -17,27 +17,35 @@ from raftlab.texts import Text
 COMMIT_S_MAX = 30.0  # at least 60 of the usual election timeouts, so that a slow design passes
 RETRY_S = 0.5
 STEP_S = 0.05
+ENDLESS_S = 2.0  # for a backlog of messages from before the demand
+REJECTIONS_MAX = 2_000  # of the same request; a leader that retries at once would send millions until the deadline
 
 
-def demand_commit(world: World, majority: Sequence[str], situation: str) -> None:
+def demand_commit(world: World, majority: Sequence[str], situation: str, limit_s: float = COMMIT_S_MAX) -> None:
     """Send a command to each leader among these servers until it is committed. Raises ViolationError."""
     command = noop_command(f"at {world.now_s}")
     servers = [world.servers[name] for name in majority]
     first_index = world.checker.seen.commit_index + 1
     first_line = len(world.trace)
-    deadline_s = world.now_s + COMMIT_S_MAX
+    began_s = world.now_s
+    rejections = Counter[tuple[str, int]]()
     retry_at_s = 0.0
 
     while not _is_committed(world, command, first_index):
-        if world.now_s > deadline_s:
-            raise _stalled(world, servers, world.trace[first_line:], situation)
+        waited_s = world.now_s - began_s
+        is_endless = waited_s > ENDLESS_S and max(rejections.values(), default=0) > REJECTIONS_MAX
+        if waited_s > limit_s or is_endless:
+            raise _stalled(world, servers, first_line, situation, waited_s)
 
         leaders = [server for server in servers if server.core.status().role is Role.LEADER]
         if leaders and world.now_s >= retry_at_s:
             for leader in leaders:
                 world.propose(command, to=leader.node_id)
             retry_at_s = world.now_s + RETRY_S
+
+        line = len(world.trace)
         world.run_for(STEP_S)
+        rejections += _rejected(world.trace[line:])
 
 
 def _is_committed(world: World, command: bytes, first_index: int) -> bool:
@@ -47,21 +55,30 @@ def _is_committed(world: World, command: bytes, first_index: int) -> bool:
     return any(slot and slot[1:] == (EntryKind.COMMAND, command) for slot in slots)
 
 
-def _stalled(world: World, servers: Sequence[Server], trace: Sequence[Line], situation: str) -> ViolationError:
+def diagnose(world: World, servers: Sequence[Server], first_line: int) -> Stall:
+    """Explain why these servers have made no progress since this line of the trace."""
+    trace = world.trace[first_line:]
     names = [server.node_id for server in servers]
-    stall = explain_stall([_position(server) for server in servers], _elections(trace, names))
+    rejections = max(_rejected(trace).values(), default=0)
+    stall = explain_stall([_position(server) for server in servers], _elections(trace, names), rejections)
+    return stall._replace(evidence=(*_rejections(trace), *stall.evidence))
+
+
+def _stalled(
+    world: World, servers: Sequence[Server], first_line: int, situation: str, waited_s: float
+) -> ViolationError:
+    stall = diagnose(world, servers, first_line)
     what = Text(
         "{0} of {1} servers ({2}) were running and connected {3}, but did not commit a new command within {4} s of "
         "simulated time. {5}",
         len(servers),
         len(world.servers),
-        ", ".join(names),
+        ", ".join(server.node_id for server in servers),
         situation,
-        round(COMMIT_S_MAX),
+        int(waited_s),
         stall.summary,
     )
-    why = (*_rejections(trace), *stall.evidence)
-    found = Violation(ts=utc(world.now_s), what=what, why=why, usual_causes=stall.usual_causes)
+    found = Violation(ts=utc(world.now_s), what=what, why=stall.evidence, usual_causes=stall.usual_causes)
     return ViolationError(rules.MAJORITY_COMMITS, found)
 
 
@@ -81,13 +98,17 @@ def _elections(trace: Sequence[Line], majority: Sequence[str]) -> Elections:
     )
 
 
-def _rejections(trace: Sequence[Line]) -> Iterator[Text]:
-    """Real nodes log no messages, so only the simulator has this evidence."""
+def _rejected(trace: Sequence[Line]) -> Counter[tuple[str, int]]:
+    """The number of rejections, by link and prevLogIndex."""
     replies = ((link, details[0]) for _, link, what, details in trace if what == "sends")
-    rejected = Counter(
+    return Counter(
         (link, reply.prev_log_index) for link, reply in replies if isinstance(reply, AppendReply) and not reply.ok
     )
-    for (link, index), count in rejected.most_common(1):
+
+
+def _rejections(trace: Sequence[Line]) -> Iterator[Text]:
+    """Real nodes log no messages, so only the simulator has this evidence."""
+    for (link, index), count in _rejected(trace).most_common(1):
         follower, _, leader = link.partition(">")
         if count >= REPEATS_MIN:
             yield Text(

@@ -55,7 +55,7 @@ class InSafetyTests(NamedTuple):
 
     rule: rules.Rule
     blames: str | None = None  # as in a lesson
-    says: str = ""  # a regular expression for the problem, the reasons and the first usual cause
+    says: str = ""  # a regular expression for the problem, the reasons and the usual causes
     prefix: str = ""  # of the scenarios that must find it
     is_slow: bool = True
 
@@ -164,6 +164,12 @@ MISTAKES = (
         'if self.role != "leader" or reply.term',
         "if peer not in self.next_index or reply.term",
         InLesson(1, "§5.1", is_unsafe=True),
+    ),
+    Mistake(
+        "ignores the term of a reply",
+        "if message.term > self.current_term:",
+        "if message.term > self.current_term and isinstance(message, RequestVote | AppendEntries):",
+        InSafetyTests(rules.NEWER_TERM_IS_ADOPTED, says="such as requests but not replies"),
     ),
     Mistake("carries its vote over into a new term", "            self.voted_for = None\n", "", InLesson(1, "§5.1")),
     Mistake(
@@ -852,6 +858,12 @@ MISTAKES = (
         InLesson(7, "§6"),
     ),
     Mistake(
+        "adds two servers in one change",
+        "symmetric_difference(new.members)) <= 1",
+        "symmetric_difference(new.members)) <= 2",
+        InSafetyTests(rules.MAJORITIES_OVERLAP, "on_command", "by more than one server", "OneChange", is_slow=False),
+    ),
+    Mistake(
         "accepts only two changes",
         "            len(self.members.symmetric_difference",
         "            sum(isinstance(each.command, Configuration) for each in self.log) <= 3\n"
@@ -965,6 +977,39 @@ MISTAKES = (
         "        if self.pre_votes and reply.term == self.current_term:\n",
         stall(r"Pre-votes keep failing(?!.*never voted).*The candidate does not count a reply"),
         original=generated_designs.source({"PRE_VOTE": "as a follower"}),
+    ),
+    Mistake(
+        "sends nothing to a follower that is far behind",
+        "tuple(self.log[start:])",
+        "tuple(self.log[start:]) if len(self.log) - start < 200 else ()",
+        stall("its entries do not reach.*a follower that is far behind"),
+    ),
+    Mistake(
+        "requests votes with last term 0 after a snapshot",
+        "self.log[-1].index, self.log[-1].term))",
+        "self.log[-1].index, self.log[-1].term if self.log[1:] else 0))",
+        stall("Elections keep failing.*a snapshot covers its whole log"),
+    ),
+    Mistake(
+        "keeps prev_log_term when it retries with earlier entries",
+        "previous.index, previous.term,",
+        "previous.index, self.log[-1].term if self.rejected else previous.term,",
+        InSafetyTests(rules.LOG_MATCHING, says="prevLogTerm is not the term of the entry at prevLogIndex"),
+        InSafetyTests(rules.LOG_MATCHING, "send_entries", "prev_log_term", "TryEarlierEntries", is_slow=False),
+        stall("within 2 s.*rejected the request.*the wrong prevLogTerm"),
+        more=(
+            ("        self.me = me\n", "        self.me = me\n        self.rejected = False\n"),
+            (
+                "reply.match_index < self.next_index[peer] - 1:\n",
+                "reply.match_index:\n            self.rejected = True\n",
+            ),
+        ),
+    ),
+    Mistake(
+        "never commits as a follower",
+        "min(request.leader_commit, last_new_index)",
+        "0",
+        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="stays behind.*AppendEntries, step 5", prefix="Lesson4"),
     ),
     # -- in designs that save or send later than the example
     Mistake(

@@ -105,6 +105,14 @@ def test_learners_without_one_result_are_named(tmp_path):
     assert "Grades.csv: Eva " in output
 
 
+def test_students_who_submitted_but_get_no_grade_are_named(tmp_path):
+    _, without_row = copied(tmp_path, "García Ana,80,83,x,48213\n", MOODLE, "Grade")
+    _, without_points = copied(tmp_path, "garciaana,80,83,x,55\nliben,,83,x,56\n", CANVAS, "Raft")
+
+    assert re.search(r"but not graded in \S+: Ben Li 1 of 3", without_row)
+    assert re.search(r"without points in \S+: liben 1 of 2", without_points)
+
+
 def test_only_numbers_are_points(tmp_path):
     lines, output = copied(tmp_path, "Ana,80 (late),83,x,0042\nBen,7,83,x,li_b\n", BLACKBOARD, "Raft")
     assert [line.rpartition(",")[2] for line in lines[1:]] == ["Needs Grading", "7"]

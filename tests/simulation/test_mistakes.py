@@ -69,7 +69,7 @@ def check_safety_tests(place, file):
     assert found.rule_id == place.rule.id
     assert found.simulated
     assert place.blames in (None, found.function.partition("(")[0])
-    assert re.search(place.says, " ".join([found.what, *found.why, found.usual_causes[0]]))
+    assert re.search(place.says, " ".join([found.what, *found.why, *found.usual_causes]))
 
 
 def check_situation(place, raft, folder, monkeypatch):

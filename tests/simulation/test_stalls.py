@@ -4,6 +4,10 @@ import pytest
 from click.testing import CliRunner
 
 from raftlab.cli import raftlab
+from raftlab.learning.lessons.explain import attempt
+from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.runtime.load import load
+from raftlab.texts import translate
 from tests.simulation.generated_designs import PLAIN, write
 from tests.simulation.mistakes import named
 from tests.simulation.planting import first_violation
@@ -23,3 +27,20 @@ def test_random_run_of_a_lesson_fails_for_a_stall(tmp_path, monkeypatch):
 
     assert graded.exit_code == 1
     assert "connected after random faults, but did not commit a new command" in " ".join(graded.output.split())
+
+
+@pytest.mark.parametrize(
+    ("mistake", "scenario", "english", "spanish"),
+    [
+        ("never commits as a follower", "RPCBytes", "does not advance commitIndex", "no avanza commitIndex"),
+        ("never retries an election", "Random1", "election timer is not restarted", "temporizador"),
+        ("ignores the term of a reply", "MajorityCommits", "including the term of a reply", "de una respuesta"),
+    ],
+)
+def test_lesson_gives_the_advice_of_the_check_that_failed(mistake, scenario, english, spanish, tmp_path):
+    (chosen,) = LESSONS[1].scenarios(only=scenario)
+
+    hint = attempt(load(named(mistake).write(tmp_path)), 2, chosen).failure.hint
+
+    assert english in hint
+    assert spanish in translate(hint, "es")

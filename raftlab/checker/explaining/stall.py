@@ -10,6 +10,7 @@ from typing import NamedTuple
 from raftlab.texts import Text
 
 REPEATS_MIN = 3  # one or two elections are normal after a fault
+REJECTIONS_MIN = 10  # a few are normal while a leader searches for the match
 
 
 class Position(NamedTuple):
@@ -40,14 +41,17 @@ class Stall(NamedTuple):
     usual_causes: tuple[Text, ...]
 
 
-def explain_stall(majority: Sequence[Position], elections: Elections) -> Stall:
+def explain_stall(majority: Sequence[Position], elections: Elections, rejections: int | None = None) -> Stall:
+    """`rejections` counts those of the most rejected request. Real nodes log no messages, so they have no count."""
     leader = max((each for each in majority if each.is_leader), key=lambda each: each.term, default=None)
     positions = tuple(map(_describe, majority))
 
     if elections.won.total() >= REPEATS_MIN:
         return _deposed_leaders(elections, positions)
     if leader and any(_log(each) != _log(leader) for each in majority):
-        return _failed_replication(leader, majority, positions)
+        return _failed_replication(leader, majority, positions, rejections)
+    if leader and min(each.commit_index for each in majority) < leader.commit_index == leader.last_log_index:
+        return _followers_do_not_commit(leader, majority, positions)
     if leader:
         return _no_commit(leader, positions)
     if elections.started.total() >= REPEATS_MIN:
@@ -79,12 +83,30 @@ def _deposed_leaders(elections: Elections, positions: tuple[Text, ...]) -> Stall
     return Stall(summary, (*_candidacies(elections), *positions), (cause,))
 
 
-def _failed_replication(leader: Position, majority: Sequence[Position], positions: tuple[Text, ...]) -> Stall:
+def _failed_replication(
+    leader: Position, majority: Sequence[Position], positions: tuple[Text, ...], rejections: int | None
+) -> Stall:
     followers = ", ".join(each.node for each in majority if _log(each) != _log(leader))
     summary = Text("{0} leads term {1}, but its entries do not reach {2}.", leader.node, leader.term, followers)
-    causes = (
+    after_rejections = (
         Text("After a rejection, or a late or duplicated reply, nextIndex does not move to an entry that matches."),
+        Text("The leader sends the wrong prevLogTerm, or the follower rejects a request that matches."),
+    )
+    in_silence = (
         Text("The leader does not send a lost request again, or keeps its progress from an earlier term."),
+        Text("The leader sends no entries, or no snapshot, to a follower that is far behind."),
+    )
+    if rejections is None:
+        return Stall(summary, positions, (*after_rejections, *in_silence))
+    return Stall(summary, positions, after_rejections if rejections >= REJECTIONS_MIN else in_silence)
+
+
+def _followers_do_not_commit(leader: Position, majority: Sequence[Position], positions: tuple[Text, ...]) -> Stall:
+    followers = ", ".join(each.node for each in majority if each.commit_index < leader.commit_index)
+    summary = Text("{0} has committed its whole log, but the commit index of {1} stays behind.", leader.node, followers)
+    causes = (
+        Text("The follower does not advance commitIndex to leaderCommit (AppendEntries, step 5)."),
+        Text("The leader does not send its commitIndex with every heartbeat."),
     )
     return Stall(summary, positions, causes)
 
@@ -102,6 +124,7 @@ def _failed_elections(majority: Sequence[Position], elections: Elections, positi
     summary = Text("Elections keep failing: {0} were started.", elections.started.total())
     causes = (
         Text("The voter refuses a log that is at least as up to date as its own, or keeps its vote in a new term."),
+        Text("The candidate misstates its last entry, for example when a snapshot covers its whole log."),
         Text("The only server that can win does not start an election, or its timeout is not random."),
         Text("The candidate needs more than a majority, or loses count of its votes."),
     )

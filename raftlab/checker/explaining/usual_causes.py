@@ -20,6 +20,7 @@ class Causes(NamedTuple):
 
 # Narrower cases of a rule, for a script that can tell the cause
 STORES_WHAT_WAS_SENT = replace(rules.LOG_MATCHING, hint="Store each entry as it arrives, with its own term.")
+SENDS_ITS_OWN_ENTRIES = replace(rules.LOG_MATCHING, decided="sent", failure="a leader's request misstated its log")
 COMMITS_WHAT_ALL_HAVE = replace(rules.MAJORITY_COMMITS, hint="Check the commit rule for leaders.")
 
 _VOTE = (
@@ -36,6 +37,7 @@ USUAL_CAUSES: dict[Rule, Causes] = {
         in_simulator=(
             "The term, the vote or the log is saved after the message is sent, or not at all.",
             "The state is saved only when the term changes, so a vote in a known term is lost in a crash.",
+            "An entry that replaces a deleted one counts as saved, because its index was saved before.",
         )
     ),
     rules.STATE_SURVIVES_RESTARTS: Causes(
@@ -63,6 +65,7 @@ USUAL_CAUSES: dict[Rule, Causes] = {
         in_simulator=(
             "The voter compares the lengths of the logs before their last terms, or only one of the two.",
             "The candidate sends its current term instead of the term of its last entry.",
+            "The voter loses the term of its last entry when a snapshot covers its whole log.",
         )
     ),
     rules.WON_BY_A_MAJORITY: Causes(
@@ -114,6 +117,9 @@ USUAL_CAUSES: dict[Rule, Causes] = {
     ),
     STORES_WHAT_WAS_SENT: Causes(
         in_simulator=("The follower gives an entry the term of the request, instead of the entry's own term.",)
+    ),
+    SENDS_ITS_OWN_ENTRIES: Causes(
+        in_simulator=("prevLogTerm is not the term of the entry at prevLogIndex, or the entries start elsewhere.",)
     ),
     COMMITS_WHAT_ALL_HAVE: Causes(
         in_simulator=(

@@ -31,7 +31,8 @@ def fill(marks: Path, grades: Path, column: str, feedback: str = "") -> tuple[Pa
 
     `feedback` names the feedback column, in case the LMS's own column is not recognized.
     """
-    rows = [row for row in MarkTable(marks, mark_table.columns(ALL_LESSONS), calculated=True).rows if row[POINTS]]
+    submitted = MarkTable(marks, mark_table.columns(ALL_LESSONS), calculated=True).rows
+    rows = [row for row in submitted if row[POINTS]]
     if not rows or not grades.exists():
         raise SettingsError(f"{grades if rows else marks} does not exist or is empty. Check the file name.")
     sheet = Worksheet(grades, column, feedback, [row[NAME] for row in rows])
@@ -55,6 +56,15 @@ def fill(marks: Path, grades: Path, column: str, feedback: str = "") -> tuple[Pa
             count += 1
     if missing := [row[NAME] for row in rows if not any(row in found for _, found in students)]:
         remarks.append(f"Not in {grades}: {', '.join(missing)}")
+    if ungraded := [row[NAME] for row in submitted if row[NAME] and not row[POINTS]]:
+        remarks.append(f"Submitted, but without points in {marks}: {', '.join(ungraded)}")
+    absent = [
+        sheet.name_of(person, cell)
+        for person, (cell, found) in zip(sheet.people, students, strict=True)
+        if cell and not found and sheet.has_submitted(person)
+    ]
+    if absent:
+        remarks.append(f"Submitted according to {grades}, but not graded in {marks}: {', '.join(absent)}")
     remarks.append(f"{count} of {sum(bool(cell) for cell, _ in students)} students in {grades} received a grade.")
     if any(row[FEEDBACK] for row in rows):
         remarks.append(

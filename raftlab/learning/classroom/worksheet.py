@@ -13,6 +13,9 @@ FEEDBACK = re.compile(r"feedback comments|comentarios de retroalimentación|feed
 MOODLE_MAXIMUM = re.compile(r"maximum grade|calificación máxima")
 MOODLE_PARTICIPANT = re.compile(r"\D+ \d+")
 BLACKBOARD_MAXIMUM = re.compile(r"\[[^\]\d]*:[^\]\d]*([\d.,]+)[^\]]*\]")  # Raft [Total Pts: 83 Score] |12345
+# The status of a submission in Moodle and Blackboard. Canvas exports none.
+SUBMITTED = re.compile(r"submitted|enviado para calificar|needs grading|necesita calificación")
+FULL_NAME = re.compile(r"full name|nombre completo")
 CANVAS_MAXIMUM = "points possible"
 
 
@@ -40,6 +43,14 @@ class Worksheet:
         titles = self._titles if isinstance(self._sheet, ExcelSheet) else []
         write(filled, self._sheet.encode([*titles, self.header, *self.people]))
         return filled
+
+    def has_submitted(self, person: Sequence[str]) -> bool:
+        return any(SUBMITTED.match(plain(cell)) for cell in person)
+
+    def name_of(self, person: Sequence[str], identifier: str) -> str:
+        """Moodle's identifier means nothing to a teacher."""
+        names = (cell for title, cell in zip(self.header, person, strict=True) if FULL_NAME.fullmatch(plain(title)))
+        return next(names, "") or identifier
 
     def _place(self, column: str) -> int:
         found = _places(self.header, column)

@@ -11,7 +11,9 @@ from raft_zmq.core.membership import Member
 from raft_zmq.core.messages import EntryKind
 from raft_zmq.core.raft import Raft
 from raftlab.checker.facts import Fault
-from raftlab.learning.runtime.failure import TooManyMessagesError, expect
+from raftlab.learning.lessons import advice
+from raftlab.learning.runtime.failure import RuleBrokenError, StalledError, TooManyMessagesError, expect
+from raftlab.simulator.liveness import diagnose
 from raftlab.simulator.network import Conditions, one_way, split
 from raftlab.simulator.run import check_linearizable, final_reads
 from raftlab.simulator.server import Server
@@ -96,6 +98,7 @@ class Cluster(BaseCluster):
         self.world.checker.counts_votes_at_once = False  # a class may handle its messages with the next tick
         self.rng = self.world.rng
         self.asks_only_leaders = False  # otherwise, clients can send commands to any server
+        self.agree_s = AGREE_S
         self._commands = 0
         self._second = 0
         self._sent = 0
@@ -169,15 +172,28 @@ class Cluster(BaseCluster):
 
     def leader(self) -> str:
         """Wait until a majority follows one connected leader. Returns its name."""
+        first_line = len(self.world.trace)
         deadline_s = self.world.now_s + LEADER_S
-        problem = "{0} of {1} servers are connected but did not elect a leader within {2} s."
+        template = "{0} of {1} servers are connected but did not elect a leader within {2} s."
         while True:
-            expect(self.world.now_s < deadline_s, problem, len(self._up()), len(self.names), LEADER_S)
+            if self.world.now_s >= deadline_s:
+                problem = Text(template, len(self._up()), len(self.names), LEADER_S)
+                if self.leaders():  # the others have left its term
+                    raise RuleBrokenError(problem, rule=advice.NEWER_TERM)
+                raise self._stalled(problem, first_line)
+
             terms = [server.core.status().term for server in self._up()]
             for leader in self.leaders():  # at most one: the world checks it
                 if 2 * terms.count(leader.core.status().term) > len(self.names):
                     return leader.node_id
             self.wait(0.01)
+
+    def _stalled(self, problem: str, first_line: int) -> StalledError:
+        """Say what has kept repeating since this line of the trace, and add the evidence to the events."""
+        stall = diagnose(self.world, self._up(), first_line)
+        for evidence in stall.evidence:
+            self.note(evidence)
+        return StalledError(Text("{0} {1}", problem, stall.summary), stall.usual_causes)
 
     def _up(self) -> list[Server]:
         return [self.world.servers[name] for name in sorted(self.connected) if self.world.servers[name].up]
@@ -219,13 +235,15 @@ class Cluster(BaseCluster):
     def one(self, servers: int, command: bytes | None = None) -> int:
         command = command or self.command()
         missing = self._missing()
-        deadline_s = self.world.now_s + AGREE_S
+        first_line = len(self.world.trace)
+        deadline_s = self.world.now_s + self.agree_s
         problem = "The {0} connected servers did not all apply a command within {1} s."
         while True:
-            expect(self.world.now_s < deadline_s, problem, servers, AGREE_S)
+            if self.world.now_s >= deadline_s:
+                raise self._stalled(Text(problem, servers, self.agree_s), first_line)
             if self._missing() < missing:  # a leader may send one entry with each heartbeat
                 missing = self._missing()
-                deadline_s = self.world.now_s + AGREE_S
+                deadline_s = self.world.now_s + self.agree_s
 
             index = self._start_at_leader(command)
             if not index:
@@ -252,11 +270,12 @@ class Cluster(BaseCluster):
 
     def copied(self) -> None:
         """Wait until all connected servers have caught up, without proposing another command."""
-        deadline_s = self.world.now_s + AGREE_S
+        first_line = len(self.world.trace)
+        deadline_s = self.world.now_s + self.agree_s
+        problem = "A follower did not receive the latest entries within {0} s."
         while self._missing():
-            expect(
-                self.world.now_s < deadline_s, "A follower did not receive the latest entries within {0} s.", AGREE_S
-            )
+            if self.world.now_s >= deadline_s:
+                raise self._stalled(Text(problem, self.agree_s), first_line)
             self.wait(0.01)
 
     def wait_applied(self, name: str) -> None:
@@ -302,14 +321,14 @@ class Cluster(BaseCluster):
     def change(self, *names: str) -> None:
         """Add or remove one member, and wait until the change is committed."""
         self.note(Text("change the membership to {0}", ", ".join(names)))
-        deadline_s = self.world.now_s + AGREE_S
+        deadline_s = self.world.now_s + self.agree_s
         while True:
             if leader := self.world.leader():
                 if self.members() != list(names):
                     self.propose_members(*names)
                 elif self.world.checker.seen.commit_index >= leader.core.log.last_index:
                     return  # without a no-op, a new leader does not know yet what its predecessor has committed
-            expect(self.world.now_s < deadline_s, "The change was not committed within 10 s.")
+            expect(self.world.now_s < deadline_s, "The change was not committed within {0} s.", self.agree_s)
             self.wait(0.05)
 
     # -- budgets -------------------------------------------------------------------------------------------------------

@@ -9,7 +9,7 @@ import msgspec
 
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.verdict import Violation
-from raftlab.learning.lessons import run_page
+from raftlab.learning.lessons import advice, run_page
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab, Scenario
 from raftlab.learning.lessons.service_cluster import Services
@@ -20,6 +20,7 @@ from raftlab.learning.runtime.failure import (
     NotApplicableError,
     NotRunError,
     RuleBrokenError,
+    StalledError,
     TooManyMessagesError,
     UnreadableError,
 )
@@ -75,7 +76,12 @@ def scenario_of(function: Callable[[Lab], None]) -> Scenario:
 
 def fails(new_raft: NewRaft, lesson: int, scenario: Scenario) -> bool:
     """Run the scenario once, without an explanation."""
-    return _run(scenario, Lab(as_program(new_raft), lesson, scenario)) is not None
+    return error_of(new_raft, lesson, scenario) is not None
+
+
+def error_of(new_raft: NewRaft, lesson: int, scenario: Scenario) -> Exception | None:
+    """Run the scenario once, and return the error that ended it."""
+    return _run(scenario, Lab(as_program(new_raft), lesson, scenario))
 
 
 def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | None = None) -> Result:
@@ -172,6 +178,8 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
         failure.events = made.events[-EVENTS_MAX:]
 
     match error:
+        case StalledError():
+            failure.hint = advice.as_hint(error.usual_causes)
         case RuleBrokenError():
             failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
             failure.unsafe = error.unsafe
@@ -186,7 +194,8 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
         case ViolationError() if isinstance(made, Cluster):
             failure.invariant = error.rule.id
             failure.rule = error.rule.text
-            failure.hint = error.rule.hint or scenario.hint
+            causes = error.violation.usual_causes
+            failure.hint = advice.as_hint(causes) if causes else error.rule.hint
         case TooManyMessagesError():
             lines = _blame_busiest_sender(failure, lab)
         case ProgramError():

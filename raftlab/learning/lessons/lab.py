@@ -11,7 +11,7 @@ from raft_zmq.core.interface import RaftCore, Uniform
 from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
 from raftlab.learning import Message, Node
-from raftlab.learning.lessons.cluster import Cluster
+from raftlab.learning.lessons.cluster import AGREE_S, Cluster
 from raftlab.learning.lessons.disguise import Disguise
 from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import REACTION_S, TIMER_S, Solo
@@ -43,6 +43,7 @@ class Scenario(msgspec.Struct, frozen=True):
     helped: frozenset[int] = frozenset()  # earlier failed lessons that the node compensates for
     brief: bool = False  # skip tracing and the report when a cluster fails
     ignored: frozenset[str] = frozenset()  # IDs of rules that another lesson grades
+    agree_s: float = AGREE_S  # simulated time in which a cluster must make progress
 
 
 class Follower(Program):
@@ -74,7 +75,7 @@ class Forgiving(Program):
     milliseconds: ClassVar[list[float]]  # the values that were treated as milliseconds
 
     def _set_timer(self, seconds: float) -> None:
-        if seconds > TIMER_S_MAX:
+        if seconds * self.timer_scale > TIMER_S_MAX:
             self.milliseconds.append(seconds)
             seconds /= 1000
         super()._set_timer(seconds)
@@ -154,6 +155,7 @@ class Lab:
         self.program.record.time = lambda: f"{cluster.world.now_s if cluster else 0.0:6.2f} s  "
         cluster = Cluster(servers, scenario.seed, start, **options)
         cluster.world.checker.ignored = scenario.ignored | REWRITES
+        cluster.agree_s = scenario.agree_s
         cluster.asks_only_leaders = COMMAND_LESSON in scenario.helped
         self.made.append(cluster)
         return cluster

@@ -17,10 +17,11 @@ from raftlab.learning import (
     RequestVote,
     VoteReply,
 )
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import MESSAGES_PER_S_MAX, too_many_messages
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.adapter import NewRaft
-from raftlab.learning.runtime.failure import RuleBrokenError, expect
+from raftlab.learning.runtime.failure import RuleBrokenError, SlowServerError, expect, expect_progress
 from raftlab.rules import PROMISE_IS_DURABLE
 from raftlab.simulator.invariants import is_pre_vote
 from raftlab.texts import Text
@@ -210,7 +211,8 @@ class Solo:
         if 0 <= position < len(log):
             problem = "n1 sends prev_log_term={0} to {1}, but its entry {2} is from term {3}."
             term = log[position].term
-            expect(term == request.prev_log_term, problem, request.prev_log_term, to, index, term, decided="sent")
+            sent = request.prev_log_term
+            expect(term == sent, problem, sent, to, index, term, decided="sent", rule=advice.PREVIOUS_ENTRY)
 
     def _check_saved(self, to: str, message: Message) -> None:
         check = partial(expect, decided="sent", rule=SAVES, unsafe=True)
@@ -257,6 +259,7 @@ class Solo:
                 "n1 replies to a {0}. Replying to a reply causes an infinite loop of messages.",
                 type(message).__name__,
                 decided="sent",
+                rule=advice.ONLY_REQUESTS,
             )
 
     def command(self, command: bytes | Configuration = b"x") -> bool:
@@ -365,7 +368,7 @@ class Solo:
             last = self.raft.log[-1]
             return terms[last.index :] == [last.term]
 
-        expect(self.wait(COPY_S, has_last_entry), otherwise, decided="sent")
+        expect_progress(self.wait(COPY_S, has_last_entry), otherwise, decided="sent")
 
     def elect(self) -> None:
         """Make the server leader, with votes from all peers."""
@@ -373,7 +376,8 @@ class Solo:
         for peer in self.raft.peers:
             if self.raft.role != "leader":
                 self.receive(peer, VoteReply(self.raft.current_term, True))
-        self.is_now("all servers have voted for n1", role="leader")
+        with advice.checking(advice.WINS_ELECTION):
+            self.is_now("all servers have voted for n1", role="leader")
 
     def lead(self, *peers: str) -> "Solo":
         """Make the server a leader that has committed an entry from its own term."""
@@ -423,7 +427,7 @@ class Solo:
         """The latest such message, waiting briefly for one if necessary."""
         self.wait(self._reaction_s(), lambda: self.messages(to, kind))
         found = self.messages(to, kind)
-        expect(found, "n1 does not send {0} to {1}.", kind.__name__, to)
+        expect_progress(found, "n1 does not send {0} to {1}.", kind.__name__, to)
         return found[-1]
 
     def replies(self, because: str, **fields: object) -> None:
@@ -431,13 +435,14 @@ class Solo:
         self.wait(REACTION_S, lambda: self.messages(self._sender, VoteReply | AppendReply))
         replies = self.messages(self._sender, VoteReply | AppendReply)
         problem = "n1 does not call node.send to reply to the {0} from {1}."
-        expect(replies, problem, self._received, self._sender, rule=REPLIES)
+        expect_progress(replies, problem, self._received, self._sender, rule=REPLIES)
 
         for name, expected in fields.items():
             found = getattr(replies[-1], name)
             problem = "n1 replies {0}={1}; expected {2}, because {3}."
             unsafe = _is_unsafe(name, found, expected)
-            expect(found == expected, problem, name, found, expected, because, decided="sent", unsafe=unsafe)
+            if found != expected:
+                raise _error(Text(problem, name, found, expected, because), "sent", unsafe=unsafe)
 
     def refuses_vote(self, because: str) -> None:
         """Check that the vote is not granted. Only lesson 1 deducts a point for a missing reply."""
@@ -450,18 +455,27 @@ class Solo:
             found = getattr(self.raft, name)
             if found != expected:
                 problem = Text("{0} is {1}; expected {2}, because {3}.", name, repr(found), repr(expected), because)
-                self.becomes(partial(self._has, attributes), problem, name, _is_unsafe(name, found, expected))
+                unsafe = _is_unsafe(name, found, expected)
+                self.becomes(partial(self._has, attributes), problem, name, unsafe, may_lag=True)
 
     def _has(self, attributes: Mapping[str, object]) -> bool:
         return all(getattr(self.raft, name) == expected for name, expected in attributes.items())
 
-    def becomes(self, condition: Callable[[], object], otherwise: str, decided: str = "", unsafe: bool = False) -> None:
+    def becomes(
+        self,
+        condition: Callable[[], object],
+        otherwise: str,
+        decided: str = "",
+        unsafe: bool = False,
+        *,
+        may_lag: bool = False,
+    ) -> None:
         """Check that the condition holds after a short delay. A failure reports the events before that delay."""
         if self._lines(decided) == self._correct_lines.get(decided) and not self.has_counted:
             decided = ""  # a line is missing in the method that handled the event
 
         before = (list(self.events), self.method)
-        error = RuleBrokenError(otherwise, decided, unsafe=unsafe)
+        error = _error(otherwise, decided, unsafe=unsafe, may_lag=may_lag)
         error.lines = self._lines(decided)
         if not self.wait(self._reaction_s(), condition):
             self.events, self.method = before
@@ -495,7 +509,15 @@ class Solo:
             because = Text("n1's last entry has {0} {1}", name.removeprefix("last_log_"), expected)
             because = because if last.index else Text("n1's log is empty")
             problem = "n1 sends {0}={1}; expected {2}, because {3}."
-            expect(found == expected, problem, name, found, expected, because, decided="sent")
+            expect(
+                found == expected, problem, name, found, expected, because, decided="sent", rule=advice.DESCRIBES_LOG
+            )
+
+
+def _error(problem: str, decided: str, *, unsafe: bool, may_lag: bool = True) -> RuleBrokenError:
+    """A server that has granted, acknowledged or committed too little may only be cautious."""
+    kind = SlowServerError if may_lag and not unsafe else RuleBrokenError
+    return kind(problem, decided, unsafe=unsafe)
 
 
 def _is_unsafe(name: str, found: Any, expected: Any) -> bool:

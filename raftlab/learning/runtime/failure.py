@@ -24,6 +24,18 @@ class RuleBrokenError(RaftLabError):
         self.handler: Sequence[tuple[str, int]] = ()  # the same for an MIT solution, with their files
 
 
+class SlowServerError(RuleBrokenError):
+    """A single server did not do its part when its script expected it. Another design may do it later, or otherwise."""
+
+
+class StalledError(RuleBrokenError):
+    """A running, connected majority did not make progress. `usual_causes` follow from the state that it is stuck in."""
+
+    def __init__(self, sentence: str, usual_causes: Sequence[str]) -> None:
+        super().__init__(sentence)
+        self.usual_causes = tuple(usual_causes)
+
+
 class NotApplicableError(RaftLabError):
     """The scenario does not apply to this kind of program, and does not count for or against it."""
 
@@ -63,6 +75,14 @@ def expect(
     """Raise RuleBrokenError with this message template and its arguments unless the condition is true."""
     if not condition:
         raise RuleBrokenError(Text(otherwise, *parts) if parts else otherwise, decided, rule, unsafe=unsafe)
+
+
+def expect_progress(
+    condition: object, otherwise: str, *parts: object, decided: str = "", rule: tuple[str, str] | None = None
+) -> None:
+    """Like `expect`, for what a single server must get done. It costs a point, but is not proof of a bug."""
+    if not condition:
+        raise SlowServerError(Text(otherwise, *parts) if parts else otherwise, decided, rule)
 
 
 class EndlessLoopError(BaseException):

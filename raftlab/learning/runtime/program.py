@@ -171,6 +171,7 @@ class Program(Remote):
     """The proxy for a Raft. Implements `LearnerRaft`."""
 
     response = Response
+    timer_scale = 1.0  # a server has no other clock, so it behaves the same if all its timers run faster or slower
     _node: Node
 
     def __init__(
@@ -263,7 +264,7 @@ class Program(Remote):
         self._node.send(action.to, action.message)
 
     def _set_timer(self, seconds: float) -> None:
-        self._node.set_timer(seconds)
+        self._node.set_timer(seconds * self.timer_scale)
 
     def _count(self, action: Send, event: str, received: object) -> None:
         """Attribute a message to the event that caused it. Replies count half, because every request needs one."""

@@ -30,6 +30,7 @@ ROOT = Path(raftlab.__file__).parent
 PAGE_TEXT = re.compile(r'^  \w+:\s*\n?\s*("(?:[^"\\]|\\.)*"),$', re.MULTILINE)
 SPEAKING = (
     *(
+        "learning/lessons/advice",
         "learning/lessons/cluster",
         "learning/lessons/solo",
         "learning/lessons/random_faults",
@@ -38,7 +39,7 @@ SPEAKING = (
     ),
     *("learning/runtime/guest", "learning/lessons/service_cluster", "simulator/invariants"),
 )
-SAYS = {"expect": 1, "RuleBrokenError": 0}  # the place of the sentence among the arguments
+SAYS = {"expect": 1, "expect_progress": 1, "RuleBrokenError": 0}  # the place of the sentence among the arguments
 TRANSLATIONS = {name: texts.translations(name) for name in LANGUAGES if name != "en"}
 
 

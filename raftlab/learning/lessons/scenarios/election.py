@@ -9,7 +9,7 @@ from raftlab.learning.lessons import cluster as clusters
 from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, candidacy, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ELECTION_S, ME, REACTION_S, Solo, append
-from raftlab.learning.runtime.failure import ExcusedError, NotApplicableError, RuleBrokenError, expect
+from raftlab.learning.runtime.failure import ExcusedError, NotApplicableError, RuleBrokenError, expect, expect_progress
 from raftlab.texts import Text
 
 ISOLATED_S = 3.0  # several election timeouts
@@ -201,16 +201,16 @@ def start_election(lab: Lab) -> None:
         (6, "n1 does not start a second election within {0} s. Call node.set_timer in each election."),
     ):
         server.time_out()
-        expect(server.raft.current_term >= term, problem, ELECTION_S, decided="timer")
+        expect_progress(server.raft.current_term >= term, problem, ELECTION_S, decided="timer")
         server.is_now("the election timeout has expired", role="candidate", current_term=term, voted_for="n1")
         for peer in ("n2", "n3"):
             request = server.message(peer, RequestVote)
             other_term = "n1 requests a vote from {0} in term {1}; expected term {2}."
-            expect(request.term == term, other_term, peer, request.term, term)
+            expect_progress(request.term == term, other_term, peer, request.term, term)
             server.describes_log(request)
 
     wrong_unit = "n1 sets its timer to {0} s. node.set_timer takes seconds, not milliseconds."
-    expect(not lab.milliseconds, wrong_unit, f"{max(lab.milliseconds, default=0):.0f}", decided="timer")
+    expect_progress(not lab.milliseconds, wrong_unit, f"{max(lab.milliseconds, default=0):.0f}", decided="timer")
 
 
 def count_votes(lab: Lab) -> None:

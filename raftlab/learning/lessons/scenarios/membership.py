@@ -1,9 +1,10 @@
 """Lesson 7: membership changes, one server at a time (§6; Ongaro's thesis, chapter 4)."""
 
 from raftlab.learning import AppendEntries, Configuration, Entry
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import Solo, append
-from raftlab.learning.runtime.failure import expect
+from raftlab.learning.runtime.failure import expect, expect_progress
 from raftlab.texts import Text
 
 
@@ -25,7 +26,7 @@ def latest_configuration(lab: Lab) -> None:
     """
     server = lab.server().lead()
     before = server.raft.commit_index
-    expect(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
+    expect_progress(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
     _has_peers(server, "n4 is now a member", "n2", "n3", "n4")
 
     index = server.raft.log[-1].index
@@ -62,8 +63,9 @@ def one_change_at_a_time(lab: Lab) -> None:
     Hint: Until then, return False from on_command. Otherwise, two disjoint majorities could form.
     """
     server = lab.server().lead()
-    expect(not server.command(_configuration(1, 2, 3, 4, 5)), "n1 accepts a change that adds two servers at once.")
-    expect(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
+    problem = "n1 accepts a change that adds two servers at once."
+    expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem, rule=advice.ONE_SERVER)
+    expect_progress(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
     problem = "n1 accepts a second change before the first is committed."
     expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem, unsafe=True)
 
@@ -92,9 +94,9 @@ def remove_leader(lab: Lab) -> None:
     server.is_now("n2 and n3 have the entry", commit_index=index)
 
     problem = "n1 is still the leader even though its removal is committed."
-    server.becomes(lambda: server.raft.role == "follower", problem, "role")
+    server.becomes(lambda: server.raft.role == "follower", problem, "role", may_lag=True)
     server.time_out()
-    expect(server.raft.role == "follower", "n1 starts an election even though its removal is committed.")
+    expect_progress(server.raft.role == "follower", "n1 starts an election even though its removal is committed.")
 
 
 def returning_server(lab: Lab) -> None:

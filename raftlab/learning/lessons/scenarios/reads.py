@@ -5,9 +5,10 @@ import msgspec
 from raft_zmq.wire.client_messages import Done, Response
 from raft_zmq.wire.commands import Get
 from raftlab.learning import AppendEntries, AppendReply
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import COPY_S, Solo
-from raftlab.learning.runtime.failure import expect
+from raftlab.learning.runtime.failure import expect, expect_progress
 from raftlab.texts import Text
 
 QUERY = msgspec.msgpack.encode(Get(b"k"))
@@ -34,7 +35,7 @@ def confirm_leadership(lab: Lab) -> None:
     server.follow("n2", "n3")
     server.wait(COPY_S, lambda: server.completed_reads)
     problem = "n1 does not serve the read even though n2 and n3 have replied and confirmed its leadership."
-    expect(server.completed_reads == [1], problem)
+    expect_progress(server.completed_reads == [1], problem)
 
 
 def reply_before_the_read(lab: Lab) -> None:
@@ -54,7 +55,8 @@ def reply_before_the_read(lab: Lab) -> None:
     expect(not server.completed_reads, problem, decided="response", unsafe=True)
 
     server.receive("n3", AppendEntries(5, 0, 0, (), 0, round=8))
-    server.replies("a reply must echo the round of its request", round=8)
+    with advice.checking(advice.ECHOES_ROUND):
+        server.replies("a reply must echo the round of its request", round=8)
 
 
 def first_commit_of_the_term(lab: Lab) -> None:
@@ -71,7 +73,7 @@ def first_commit_of_the_term(lab: Lab) -> None:
     problem = (
         "n2 and n3 have caught up, but n1 does not serve the read. It must not depend on a client sending a command."
     )
-    expect(server.completed_reads, problem)
+    expect_progress(server.completed_reads, problem)
 
     commit_index = server.commit_index_of_read
     problem = "n1 serves the read before it knows that entries 1 and 2 are committed: its commit_index is {0}."

@@ -3,11 +3,12 @@
 from msgspec.structs import replace
 
 from raftlab.learning import AppendEntries, AppendReply, RequestVote, VoteReply
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
 from raftlab.learning.lessons.figure_2 import NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import CALL_FAILS_S, COPY_S, HEARTBEAT_S, Follower, Solo, append
-from raftlab.learning.runtime.failure import NotApplicableError, TooManyMessagesError, expect
+from raftlab.learning.runtime.failure import NotApplicableError, TooManyMessagesError, expect, expect_progress
 from raftlab.texts import Text
 
 AGREEMENT_CALLS_MAX = 200  # for ten entries
@@ -163,17 +164,17 @@ def append_command(lab: Lab) -> None:
     Hint: next_index starts at the leader's last index + 1. prev_log_index is next_index - 1.
     """
     server = lab.server(1, 1, term=1)
-    expect(not server.command(), "n1 is a follower, but on_command did not return False.")
+    expect(not server.command(), "n1 is a follower, but on_command did not return False.", rule=advice.ONLY_LEADERS)
 
     server.elect()
     Solo.ends_with_log(server, "a leader never deletes its entries", [1, 1], [1, 1, 2])
 
     last = server.raft.log[-1]
     server.follow("n2", "n3", terms=(1, 1))
-    expect(server.command(b"x"), "n1 is the leader, but on_command returned False.")
+    expect_progress(server.command(b"x"), "n1 is the leader, but on_command returned False.")
     new = server.raft.log[-1]
     problem = "The log ends with entry {0} from term {1}; expected entry {2} from term 2."
-    expect((new.index, new.term) == (last.index + 1, 2), problem, new.index, new.term, last.index + 1)
+    expect_progress((new.index, new.term) == (last.index + 1, 2), problem, new.index, new.term, last.index + 1)
     for peer in ("n2", "n3"):
         server.copies_log(peer, Text("n1 does not send the command to {0} within {1} s.", peer, COPY_S))
 
@@ -181,7 +182,7 @@ def append_command(lab: Lab) -> None:
     server.time_out()
     server.command()
     problem = "n1 appends a client's command to its log even though it is only a candidate."
-    expect(not server.raft.log[-1].index, problem, decided="log", unsafe=True)
+    expect(not server.raft.log[-1].index, problem, decided="log", rule=advice.ONLY_LEADERS, unsafe=True)
 
 
 def majority_commits(lab: Lab) -> None:
@@ -200,22 +201,23 @@ def majority_commits(lab: Lab) -> None:
     _lead_again(server, 2)
     server.acknowledge("n2", 2)
     server.acknowledge("n2", 2)
-    server.is_now("only 2 of 5 servers (n1 and n2) have the entries", commit_index=0)
+    with advice.checking(advice.FORGETS_PROGRESS):
+        server.is_now("only 2 of 5 servers (n1 and n2) have the entries", commit_index=0)
 
     server.command()
     server.wait(CALL_FAILS_S)  # so that n3 acknowledges more entries than n2 in a single reply
     server.heartbeat()
     announced = server.message("n2", AppendEntries).leader_commit
-    expect(
-        not announced, "n1 sends leader_commit={0}, but nothing is committed.", announced, decided="sent", unsafe=True
-    )
+    problem = "n1 sends leader_commit={0}, but nothing is committed."
+    expect(not announced, problem, announced, decided="sent", rule=advice.ANNOUNCES_COMMIT, unsafe=True)
     server.acknowledge("n3", 3)
     server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=2)
 
     server = lab.server(servers=4).lead("n2")
     server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=0)
     server.receive("n3", AppendReply(7, False))  # unlike in StepDown, the request had entries
-    server.is_now("n3 is in term 7", current_term=7, role="follower")
+    with advice.checking(advice.NEWER_TERM):
+        server.is_now("n3 is in term 7", current_term=7, role="follower")
 
 
 def _plurality_commits_nothing(lab: Lab) -> None:

@@ -1,0 +1,66 @@
+"""Advice for the checks that test another rule than their scenario does: each is the rule and a hint."""
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+
+from raftlab.learning.runtime.failure import RuleBrokenError
+from raftlab.texts import Text
+
+NEWER_TERM = (
+    "Rules for Servers, All Servers (§5.1): on a higher term, update current_term and become a follower.",
+    "Compare the term of every message with current_term, including the term of a reply.",
+)
+WINS_ELECTION = (
+    "Rules for Servers, Candidates (§5.2): a candidate with votes from a majority of the servers becomes leader.",
+    "This scenario needs a leader, so fix the elections of lesson 1 first.",
+)
+DESCRIBES_LOG = (
+    "RequestVote (§5.4.1): a candidate sends the index and the term of its last entry.",
+    "Take both from log[-1], even if that is log[0].",
+)
+PREVIOUS_ENTRY = (
+    "AppendEntries (§5.3): prev_log_term is the term of the leader's entry at prev_log_index.",
+    "Look the term up again for each request, because prev_log_index moves back after a rejection.",
+)
+ONLY_REQUESTS = (
+    "Figure 2: each RPC is one request and one reply.",
+    "Reply only to RequestVote and AppendEntries, even if a message has a stale term.",
+)
+ONLY_LEADERS = (
+    "Rules for Servers, Leaders (§5.3): only the leader appends client commands to its log.",
+    "Return False from on_command unless this server is the leader.",
+)
+FORGETS_PROGRESS = (
+    "Figure 2, volatile state on leaders: next_index and match_index are reinitialized after each election.",
+    "Reset match_index when you become the leader, and count each follower only once.",
+)
+ANNOUNCES_COMMIT = (
+    "AppendEntries (§5.3): leader_commit is the leader's commit_index.",
+    "Send commit_index, and not the index of the last entry.",
+)
+ECHOES_ROUND = (
+    "§8: only replies to requests sent after the read arrived can confirm leadership.",
+    "Copy `round` from each AppendEntries into its reply.",
+)
+ONE_SERVER = (
+    "Thesis 4.1: a membership change adds or removes only one server.",
+    "Return False from on_command if the new members differ from the current ones by more than one server.",
+)
+
+
+@contextmanager
+def checking(rule: tuple[str, str]) -> Iterator[None]:
+    """Give this advice if a check in the block fails, unless it has its own."""
+    try:
+        yield
+    except RuleBrokenError as error:
+        error.rule = error.rule or rule
+        raise
+
+
+def as_hint(causes: Sequence[str]) -> str:
+    """The usual causes of a failure as one hint, which can still be translated."""
+    joined = causes[0]
+    for cause in causes[1:]:
+        joined = Text("{0} Or: {1}", joined, cause)
+    return Text("Usual cause: {0}", joined)
