@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from raft_zmq.core.interface import Role
-from raft_zmq.core.messages import AppendReply, EntryKind, VoteReply
+from raft_zmq.core.messages import AppendReply, EntryKind
 from raftlab import rules
 from raftlab.checker.explaining.stall import REPEATS_MIN, Elections, Position, Stall, explain_stall
 from raftlab.checker.verdict import Violation

@@ -15,7 +15,7 @@ WINS_ELECTION = (
     "This scenario needs a leader, so fix the elections of lesson 1 first.",
 )
 DESCRIBES_LOG = (
-    "RequestVote (§5.4.1): a candidate sends the index and the term of its last entry.",
+    "RequestVote (§5.2, §5.4.1): a candidate sends the index and the term of its last entry.",
     "Take both from log[-1], even if that is log[0].",
 )
 PREVIOUS_ENTRY = (
@@ -31,7 +31,7 @@ ONLY_LEADERS = (
     "Return False from on_command unless this server is the leader.",
 )
 FORGETS_PROGRESS = (
-    "Figure 2, volatile state on leaders: next_index and match_index are reinitialized after each election.",
+    "§5.3: a leader counts each follower that has acknowledged the entry in the current term.",
     "Reset match_index when you become the leader, and count each follower only once.",
 )
 ANNOUNCES_COMMIT = (
