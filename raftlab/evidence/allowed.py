@@ -84,6 +84,10 @@ PHRASES = re.compile(
     r"|executable file not found|no such file or directory|permission denied|couldn't find key [\w.-]+ in \w+ [\w./-]+"
     r"|(?:exceeded|failed) quota: .*|violates PodSecurity .*|(?:maximum|minimum) \w+ usage per .*"
     r"""|ValidatingAdmissionPolicy '[\w.-]+'|admission webhook "[\w.-]+" denied"""
+    # from kubectl and Helm, about a manifest
+    r'|no matches for kind "\w+" in version "[\w./-]+"|unknown field "[\w.\[\]/-]+"|[\w.]+ "[\w.-]+" is invalid'
+    r"|[\w.\[\]/-]+: (?:(?:Invalid|Required|Unsupported|Duplicate) value|Forbidden)|field is immutable"
+    r"|cannot unmarshal \w+ into Go struct field [\w.]+ of type [\w.]+|failed (?:pre|post)-install|job [\w.-]+ failed"
 )
 
 
@@ -111,15 +115,15 @@ def allowed_values(values: Object) -> Object:
 def allowed_event(event: Event) -> Event:
     if event.reason in WHOLE_EVENTS.split():
         return event
-    return Event(event.reason, _allowed_phrases(event.message))
+    return Event(event.reason, allowed_phrases(event.message))
 
 
 def allowed_finding(finding: Finding) -> Finding:
-    message = finding.message and _allowed_phrases(finding.message)
+    message = finding.message and allowed_phrases(finding.message)
     return replace(finding, message=message, warning=finding.warning and allowed_event(finding.warning))
 
 
-def _allowed_phrases(message: str) -> str:
+def allowed_phrases(message: str) -> str:
     return " … ".join(PHRASES.findall(message)) or HIDDEN
 
 

@@ -1,7 +1,9 @@
 """The programs that the lab needs besides Python: docker, go, helm and kubectl."""
 
 import subprocess
+import sys
 from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
 
 from raft_zmq.errors import SettingsError
@@ -15,10 +17,14 @@ def run(command: Sequence[str], **options: Any) -> "subprocess.CompletedProcess[
     try:
         return subprocess.run(command, capture_output=True, text=True, **options)
     except FileNotFoundError:
-        raise SettingsError(
-            f"{command[0]} is not on PATH. Install it, or run `source .venv/bin/activate` if `make lab` already "
-            "installed it."
-        ) from None
+        raise SettingsError(f"{command[0]} is not on PATH. {_how_to_get(command[0])}") from None
+
+
+def _how_to_get(program: str) -> str:
+    environment = Path(sys.executable).parent
+    if (environment / program).exists():
+        return f"It is in {environment}, so add that directory to PATH."
+    return "Install it."
 
 
 def capture(command: Sequence[str]) -> tuple[str, str]:

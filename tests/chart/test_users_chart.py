@@ -6,10 +6,12 @@ from pathlib import Path
 import pytest
 
 from raft_zmq.errors import SettingsError
+from raftlab.experiments.own_deployment.folder_checks import read_deployment
 from raftlab.foreign.description.reading import read_running
 from raftlab.foreign.description.server_format import Chart
 from raftlab.foreign.draft.writing import describe_folder
 from raftlab.foreign.manifests.rendering import objects_of, render
+from tests.released import extract
 
 NODES = """\
 apiVersion: apps/v1
@@ -56,6 +58,17 @@ def test_helm_gets_the_values_the_release_and_the_namespace():
 
     assert (nodes["metadata"], nodes["spec"]["replicas"]) == ({"name": "db", "namespace": "own"}, 5)
     assert nodes["spec"]["template"]["spec"]["containers"][0]["args"] == ["b,c=d"]
+
+
+@pytest.mark.parametrize(
+    ("file", "nodes", "release"),
+    [("chart/server.yaml", 3, "kv"), ("chart/by-hand.yaml", 5, "store"), ("deployments/server.yaml", 3, "")],
+)
+def test_released_server_file_is_read(tmp_path, file, nodes, release):
+    deployment = read_deployment(extract("c456ef61-files", tmp_path) / file)
+
+    assert (deployment.nodes, deployment.manifests[0].release) == (nodes, release)
+    assert deployment.server.port_of("any") == 8000
 
 
 def test_error_of_helm_is_shown():

@@ -6,7 +6,7 @@ import shlex
 import shutil
 import tempfile
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from string import Template
 
@@ -27,7 +27,7 @@ from raftlab.foreign.description.github_workflow import ADDRESS, workflow_for
 from raftlab.foreign.description.reading import describes_pods
 from raftlab.foreign.description.wrapped_code import SOURCES
 from raftlab.foreign.draft.text import Draft, printable
-from raftlab.foreign.draft.ways_to_deploy import DoesNotFitError
+from raftlab.foreign.draft.ways_to_deploy import NoManifestsError
 from raftlab.foreign.draft.writing import describe_folder
 from raftlab.foreign.smoke_test.first_operations import begin
 
@@ -36,6 +36,10 @@ FILE = "server.yaml"
 OWN = "own"  # directory of the generic template; the others are for specific servers
 KINDS = sorted(folder.name for folder in TEMPLATES.iterdir())
 GO_CLIENT = TEMPLATES / "go-rpc" / "lab-client.go"
+EDIT_CLIENT = (
+    "Edit `client`: its HTTP requests are only an example. For another protocol, delete the file, and run this command "
+    "again with `--like own`."
+)
 NODES = 3
 RESTART_S = 10.0  # allowed after killing all nodes, in addition to the initial startup time
 FAILOVER = Experiment(
@@ -66,24 +70,26 @@ def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
     """Write a commented FILE (default: server.yaml) and any helper programs that the template needs.
 
     If FILE's directory has Kubernetes manifests, a Helm chart or a kustomization at any depth, FILE describes how to
-    build and deploy them, and the command lists what it assumed. Otherwise, or with `--like own`, FILE is the template
-    for local processes. A directory as FILE means server.yaml in it.
+    build and deploy them, and the command lists what it assumed. If it cannot test them, it writes nothing. Without
+    manifests, or with `--like`, FILE is a template for local processes. A directory as FILE means server.yaml in it.
 
     PATH is your solution for `--like mit`, and your node's executable for `--like maelstrom`.
     """
     source, file = _split(paths, like)
+    kind, advice = like or OWN, ""
     if not like and not workflow:
         _refuse_existing([file])
         try:
             _write_draft(describe_folder(file.parent), file)
-        except DoesNotFitError as error:
+        except NoManifestsError as error:
+            kind, advice = error.template, printable(error.advice)
             click.echo(fill(f"{printable(str(error))} {file} therefore describes nodes that run as local processes."))
         else:
             return
 
     templates = {
         file if template.name == FILE else file.with_name(template.name): template.read_text(encoding="utf-8")
-        for template in sorted((TEMPLATES / (like or OWN)).iterdir())
+        for template in sorted((TEMPLATES / kind).iterdir())
         if template.is_file()  # pip adds a __pycache__ folder
     }
     if like and source:
@@ -94,6 +100,9 @@ def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
         texts |= workflow_for(file)
     _write(texts)
 
+    if advice:
+        _show_list("To do", [advice, EDIT_CLIENT], "! ")
+        click.echo()
     if workflow:
         click.echo("Add the steps that build your server to the workflow.")
         if any(ADDRESS in text for text in texts.values()):
@@ -122,14 +131,17 @@ def _write_draft(draft: Draft, file: Path) -> None:
         texts[client] = GO_CLIENT.read_text(encoding="utf-8")
     _write(texts)
 
-    click.echo("\nAssumptions:")
-    for text in draft.assumptions:
-        click.echo(fill(text, "- "))
-    if draft.warnings:
-        click.echo("\nTo do:")
-    for text in draft.warnings:
-        click.echo(fill(text, "! "))
+    _show_list("Assumptions", draft.assumptions, "- ")
+    _show_list("Guesses", draft.doubts, "? ")
+    _show_list("To do", draft.warnings, "! ")
     click.echo(f"\nNext, in the lab's directory: {_lab_command(file)}")
+
+
+def _show_list(heading: str, texts: Sequence[str], mark: str) -> None:
+    if texts:
+        click.echo(f"\n{heading}:")
+    for text in texts:
+        click.echo(fill(text, mark))
 
 
 def _lab_command(file: Path) -> str:

@@ -1,19 +1,26 @@
-"""Apply a user's manifests: first the nodes and what they need, and later the user's clients."""
+"""Apply a user's manifests: first the nodes and what they need, then the charts, and later the user's clients."""
 
 import json
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
+import click
+
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
+from raftlab.evidence.allowed import allowed_finding, allowed_phrases
+from raftlab.experiments.own_deployment.charts import Charts, HelmError, uninstall
 from raftlab.foreign.manifests.inspection import mapping_at, may_be_custom
 from raftlab.foreign.manifests.rendering import Manifest, objects_of
 from raftlab.foreign.pods.node_pods import workload_of
+from raftlab.remote.kubernetes.diagnosis import diagnose
+from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.diagnosis.objects import Objects
 from raftlab.remote.kubernetes.diagnosis.reading import read_objects
-from raftlab.remote.kubernetes.diagnosis.watching import watch
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError, watch
 from raftlab.remote.kubernetes.objects import Object, field_of, is_ready, name_of, statuses_of
 from raftlab.remote.kubernetes.pod_logs import read_runs
 from raftlab.remote.kubernetes.pod_states import POLL_S, START_S, get_pods
@@ -23,10 +30,16 @@ CLIENT_KINDS = ("Pod", "Job")
 # A second run does not delete these objects, because they hold data.
 KEPT_KINDS = ("Namespace", "PersistentVolume", "PersistentVolumeClaim", "StorageClass", "CustomResourceDefinition")
 NAME = re.compile(r"[\w.:-]+")  # kubectl would refuse to delete some other names, in every later run
-RECORD = "raftlab-applied"  # a ConfigMap with the objects that the next run deletes
+RECORD = "raftlab-applied"  # a ConfigMap with the objects and Helm releases that the next run deletes
 SIGNS_OF_OVERLOAD = ("No response within", "timed out", "Timeout", "Unable to connect", "was refused", "InternalError")
-SIGNS_OF_KEPT_OBJECT = ("immutable", "error when patching", "can not be less than", "updates to")
+SIGNS_OF_KEPT_OBJECT = (
+    *("immutable", "error when patching", "can not be less than", "updates to"),
+    *("already exists", "cannot be imported", "still in use"),
+)
+SIGNS_OF_HOOK = ("failed pre-install", "failed post-install")
+SIGNS_OF_REJECTION = ("no matches for kind", " is invalid", "cannot be handled as")  # among Helm's many errors
 SIGNS_OF_CUSTOM_KIND = ("no matches for kind", "ensure CRDs are installed")
+SEE_TERMINAL = "The terminal shows the whole message."
 THEIRS = "--selector=app.kubernetes.io/managed-by!=raftlab"
 
 
@@ -37,40 +50,65 @@ class Applied:
         self.release = release
         self._pods, self._service = pods, service.partition(":")[0]
         self._has_custom_kinds = any(map(may_be_custom, objects_of(manifests)))
-        objects = [found for manifest in manifests if manifest.objects for found in self._as_json(manifest)]
+        self._charts = Charts(release, manifests)
+
+        plain = [manifest for manifest in manifests if manifest.objects and not manifest.release]
+        objects = [found for manifest in plain for found in self._as_json(manifest)]
         for metadata in (found.setdefault("metadata", {}) for found in objects):
             if "generateName" in metadata:  # `apply` needs a name, and so does the next run's deletion
                 metadata.setdefault("name", f"{metadata['generateName']}lab")
 
-        self.clients = [found for found in objects if _is_client(found)]
+        self._held_back = [found for found in objects if _is_client(found)]
         self._rest = [found for found in objects if not _is_client(found)]
+
+        in_charts = objects_of(manifest for manifest in manifests if manifest.release)
+        self.clients = [*self._held_back, *filter(_is_client, in_charts)]
 
     def _as_json(self, manifest: Manifest) -> list[Object]:
         """Parsers of YAML disagree about values such as 1e3, so kubectl reads what it will apply."""
         options = ("--dry-run=client", "--validate=false", "-ojson", "--filename=-")
         try:
-            output = self._kubectl("create", *options, text=manifest.text)
+            output = self.release.kubectl("create", *options, text=manifest.text)
         except RaftLabError as error:
-            raise type(error)(str(error).replace("STDIN", manifest.source)) from None
+            raise self._error(manifest.source, str(error).replace("STDIN", manifest.source)) from None
         return [found for found in _decode(output) if _is_installed(found)]
 
     def start_nodes(self, selector: str, count: int, timeout_s: float = START_S) -> None:
         """Replace the objects of the previous run, and wait for the nodes. Raises RaftLabError."""
         self._replace_record()
-        self._apply([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.release.namespace}}])
+        self._apply([self._charts.namespace()])
         self._apply(self._rest)
         self.wait_for_nodes(selector, count, timeout_s)
 
     def wait_for_nodes(self, selector: str, count: int, timeout_s: float) -> None:
         def are_ready() -> bool:
+            if not self._advance_charts():
+                return False
+
             pods = get_pods(self.release, f"--selector={selector}")
             nodes = filter(workload_of, pods)  # a client may have their labels
             return sum(map(is_ready, nodes)) == count
 
-        watch(self.release, self.read, partial(wait, are_ready, pause_s=POLL_S), timeout_s, verifies=True)
+        with only_allowed_fields(self.release):
+            watch(self.release, self.read, partial(wait, are_ready, pause_s=POLL_S), timeout_s, verifies=True)
+
+    def _advance_charts(self) -> bool:
+        try:
+            return self._charts.advance()
+        except HelmError as error:
+            reason = str(error)
+        raise self._error("helm install", reason, is_rejected=_has_sign(reason, SIGNS_OF_REJECTION))
+
+    def stop_helm(self) -> None:
+        self._charts.stop()
 
     def start_clients(self) -> None:
-        self._apply(self.clients)
+        """Helm has already started those of a chart."""
+        self._apply(self._held_back)
+
+    def diagnose(self) -> list[Finding]:
+        """The findings, with only what the run folder may hold."""
+        return [allowed_finding(finding) for finding in diagnose(self.read())]
 
     def read(self) -> Objects:
         return read_objects(self.release, THEIRS, nodes=self._pods, service=self._service)
@@ -96,49 +134,69 @@ class Applied:
         record = json.loads(
             system.kubectl("get", "configmap", RECORD, "--ignore-not-found", "-ojsonpath={.data}") or "{}"
         )
+        for name in record.get("releases", "").split():
+            uninstall(Release(self.release.context, record["namespace"]), name)
         if record.get("objects"):
             how = ("--now", "--ignore-not-found", "--cascade=foreground")
             Release(self.release.context, record["namespace"]).kubectl("delete", *how, *record["objects"].split())
 
-        deleted = [found for found in (*self._rest, *self.clients) if found["kind"] not in KEPT_KINDS]
+        deleted = [found for found in (*self._rest, *self._held_back) if found["kind"] not in KEPT_KINDS]
         named = [(found["kind"], str(field_of(found, "metadata", "name") or "")) for found in deleted]
         names = [f"{kind}/{name}" for kind, name in named if NAME.fullmatch(name)]
-        data = {"namespace": self.release.namespace, "objects": " ".join(names)}
+        data = {
+            "namespace": self.release.namespace,
+            "objects": " ".join(names),
+            "releases": " ".join(self._charts.names),
+        }
         record = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": RECORD}, "data": data}
         system.kubectl("apply", "--filename=-", text=json.dumps(record))
 
     def _apply(self, objects: Sequence[Object]) -> None:
         try:
             if objects:
-                self._kubectl("apply", "--filename=-", text="\n".join(map(json.dumps, objects)))
-        except RejectedManifestError as error:
-            if len(objects) == 1:
-                name = field_of(objects[0], "metadata", "name")
-                raise RejectedManifestError(f"{objects[0]['kind']} {name}: {error}") from None
+                self.release.kubectl("apply", "--filename=-", text="\n".join(map(json.dumps, objects)))
+        except RaftLabError as error:
+            if len(objects) == 1 or _has_sign(str(error), SIGNS_OF_OVERLOAD):
+                names = ", ".join(f"{found['kind']} {name_of(found)}" for found in objects)
+                raise self._error(names, str(error)) from None
             for found in objects:  # kubectl does not always say which object it is
                 self._apply([found])
 
-    def _kubectl(self, *arguments: str, text: str | None = None) -> str:
-        try:
-            return self.release.kubectl(*arguments, text=text)
-        except RaftLabError as error:
-            reason = str(error).replace('error when creating "STDIN": ', "")
-
+    def _error(self, source: str, reason: str, is_rejected: bool = True) -> RaftLabError:
+        """The reason may quote any field of an object, so only the terminal gets all of it."""
         self.release.kubectl("get", "--raw=/readyz")  # raises if the cluster is at fault
-        if any(sign in reason for sign in SIGNS_OF_OVERLOAD):
-            raise RaftLabError(f"Kubernetes did not apply the manifests: {reason}")
-        if any(sign in reason for sign in SIGNS_OF_CUSTOM_KIND) and self._has_custom_kinds:
-            raise RaftLabError(
-                f"The lab's cluster has no operators, so it does not know every kind in the manifests: {reason}\n"
-                "Leave the object out of `manifests`, or disable it in the chart's values."
+        click.echo(reason)
+        said = f"{source}: {allowed_phrases(reason)}."
+
+        if _has_sign(reason, SIGNS_OF_KEPT_OBJECT):
+            return RaftLabError(f"{said}\nAn earlier run may have left this object. Run `make lab SERVER=…` again.")
+        if _has_sign(reason, SIGNS_OF_HOOK):
+            return RaftLabError(f"{said}\nA hook of the chart did not succeed. Read the log of its pod.")
+        if _has_sign(reason, SIGNS_OF_CUSTOM_KIND) and self._has_custom_kinds:
+            return RaftLabError(
+                f"{said}\nThe lab's cluster has no operators, so it does not know every kind in the manifests. Leave "
+                "the object out of `manifests`, or disable it in the chart's values."
             )
-        if any(sign in reason for sign in SIGNS_OF_KEPT_OBJECT):
-            raise RaftLabError(f"{reason}\nAn earlier run may have left this object. Run `make lab SERVER=…` again.")
-        raise RejectedManifestError(f"Kubernetes rejects a manifest: {reason}")
+        if _has_sign(reason, SIGNS_OF_OVERLOAD) or not is_rejected:
+            return RaftLabError(f"{said}\nThe manifests were not applied. {SEE_TERMINAL}")
+        return RejectedManifestError(f"{said}\nKubernetes rejects a manifest. {SEE_TERMINAL}")
 
 
 class RejectedManifestError(RaftLabError):
-    """kubectl cannot read or apply an object."""
+    """kubectl or Helm cannot read or apply an object."""
+
+
+@contextmanager
+def only_allowed_fields(release: Release) -> Iterator[None]:
+    """A diagnosis becomes a row of the report, and Kubernetes' messages may quote a command with a password."""
+    try:
+        yield
+    except DeploymentError as error:
+        raise DeploymentError(release, [*map(allowed_finding, error.findings)]) from None
+
+
+def _has_sign(reason: str, signs: Sequence[str]) -> bool:
+    return any(sign in reason for sign in signs)
 
 
 def _helm_hooks(found: Object) -> str:
@@ -146,12 +204,13 @@ def _helm_hooks(found: Object) -> str:
 
 
 def _is_installed(found: Object) -> bool:
-    """`helm template` also prints the hooks for upgrades and deletions."""
+    """A file that `helm template` has written also has the hooks for tests, upgrades and deletions."""
     return not _helm_hooks(found) or "install" in _helm_hooks(found)
 
 
 def _is_client(found: Object) -> bool:
-    return found["kind"] in CLIENT_KINDS and "pre-install" not in _helm_hooks(found)
+    """A hook belongs to the installation."""
+    return found["kind"] in CLIENT_KINDS and not _helm_hooks(found)
 
 
 def _decode(text: str) -> Iterator[Object]:

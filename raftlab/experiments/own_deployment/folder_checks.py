@@ -31,6 +31,9 @@ def read_deployment(file: Path) -> Deployment:
     workloads = find_nodes(objects, server.pods)
     nodes = count_nodes(workloads)
     namespace_of(objects, server.namespace)
+    for found in workloads:
+        if found["kind"] == "Deployment":  # which gives its node its name
+            server.port_of(name_of(found))
 
     for name in server.images:
         parse_reference(name)

@@ -18,7 +18,7 @@ from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import counted
 from raftlab.experiments.judging.recovery import Recovery
 from raftlab.experiments.other_servers.server_platform import RunningPods
-from raftlab.experiments.own_deployment.applying import Applied
+from raftlab.experiments.own_deployment.applying import Applied, only_allowed_fields
 from raftlab.experiments.own_deployment.rolling_update import RollingUpdate, obstacle, read_workloads
 from raftlab.experiments.own_deployment.stages import ALL_DELETED, ROLLING_UPDATE, THROUGH_SERVICE
 from raftlab.experiments.plan.experiment_format import Experiment, Step
@@ -29,7 +29,6 @@ from raftlab.foreign.pods.node_pods import current_pods, deployment_of, pods_by_
 from raftlab.foreign.pods.running_server import RunningCluster, volumes_of
 from raftlab.foreign.smoke_test.first_operations import ServerFailedError, excerpt
 from raftlab.history import SERVICE
-from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.watching import PodsError, watch
 from raftlab.remote.kubernetes.objects import Object, containers_of, name_of
 from raftlab.remote.kubernetes.pod_logs import log_text
@@ -67,14 +66,16 @@ class DeployedPods(RunningPods):
 
         is_done = partial(wait, lambda: not closed(), pause_s=POLL_S)
         try:
-            watch(self._applied.release, self._applied.read, is_done, self._server.start_timeout_s)
+            with only_allowed_fields(self._applied.release):
+                watch(self._applied.release, self._applied.read, is_done, self._server.start_timeout_s)
         except PodsError:
-            if diagnose(self._applied.read()):
+            if self._applied.diagnose():
                 raise
+            ports = ", ".join(f"{name}:{self._server.port_of(name)}" for name in closed())
             raise RaftLabError(
-                f"After {self._server.start_timeout_s:g} s, port {self._server.port} is still closed on "
-                f"{', '.join(closed())}. Check `port` and `start_timeout_s` in the server file, and that the program "
-                "listens on the pod's address instead of localhost."
+                f"After {self._server.start_timeout_s:g} s, these ports are still closed: {ports}. Check `port` and "
+                "`start_timeout_s` in the server file, and that the program listens on the pod's address instead of "
+                "localhost."
             ) from None
 
     def _running_cluster(self, stage: Experiment) -> RunningCluster:
@@ -214,7 +215,7 @@ class DeployedPods(RunningPods):
         """What Kubernetes knows about a stage that did not pass."""
         nodes = pods_by_node(self._applied.release, self._server)
         names = {f"pod/{name_of(pod)}" for pods in nodes.values() for pod in pods}
-        findings = diagnose(self._applied.read())
+        findings = self._applied.diagnose()
         causes = [found.sentence() for found in findings if found.target in names or "pod/" not in found.target][:1]
 
         has_lost_writes = any(isinstance(finding, LostWrite) for finding in row.findings)

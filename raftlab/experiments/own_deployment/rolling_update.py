@@ -8,6 +8,7 @@ from itertools import pairwise
 from typing import ClassVar, NamedTuple
 
 from raftlab.checker.words import listed
+from raftlab.evidence.allowed import allowed_fields
 from raftlab.experiments.plan.targets import Effect, Fault
 from raftlab.foreign.description.server_format import RunningServer
 from raftlab.foreign.pods.node_pods import current_pods, is_terminating, pods_by_node, uids_of, workload_of
@@ -128,9 +129,12 @@ class RollingUpdate:
 
         probe = describe_probe(next(iter(self._old.values())))
         said = f"Longest outage: {outage.length_s:.1f} s without an acknowledged write."
+        if outage.end_s not in _acknowledged_s(operations):
+            said += " It had not ended when the clients stopped."
+
         nodes = without_quorum(self.away, outage, len(self._old))
         if not nodes:
-            return [f"{said} The pods have {f'the {probe}' if probe else 'no readinessProbe'}."]
+            return [f"{said} The pods have {f'a {probe}' if probe else 'no readinessProbe'}."]
 
         lost = f"{said} The quorum was lost, because {listed(nodes)} were restarting at the same time."
         if probe:
@@ -160,11 +164,18 @@ def obstacle(workloads: Mapping[str, Object]) -> str:
 
 
 def longest_outage(operations: Sequence[Operation], since_s: float) -> Span | None:
-    """The longest wait for an acknowledged write; None if there was no such write."""
-    writes_s = (write.end / 1e9 for write in operations if write.is_write and write.result == "ok")
-    moments_s = [since_s, *sorted(at_s for at_s in writes_s if at_s > since_s)]
+    """The longest wait for an acknowledged write. One that has not ended counts for as long as the clients tried."""
+    moments_s = [since_s, *sorted(at_s for at_s in _acknowledged_s(operations) if at_s > since_s)]
+    last_attempt_s = max((write.call / 1e9 for write in operations if write.is_write), default=since_s)
+    if last_attempt_s > moments_s[-1]:
+        moments_s.append(last_attempt_s)
+
     gaps = (Span(*pair) for pair in pairwise(moments_s))
     return max(gaps, key=lambda gap: gap.length_s, default=None)
+
+
+def _acknowledged_s(operations: Sequence[Operation]) -> list[float]:
+    return [write.end / 1e9 for write in operations if write.is_write and write.result == "ok"]
 
 
 def without_quorum(away: Mapping[str, Span], outage: Span, count: int) -> list[str]:
@@ -178,12 +189,9 @@ def without_quorum(away: Mapping[str, Span], outage: Span, count: int) -> list[s
 
 
 def describe_probe(pod: Object) -> str:
-    """Such as "readinessProbe `httpGet /health`"; "" if the pod has none."""
-    for container in pod["spec"]["containers"]:
-        probe = container.get("readinessProbe", {})
-        for kind, detail in (("httpGet", "path"), ("tcpSocket", "port"), ("grpc", "port"), ("exec", "command")):
-            if kind in probe:
-                value = probe[kind].get(detail, "")
-                words = value if isinstance(value, list) else [str(value)]
-                return f"readinessProbe `{' '.join([kind, *words])}`"
+    """Such as "readinessProbe (httpGet, port 8080)"; "" if the pod has none. A command or URL may hold a password."""
+    for container in allowed_fields({**pod, "kind": "Pod"})["spec"]["containers"]:
+        if (probe := container.get("readinessProbe")) is not None:
+            handlers = [f" ({kind}, port {port})" for kind in probe if (port := field_of(probe, kind, "port"))]
+            return "".join(["readinessProbe", *handlers])
     return ""

@@ -9,6 +9,7 @@ import click
 
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.reading.gather import REPORT_FILE
+from raftlab.checker.words import listed
 from raftlab.experiments import run_folder
 from raftlab.experiments.other_servers.described_server import not_tested
 from raftlab.experiments.own_deployment import their_client
@@ -82,7 +83,10 @@ class DeploymentRun:
             for name, image in self._server.images.items():
                 is_built = image.directory or image.build
                 click.echo(f"{'Building' if is_built else 'Loading'} {name} …")
-                has_changed = provide_image(name, image, self._file.parent, self._release.context)
+                try:
+                    has_changed = provide_image(name, image, self._file.parent, self._release.context)
+                except RaftLabError as error:
+                    raise RaftLabError(f"{name}: {error}") from None
                 done = "built and loaded" if is_built else "loaded"
                 said.append(f"{name} is {done if has_changed else 'unchanged'}.")
         if said:
@@ -96,7 +100,7 @@ class DeploymentRun:
             start_nodes(applied, self._server, self._count)
             with DeployedPods(self._file, self._server, applied) as platform:
                 platform.wait_until_listening()
-                self._rows.append(Row("nodes", "passed", f"{self._count} pods listen on port {self._server.port}."))
+                self._rows.append(Row("nodes", "passed", f"{self._count} pods listen on {self._ports()}."))
 
                 self._run_their_client(applied)
                 applied.save_logs(self._folder / LOGS)
@@ -110,8 +114,13 @@ class DeploymentRun:
                 for stage in self._stages:
                     self._run_stage(runner, platform, stage)
         finally:
+            applied.stop_helm()
             with suppress(RaftLabError):  # the verdict matters more
                 applied.save_logs(self._folder / LOGS, left_out=saved)
+
+    def _ports(self) -> str:
+        port = self._server.port
+        return f"the ports {listed([*map(str, port.values())])}" if isinstance(port, dict) else f"port {port}"
 
     def _run_their_client(self, applied: Applied) -> None:
         if applied.clients:

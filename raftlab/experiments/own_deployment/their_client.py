@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from raft_zmq.waiting import wait
 from raftlab.experiments.own_deployment.applying import THEIRS, Applied
 from raftlab.experiments.show import Row
-from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.finding import target_of
 from raftlab.remote.kubernetes.objects import Object, field_of, labels_of, name_of
 from raftlab.remote.kubernetes.pod_states import get_pods
@@ -18,7 +17,7 @@ POLL_S = 1.0
 def run_client(applied: Applied) -> Row | str:
     """The result, or why there is none."""
     if not applied.clients:
-        return "your client: the manifests have no Pod or Job"
+        return "your client: the manifests have no client Pod or Job"
 
     applied.start_clients()
     wait(lambda: all(_has_ended(*group) for group in _pods_by_client(applied)), CLIENT_S, POLL_S)
@@ -30,7 +29,7 @@ def run_client(applied: Applied) -> Row | str:
         return Row(STEP, "passed", f"{succeeded} exited with code 0.")
 
     targets = {target_of(pod) for pods in unfinished.values() for pod in pods}
-    problems = [found.sentence() for found in diagnose(applied.read()) if found.target in targets]
+    problems = [found.sentence() for found in applied.diagnose() if found.target in targets]
     failed = ", ".join(name for name, pods in unfinished.items() if "Failed" in _phases(pods))
     if problems or failed:
         return Row(STEP, "inconclusive", problems[0] if problems else f"{failed} failed. Read its log.")

@@ -99,6 +99,8 @@ def _deployment_mistakes(server: RunningServer, folder: Path) -> Iterator[tuple[
     for name, image in server.images.items():
         if problem := _image_problem(image, folder):
             yield "images", f"{name}: {problem}"
+    if isinstance(server.port, dict) and server.service and ":" not in server.service:
+        yield "service", f"each node has its own port, so add the Service's port, as in {server.service}:8000"
     if server.manifests and not server.port:
         yield "manifests", "no port. Add the port that the pods listen on, such as port: 6000"
 

@@ -6,6 +6,8 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta
 
+from raft_zmq.errors import SettingsError
+
 Code = Annotated[int, Meta(ge=100, le=599, description="an HTTP status code")]
 Text = Annotated[str, Meta(min_length=1)]
 Answers = Annotated[
@@ -228,7 +230,9 @@ class RunningServer(Behavior, frozen=True, kw_only=True):
 
     pods: Selector
     client: Annotated[str | HttpClient, Meta(description="postgres, redis, a command, or a mapping with put and get")]
-    port: Port | None = None
+    port: Annotated[
+        Port | dict[Text, Port] | None, Meta(description="a port from 1 to 65535, or a mapping of node names to ports")
+    ] = None
     secret: str = ""
     tls: str = ""
     service: Annotated[str, Meta(description="a Service name with an optional port, such as postgres:5432")] = ""
@@ -241,3 +245,14 @@ class RunningServer(Behavior, frozen=True, kw_only=True):
         dict[Text, Image], Meta(description="a mapping of image names to their settings, with quoted strings in args")
     ] = {}
     failover_timeout_s: Seconds = 60.0  # some operators take half a minute to replace a primary
+
+    def port_of(self, node: str) -> int | None:
+        """The port on which a node accepts clients, if the file has `port`. Raises SettingsError."""
+        if not isinstance(self.port, dict):
+            return self.port
+        if node not in self.port:
+            raise SettingsError(
+                f"port: the node {node} is not among {', '.join(self.port) or 'the names'}. Add its port to the server "
+                "file. A node has the name of its Deployment, or otherwise of its pod."
+            )
+        return self.port[node]

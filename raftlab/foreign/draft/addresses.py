@@ -1,7 +1,7 @@
 """Choose the port on which the nodes accept clients, and the Service that leads to it."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from raftlab.foreign.draft.nodes import Nodes, containers_of, items_at
@@ -40,47 +40,78 @@ class Port:
 
 
 def add_addresses(draft: Draft, nodes: Nodes, objects: Sequence[Object]) -> Port | None:
+    """Returns the port of the first node."""
     services = [found for found in objects if found["kind"] == "Service" and _is_for_nodes(found, nodes, objects)]
-    ports = sorted(_ports(nodes, services), key=lambda port: port.likelihood, reverse=True)
+    candidates = {name_of(found): _likely_ports(Nodes([found]), nodes, services) for found in nodes.workloads}
 
     draft.add()
-    if not ports:
-        draft.warn("Add `port`, on which each pod accepts clients: the manifests do not name one.")
-        draft.add("# port: 6000")
+    if unknown := [name for name, ports in candidates.items() if not ports]:
+        draft.warn(f"Add `port`, on which each pod accepts clients: the manifests name none for {', '.join(unknown)}.")
+        draft.add("# port: 6000    # if the nodes have different ports: {node-a: 6000, node-b: 6001, node-c: 6002}")
         return None
 
+    chosen = {name: ports[0].number for name, ports in candidates.items()}
+    first = next(iter(candidates.values()))
+    if len(set(chosen.values())) == 1:
+        _explain_port(draft, first, "clients")
+        draft.add(f"port: {first[0].number}")
+    else:
+        for name, ports in candidates.items():
+            _explain_port(draft, ports, f"clients of {name}")
+        draft.add(f"port: {{{', '.join(f'{scalar(name)}: {number}' for name, number in chosen.items())}}}")
+
+    _add_service(draft, nodes, [found for found in services if not _is_for_one_node(found, nodes)], chosen)
+    return first[0]
+
+
+def _explain_port(draft: Draft, ports: Sequence[Port], who: str) -> None:
     port, *others = ports
     if others and others[0].likelihood == port.likelihood:
-        draft.warn(f"Check `port`: it is the first of {_listed(ports)}.")
+        draft.doubt(f"Check `port`: {who} use the first of {_listed(ports)}.")
     else:
-        draft.assume(f"port: clients use {_listed([port])}{f', and not {_listed(others)}' if others else ''}.")
-    draft.add(f"port: {port.number}")
-
-    _add_service(draft, nodes, [found for found in services if not _is_for_one_node(found, nodes)], port)
-    return port
+        draft.assume(f"port: {who} use {_listed([port])}{f', and not {_listed(others)}' if others else ''}.")
 
 
-def _add_service(draft: Draft, nodes: Nodes, services: Sequence[Object], port: Port) -> None:
+def _likely_ports(node: Nodes, nodes: Nodes, services: Sequence[Object]) -> list[Port]:
+    """The ports of one of the workloads, the most likely first. A shared Service may name the port of another."""
+    own = [found for found in services if selects_nodes(found, node) or not selects_nodes(found, nodes)]
+    declared = _declared(node)
+    of_others = {number for found in nodes.workloads for number in _declared(Nodes([found]))} - declared
+
+    ports = [port for port in _ports(node, own) if not declared or str(port.number) not in of_others]
+    return sorted(ports, key=lambda port: port.likelihood, reverse=True)
+
+
+def _declared(node: Nodes) -> set[str]:
+    return {str(entry.get("containerPort")) for entry in _container_ports(node)}
+
+
+def _add_service(draft: Draft, nodes: Nodes, services: Sequence[Object], ports: Mapping[str, int]) -> None:
+    """`ports` are by the name of the workload."""
+    common = next(iter(ports.values())) if len(set(ports.values())) == 1 else None
+
+    def leads_to_all(entry: Object) -> bool:
+        return all(_target(entry, Nodes([found])) == ports[name_of(found)] for found in nodes.workloads)
+
     def exposed(service: Object) -> object:
-        entries = items_at(service, "spec", "ports")
-        return next((entry.get("port") for entry in entries if _target(entry, nodes) == port.number), None)
+        return next((entry.get("port") for entry in items_at(service, "spec", "ports") if leads_to_all(entry)), None)
 
     def rank(service: Object) -> tuple[bool, ...]:
         return not exposed(service), _is_headless(service), not selects_nodes(service, nodes)
 
-    # A headless Service does not translate ports, so it also leads to one that it does not list.
-    usable = sorted((found for found in services if exposed(found) or _is_headless(found)), key=rank)
+    # A headless Service does not translate ports, so it leads to any port that all nodes share.
+    usable = sorted((found for found in services if (common if _is_headless(found) else exposed(found))), key=rank)
     draft.add()
     if not usable:
-        draft.assume(f"service: none leads to port {port.number} of all nodes, so the clients connect to the pods.")
+        draft.assume("service: none leads to the client port of all nodes, so the clients connect to the pods.")
         return
 
     service, *others = usable
     if others and rank(others[0]) == rank(service):
-        draft.warn(f"Check `service`: it could also be {name_of(others[0])}.")
+        draft.doubt(f"Check `service`: it could also be {name_of(others[0])}.")
     else:
         draft.assume(f"service: clients also connect through {name_of(service)}.")
-    is_translated = not _is_headless(service) and exposed(service) != port.number
+    is_translated = not _is_headless(service) and exposed(service) != common
     draft.add(f"service: {scalar(name_of(service) + (f':{exposed(service)}' if is_translated else ''))}")
 
 

@@ -21,7 +21,7 @@ HARMLESS_OPTIONS = ("-q", "--quiet", "--rm", "--no-cache", "--pull", "--load", "
 
 @dataclass
 class Recipe:
-    """How to build an image, and the `reason` to think so. `warnings` are for the user to resolve."""
+    """How to build an image, and the `reason` to think so. `doubts` and `warnings` are as in `Draft`."""
 
     dockerfile: Dockerfile
     context: Path
@@ -29,6 +29,7 @@ class Recipe:
     target: str = ""
     args: dict[str, str] = field(default_factory=dict)
     build: str = ""
+    doubts: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
 
 
@@ -62,7 +63,7 @@ class Builds:
         for image, recipe in recipes.items():
             steps = list(dict.fromkeys(self._steps(recipe, {_short_name(image), *_program_names(users[image])})))
             if recipe.reason != FROM_SCRIPT:
-                recipe.warnings += self._doubts(recipe)
+                recipe.doubts += self._doubts(recipe)
             recipe.build = " && ".join(f"({step})" if len(steps) > 1 else step for step in steps)
         return recipes
 
@@ -125,7 +126,7 @@ class Builds:
                     f"Add the command that makes {source} to `build`: {dockerfile} copies this missing file."
                 )
             else:
-                recipe.warnings.append(
+                recipe.doubts.append(
                     f"If {source} is compiled, add its command to `build`: {dockerfile} copies it as it is."
                 )
 
@@ -199,7 +200,7 @@ def _recipe_of(build: Command, directory: Path) -> Recipe | None:
     unknown = build.options_besides(*COPIED_OPTIONS, *HARMLESS_OPTIONS)
     unknown += [f"--build-arg {value}" for value in build.values("--build-arg") if "=" not in value]
     if unknown:
-        recipe.warnings.append(
+        recipe.doubts.append(
             f"The lab ignores {', '.join(unknown)} in `{shlex.join(build.words)}`. If the image needs that, put this "
             "command into `build`, and remove the image's other settings."
         )

@@ -10,7 +10,10 @@ WIDTH = 120
 
 
 class Draft:
-    """The text of server.yaml. Each of the `assumptions` and `warnings` is also a comment in it."""
+    """The text of server.yaml. Each of the `assumptions`, `doubts` and `warnings` is also a comment in it.
+
+    A doubt is a guess that may well be right. A warning is something that the user must do.
+    """
 
     def __init__(self) -> None:
         self.text = (
@@ -18,6 +21,7 @@ class Draft:
             "# All paths are relative to this file.\n"
         )
         self.assumptions: list[str] = []
+        self.doubts: list[str] = []
         self.warnings: list[str] = []
         self.uses_go_rpc = False
 
@@ -26,6 +30,9 @@ class Draft:
 
     def assume(self, text: str, indent: str = "") -> None:
         self.assumptions.append(self.comment(text, indent))
+
+    def doubt(self, text: str, indent: str = "") -> None:
+        self.doubts.append(self.comment(text, indent))
 
     def warn(self, text: str, indent: str = "") -> None:
         self.warnings.append(self.comment(text, indent))

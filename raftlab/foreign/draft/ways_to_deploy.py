@@ -11,22 +11,31 @@ import yaml
 from raft_zmq.errors import SettingsError
 from raftlab.foreign.description.server_format import Chart
 from raftlab.foreign.draft.addresses import selects_nodes
+from raftlab.foreign.draft.compose import command_advice, is_compose_file
 from raftlab.foreign.draft.files import distance, join, relative, text_of
 from raftlab.foreign.draft.nodes import Nodes, containers_of, possible_nodes
 from raftlab.foreign.draft.scripts import Command, applied_files
-from raftlab.foreign.manifests.inspection import NODES_RULE, is_built_in, namespaces_of, replicas_of
+from raftlab.foreign.draft.text import printable
+from raftlab.foreign.manifests.inspection import is_built_in, namespaces_of, replicas_of
 from raftlab.foreign.manifests.rendering import CHART_FILE, KUSTOMIZATION_FILES, SUFFIXES, objects_of, render
 from raftlab.remote.kubernetes.objects import Object, field_of, name_of
 
 IS_MANIFEST = re.compile(r"""(?=.*\bapiVersion["']?\s*:)(?=.*\bkind["']?\s*:)""", re.DOTALL)
 CHART_NAME = re.compile(r"""^name:\s*["']?([a-z0-9][a-z0-9-]*)""", re.MULTILINE)
-COMPOSE_FILE = re.compile(r"(docker-)?compose\b.*\.ya?ml", re.IGNORECASE)
 ORDER = {"Namespace": 0, "StatefulSet": 2, "Deployment": 3, "Job": 3, "Pod": 3}  # other kinds have 1
 LISTED_MAX = 5
+RECOGNIZED = (
+    "The nodes must be the pods of one StatefulSet, or of at least three Deployments that have one replica each and "
+    "run the same image."
+)
 
 
-class DoesNotFitError(Exception):
-    """The folder has no nodes that the lab can deploy. The message says what it has instead."""
+class NoManifestsError(Exception):
+    """The folder is not meant for Kubernetes, so its nodes will run as local processes. `advice` says what to edit."""
+
+    def __init__(self, message: str, template: str = "own", advice: str = "") -> None:
+        super().__init__(message)
+        self.template, self.advice = template, advice
 
 
 @dataclass
@@ -37,7 +46,7 @@ class Choice:
     objects: list[Object]
     directory: Path  # of the nodes' file, chart or kustomization
     origin: str
-    warnings: list[str] = field(default_factory=list)
+    doubts: list[str] = field(default_factory=list)
 
     @property
     def nodes(self) -> Nodes:
@@ -74,23 +83,17 @@ class Manifests:
             self._plain[file] = objects_of(render(self._name(file), self._root))
 
     def choose(self) -> Choice:
-        """Raises DoesNotFitError, or SettingsError if the nodes may be in a file that cannot be read."""
+        """Raises NoManifestsError, or SettingsError if the manifests have no nodes that the lab can find."""
         choices = sorted(self._choices(), key=lambda choice: bool(choice.nodes.problem))
         errors = [error for file, error in self._errors.items() if _may_have_nodes(file)]
-        if not choices and errors:
-            raise SettingsError(
-                "\n".join(list(dict.fromkeys(errors))[:LISTED_MAX])
-                + "\nNo other file defines the nodes, so nothing was written. Correct this, or add `--like own` to "
-                "describe a server that runs without Kubernetes."
-            )
         if not choices:
-            raise DoesNotFitError(self._what_is_there())
+            raise self._without_nodes(list(dict.fromkeys(errors))[:LISTED_MAX])
 
         chosen = choices[0]
         others = dict.fromkeys(choice.origin for choice in choices if choice.directory != chosen.directory)
         if others:
-            chosen.warnings.append(f"Check `manifests`: nodes are also defined in {_listed(list(others))}.")
-        chosen.warnings += [
+            chosen.doubts.append(f"Check `manifests`: nodes are also defined in {_listed(list(others))}.")
+        chosen.doubts += [
             f"Check `manifests`: {self._name(file)} is left out. {error}"
             for file, error in self._errors.items()
             if file.parent == chosen.directory or _is_rendered(file)
@@ -150,12 +153,25 @@ class Manifests:
                 left_out[file] = conflict
 
         ordered = [file for file in dict.fromkeys([*needed, *files]) if file in chosen]
-        warnings = [
+        doubts = [
             f"Check `manifests`: {self._name(file)} is left out, because {why}." for file, why in left_out.items()
         ]
-        return Choice([self._name(file) for file in ordered], self._objects(ordered), main.parent, origin, warnings)
+        return Choice([self._name(file) for file in ordered], self._objects(ordered), main.parent, origin, doubts)
 
-    def _what_is_there(self) -> str:
+    def _without_nodes(self, errors: Sequence[str]) -> Exception:
+        """A folder with manifests is refused, because a template for local processes would not test them."""
+        if problem := "\n".join(errors) or printable(self._why_unfit()):
+            return SettingsError(
+                f"{problem}\nNothing was written. Correct this, and run the command again. To test the nodes as local "
+                "processes instead, add `--like http`, or `--like own` for another protocol."
+            )
+        if compose := next(filter(is_compose_file, self._files), None):
+            found = f"Found {self._name(compose)}, but the lab does not run Compose files."
+            return NoManifestsError(found, "http", command_advice(compose, self._root))
+        return NoManifestsError("Found no Kubernetes workload.")
+
+    def _why_unfit(self) -> str:
+        """Empty if the folder has no workloads."""
         sources = {**self._plain, **{file.parent: objects for file, (_, objects) in self._rendered.items()}}
         workloads = [
             f"{_workload(found)} in {self._name(path)}"
@@ -164,17 +180,10 @@ class Manifests:
             if containers_of(found)
         ]
         if workloads:
-            return f"Found {_listed(workloads)}. {NODES_RULE} The lab needs at least three nodes."
+            return f"Found {_listed(workloads)}. {RECOGNIZED}"
         if templates := [self._name(file) for file in self._errors if _is_template(file)]:
             return f"Found {_listed(templates)} with placeholders, outside a Helm chart. Render such files first."
-        if compose := [self._name(file) for file in self._files if COMPOSE_FILE.fullmatch(file.name)]:
-            return (
-                f"Found {_listed(compose)}, but no Kubernetes workload. The lab does not run Compose files. To test on "
-                "Kubernetes, write a StatefulSet, or create one Deployment for each node with `kompose convert`."
-            )
-        if sources:
-            return f"Found {_listed([self._name(path) for path in sources])}, but no workload. {NODES_RULE}"
-        return "Found no Kubernetes manifests."
+        return ""
 
     def _has_nodes(self, files: Sequence[Path]) -> bool:
         return bool(possible_nodes(self._objects(files)))
@@ -246,7 +255,7 @@ def _conflict(objects: Sequence[Object], chosen: Sequence[Object]) -> str:
 
 def _workload(found: Object) -> str:
     replicas = f" with {replicas_of(found)} replicas" if replicas_of(found) != 1 else ""
-    return f"the {found['kind']} {name_of(found)}{replicas}"
+    return f"the {found['kind']} {name_of(found)} (image {Nodes([found]).image}){replicas}"
 
 
 def _listed(texts: Sequence[str]) -> str:

@@ -12,7 +12,7 @@ from raftlab.foreign.draft.images import Builds, Recipe, is_unpublished
 from raftlab.foreign.draft.nodes import Nodes, containers_of, items_at, possible_nodes, selector_of
 from raftlab.foreign.draft.scripts import Command, is_script, read_script
 from raftlab.foreign.draft.text import Draft, scalar
-from raftlab.foreign.draft.ways_to_deploy import Choice, DoesNotFitError, Manifests
+from raftlab.foreign.draft.ways_to_deploy import Choice, Manifests, NoManifestsError
 from raftlab.foreign.manifests.inspection import has_name, namespaces_of
 from raftlab.remote.kubernetes.objects import Object, field_of, name_of
 
@@ -32,10 +32,10 @@ client:
 
 
 def describe_folder(folder: Path) -> Draft:
-    """Raises DoesNotFitError, and SettingsError for a manifest that cannot be read."""
+    """Raises NoManifestsError, and SettingsError for manifests that the lab cannot read or test."""
     root = folder.resolve()
     if root == Path.home().resolve() or (root / "raftlab" / "foreign").is_dir():
-        raise DoesNotFitError("Your home directory and the lab's own directory are not searched for manifests.")
+        raise NoManifestsError("Your home directory and the lab's own directory are not searched for manifests.")
 
     files = list_files(root)
     scripts = {file: read_script(file) for file in files if is_script(file)}
@@ -55,8 +55,8 @@ def describe_folder(folder: Path) -> Draft:
 
 def _add_manifests(draft: Draft, choice: Choice, commands: Sequence[Command]) -> None:
     draft.add()
-    for warning in choice.warnings:
-        draft.warn(warning)
+    for doubt in choice.doubts:
+        draft.doubt(doubt)
     for found in choice.objects:
         if not has_name(found) and not field_of(found, "metadata", "generateName"):
             draft.warn(f"Add metadata.name to the {found['kind']} that has none, or Kubernetes rejects it.")
@@ -73,7 +73,7 @@ def _add_manifests(draft: Draft, choice: Choice, commands: Sequence[Command]) ->
     for command in installs:
         is_this_chart = any(Path(word).name == choice.directory.name for word in command.words)
         if is_this_chart and command.options_besides("--install", "--wait", "--timeout", "--kube-context"):
-            draft.warn(f"Check `values`, `set` and `namespace`: a script runs `{shlex.join(command.words)}`.")
+            draft.doubt(f"Check `values`, `set` and `namespace`: a script runs `{shlex.join(command.words)}`.")
             break
     draft.add(f"manifests:\n  - chart: {scalar(chart.chart)}\n    release: {scalar(chart.release)}")
     draft.add("    # values: [values-kind.yaml]\n    # set: {replicaCount: 3}")
@@ -84,16 +84,16 @@ def _warn_about_kubectl(draft: Draft, commands: Sequence[Command]) -> None:
     for command in commands:
         applies_files = command.runs("kubectl", "apply", "create") and set(command.values(*known[:4])) - {"-"}
         if applies_files and (unknown := command.options_besides(*known)):
-            draft.warn(f"The lab ignores {', '.join(unknown)} in `{shlex.join(command.words)}`.")
+            draft.doubt(f"The lab ignores {', '.join(unknown)} in `{shlex.join(command.words)}`.")
             return
 
 
 def _add_namespace(draft: Draft, objects: Sequence[Object], nodes: Nodes) -> None:
     created = [name_of(found) for found in objects if found["kind"] == "Namespace"]
     if len(named := namespaces_of(objects)) > 1:
-        draft.warn(f"The lab supports only one namespace, but the manifests use {', '.join(named)}.")
+        draft.warn(f"Put all objects into one namespace: the manifests use {', '.join(named)}.")
     elif named and not namespaces_of(nodes.workloads):
-        draft.warn(f"Check `manifests`: the nodes name no namespace, so they run in {named[0]}, like other objects.")
+        draft.doubt(f"Check `manifests`: the nodes name no namespace, so they run in {named[0]}, like other objects.")
     elif named:
         draft.assume(f"namespace: {named[0]}, as in the manifests.")
     elif created:
@@ -110,7 +110,7 @@ def _add_pods(draft: Draft, choice: Choice) -> None:
     draft.add()
     draft.assume(f"pods: the nodes are the pods of {_workloads(nodes)}.")
     if others:
-        draft.warn(f"Check `pods`: the nodes could also be the pods of {' or '.join(map(_workloads, others))}.")
+        draft.doubt(f"Check `pods`: the nodes could also be the pods of {' or '.join(map(_workloads, others))}.")
     if nodes.problem:
         draft.warn(nodes.problem)
     if not selector:
@@ -164,6 +164,8 @@ def _add_images(draft: Draft, choice: Choice, builds: Builds, root: Path) -> Non
 def _add_recipe(draft: Draft, image: str, recipe: Recipe, root: Path) -> None:
     dockerfile, directory = relative(recipe.dockerfile.path, root), relative(recipe.context, root)
     draft.assume(f"images: {image} is built from {dockerfile} in the context `{directory}`; {recipe.reason}.", "  ")
+    for doubt in recipe.doubts:
+        draft.doubt(doubt, "  ")
     for warning in recipe.warnings:
         draft.warn(warning, "  ")
 
@@ -200,7 +202,6 @@ def _add_client(draft: Draft, files: Sequence[Path], port: Port | None) -> None:
         return
     draft.warn(
         "Edit `client`: its HTTP requests are only an example. The lab must be able to put and get a key. For another "
-        "protocol, or a program without put and get, write a client program that maps both to its operations; if "
-        "nothing can be written and read back, the lab cannot test it."
+        "protocol, write a client program, as the comments below `client` describe."
     )
     draft.add(HTTP_CLIENT)

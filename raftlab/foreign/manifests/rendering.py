@@ -25,11 +25,13 @@ VERSION_TIMEOUT_S = 10.0
 
 
 class Manifest(NamedTuple):
-    """Plain YAML or JSON, and the objects in it."""
+    """Plain YAML or JSON, and the objects in it. Those of a chart are only a preview of what Helm will install."""
 
     source: str  # the file, chart or kustomization
     text: str
     objects: list[Object]
+    release: str = ""  # of a chart
+    helm_arguments: tuple[str, ...] = ()
 
 
 def render_all(server: RunningServer, home: Path) -> list[Manifest]:
@@ -40,7 +42,7 @@ def render_all(server: RunningServer, home: Path) -> list[Manifest]:
 def render(entry: str | Chart, home: Path, namespace: str = "") -> list[Manifest]:
     """The manifests of a file, a directory, a kustomization or a chart. Raises SettingsError."""
     if isinstance(entry, Chart):
-        return [_output_of(_helm_command(entry, home, namespace or DEFAULT_NAMESPACE), entry.chart)]
+        return [_preview(entry, home, namespace or DEFAULT_NAMESPACE)]
 
     path = home / entry
     if (path / CHART_FILE).is_file() or path.name == CHART_FILE:
@@ -60,14 +62,16 @@ def objects_of(manifests: Iterable[Manifest]) -> list[Object]:
     return [found for manifest in manifests for found in manifest.objects]
 
 
-def _helm_command(chart: Chart, home: Path, namespace: str) -> list[str]:
-    return [
-        *("helm", "template", "--skip-tests", "--include-crds", f"--namespace={namespace}"),
-        f"--kube-version={_kube_version()}",
+def _preview(chart: Chart, home: Path, namespace: str) -> Manifest:
+    """This needs no cluster, and is enough to find the nodes, their images and their namespace."""
+    arguments = (
         *(f"--values={home.absolute() / name}" for name in chart.values),
         *(f"--set-json={name}={json.dumps(value, default=str)}" for name, value in chart.set.items()),
         *("--", chart.release, str(home.absolute() / chart.chart)),
-    ]
+    )
+    options = ("--skip-tests", f"--namespace={namespace}", f"--kube-version={_kube_version()}")
+    manifest = _output_of(["helm", "template", *options, *arguments], chart.chart)
+    return manifest._replace(release=chart.release, helm_arguments=arguments)
 
 
 def _kube_version() -> str:

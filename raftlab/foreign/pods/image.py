@@ -144,9 +144,12 @@ def run_tool(
     environment: dict[str, str] | None = None,
     stdin: IO[bytes] | None = None,
 ) -> str:
-    """Run a command and return its output. On failure, raises RaftLabError with the end of its log."""
+    """Run a command and return its output. On failure, raises RaftLabError with the end of its log.
+
+    The error may become part of a report, so it leaves out the arguments, such as a build argument with a token.
+    """
     done = programs.run(command, cwd=folder, env=os.environ | (environment or {}), stdin=stdin)
     if done.returncode:
         said = programs.end_of_build_log((done.stderr or done.stdout).splitlines())
-        raise RaftLabError(f"`{shlex.join(command)}` failed:\n{said}")
+        raise RaftLabError(f"`{shlex.join(command[:2])}` failed:\n{said}")
     return done.stdout

@@ -149,18 +149,18 @@ class RunningCluster(Cluster):
         return NodeProgram(name, follow, str(folder.resolve()), listens=address, serves=address)
 
     def _address(self, name: str) -> str:
-        return f"{self._pods[name].address}:{self._port}"
+        return f"{self._pods[name].address}:{self._port(name)}"
 
-    @property
-    def _port(self) -> int:
+    def _port(self, name: str) -> int:
         database = database_of(self._server)
-        return self._server.port or (database.port if database else 80)
+        return self._server.port_of(name) or (database.port if database else 80)
 
     def _setup(self) -> workload.Setup:
         nodes, client = {name: self._address(name) for name in self._pods}, self._server.client
         service, _, port = self._server.service.partition(":")
         setup = workload.setup_for(self._server, nodes, list)
-        setup.services = {f"{SERVICE}{service}": f"{service}:{port or self._port}"} if service else {}
+        if service:  # it needs no port of its own if all nodes have the same
+            setup.services = {f"{SERVICE}{service}": f"{service}:{port or self._port(next(iter(nodes)))}"}
         if isinstance(client, str) and database_of(self._server):
             setup.client = setup.tidy = [*PYTHON, "-m", f"raftlab.foreign.databases.{SAME.get(client, client)}"]
         return setup

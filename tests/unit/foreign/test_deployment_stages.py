@@ -241,7 +241,6 @@ def test_image_is_called_built_only_if_it_was(staged, monkeypatch, image, said):
 def test_stale_read_does_not_hide_a_split_brain(tmp_path, monkeypatch):
     monkeypatch.setattr("raftlab.experiments.other_servers.server_platform.gather", MagicMock())
     monkeypatch.setattr("raftlab.experiments.own_deployment.pods.pods_by_node", lambda *_: {})
-    monkeypatch.setattr("raftlab.experiments.own_deployment.pods.diagnose", lambda _: [])
     platform = MagicMock(
         folder=tmp_path, faults=[], _recovery=Recovery("passed", ""), _primaries=["a", "b"], _asked_s=1
     )
@@ -262,7 +261,6 @@ def test_stale_read_does_not_hide_a_split_brain(tmp_path, monkeypatch):
 )
 def test_doubt_about_the_lab_does_not_hide_that_the_cluster_stopped_working(monkeypatch, why, causes):
     monkeypatch.setattr("raftlab.experiments.own_deployment.pods.pods_by_node", lambda *_: {})
-    monkeypatch.setattr("raftlab.experiments.own_deployment.pods.diagnose", lambda _: [])
     platform = platform_with([])
     platform._recovery = Recovery("failed", "no write for 83 s")
 
@@ -286,7 +284,6 @@ def test_client_that_has_exited_with_0_is_not_blamed(monkeypatch, phase, expecte
     phases = {"writer": "Succeeded", "shell": phase}
     pods = [{"kind": "Pod", "metadata": {"name": name}, "status": {"phase": phases[name]}} for name in phases]
     monkeypatch.setattr(their_client, "CLIENT_S", 0)
-    monkeypatch.setattr(their_client, "diagnose", lambda _: [])
 
     result = their_client.run_client(MagicMock(clients=pods, release=release_with(pods)))
 

@@ -18,8 +18,13 @@ from raftlab.foreign.description.server_format import Image
 from raftlab.foreign.manifests.inspection import matches
 from raftlab.foreign.manifests.rendering import Manifest
 from raftlab.foreign.pods import kind_cluster
+from raftlab.foreign.pods.image import run_tool
 from raftlab.foreign.pods.kind_cluster import parse_reference, provide_image
+from raftlab.remote.kubernetes.diagnosis.finding import Finding
+from raftlab.remote.kubernetes.diagnosis.objects import Event
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.release import Release
+from tests.unit.remote.test_tool_errors import NO_KIND
 
 LAB = "kind-lab"
 SERVER = "manifests: [raft.yaml]\npods: app=raft\nport: 6000\nclient: ./client\nimages: {server: {directory: .}}\n"
@@ -119,17 +124,18 @@ def test_second_run_first_deletes_the_previous_objects_but_no_data(kubectl):
         ({"apply": "spec is immutable after creation"}, False),
     ],
 )
-def test_only_a_working_cluster_can_reject_a_manifest(kubectl, errors, is_proven):
+def test_only_a_working_cluster_can_reject_a_manifest(kubectl, capsys, errors, is_proven):
     kubectl.errors = errors
-    with pytest.raises(RaftLabError, match=errors["apply"]) as raised:
+    with pytest.raises(RaftLabError) as raised:
         kubectl.deploy(nodes())
+    assert errors["apply"] in capsys.readouterr().out + str(raised.value)
     assert isinstance(raised.value, RejectedManifestError) == is_proven
 
 
 def test_rejected_object_is_named(kubectl, monkeypatch):
     def reject_services(*arguments, text=None, **options):
         if arguments[1] == "apply" and '"kind": "Service"' in text:
-            raise RaftLabError("cannot unmarshal string")
+            raise RaftLabError("cannot unmarshal string into Go struct field ServicePort.spec.ports.port of type int32")
         return kubectl(*arguments, text=text, **options)
 
     monkeypatch.setattr(Release, "kubectl", reject_services)
@@ -150,8 +156,97 @@ def test_only_hooks_of_an_installation_run(kubectl):
 
     applied = kubectl.deploy(hook("pre-install"), hook("post-install"), hook("pre-delete"))
 
-    assert kubectl.changes[1:] == ["apply Job/pre-install"]
-    assert applied.clients == [hook("post-install")]
+    assert kubectl.changes[1:] == ["apply Job/pre-install", "apply Job/post-install"]
+    assert applied.clients == []
+
+
+def test_obsolete_version_is_named(kubectl):
+    kubectl.errors = {"create": NO_KIND}
+    with pytest.raises(RejectedManifestError, match=r'^raft.yaml: .*"PodDisruptionBudget" in version "policy/v1beta1"'):
+        kubectl.deploy(nodes())
+
+
+def test_rejection_names_the_field_but_not_its_value(kubectl):
+    kubectl.errors = {"apply": 'The Secret "kv" is invalid: data[tls.key]: Invalid value: "correct-horse": too short'}
+    with pytest.raises(RejectedManifestError, match=r"data\[tls.key\]: Invalid value") as raised:
+        kubectl.deploy(nodes())
+    assert "correct-horse" not in str(raised.value)
+
+
+def test_diagnosis_has_only_allowed_fields(kubectl, monkeypatch):
+    applied = kubectl.deploy(nodes())
+    warning = Event("Unhealthy", "Readiness probe failed: kv --password correct-horse")
+    finding = Finding(problem="", target="pod/kv-0", message="correct-horse", warning=warning, timeout_s=0)
+    monkeypatch.setattr("raftlab.remote.kubernetes.diagnosis.RULES", [lambda _: [finding]])
+
+    with pytest.raises(DeploymentError) as raised:
+        applied.wait_for_nodes("app=raft", 0, 1)
+
+    for said in (str(raised.value), applied.diagnose()[0].sentence()):
+        assert "Readiness probe failed" in said
+        assert "correct-horse" not in said
+
+
+def test_failed_build_does_not_quote_its_arguments():
+    with pytest.raises(RaftLabError, match="no compiler") as raised:
+        run_tool(["sh", "-c", "TOKEN=correct-horse; echo no compiler; exit 1"])
+    assert "correct-horse" not in str(raised.value)
+
+
+@pytest.fixture
+def helm(kubectl, tmp_path, monkeypatch):
+    """Install a chart with a shell script as Helm. Returns the objects, and all of Helm's commands so far."""
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+
+    def install(script, *objects):
+        (tmp_path / "helm").write_text(f'#!/bin/sh\necho "$@" >>{tmp_path}/calls\n{script}\n')
+        (tmp_path / "helm").chmod(0o755)
+        applied = Applied(Release(LAB, "own"), [Manifest("chart", "", list(objects), "kv", ("--", "kv", "chart"))])
+        try:
+            applied.start_nodes("app=raft", 0)
+        finally:
+            applied.stop_helm()
+        return applied, (tmp_path / "calls").read_text().splitlines()
+
+    return install
+
+
+def test_helm_installs_a_chart_and_first_uninstalls_the_previous_one(helm, kubectl):
+    helm("", nodes())
+    applied, calls = helm("", nodes(), made("Pod", "client"))
+    applied.start_clients()
+
+    assert [call.split()[:3] for call in calls] == [
+        [f"--kube-context={LAB}", "--namespace=own", verb] for verb in ("install", "uninstall", "install")
+    ]
+    assert "--wait" not in calls[0], "a post-install Job must start before the nodes are ready"
+    assert kubectl.changes == ["apply Namespace/own"] * 2
+    assert applied.clients == [made("Pod", "client")]
+
+
+@pytest.mark.parametrize(
+    ("error", "said", "is_proven"),
+    [
+        ("failed post-install: 1 error occurred: job init failed: BackoffLimitExceeded", "job init failed", False),
+        ('resource mapping not found: no matches for kind "Pod" in version "v2"', '"Pod" in version "v2"', True),
+        ("cannot re-use a name that is still in use", "An earlier run", False),
+        ("something new about correct-horse", "The terminal shows", False),
+    ],
+)
+def test_error_of_helm_is_a_failure_only_if_kubernetes_rejects_an_object(helm, error, said, is_proven):
+    with pytest.raises(RaftLabError, match=said) as raised:
+        helm(f"echo 'Error: INSTALLATION FAILED: {error}' >&2; exit 1", nodes())
+    assert isinstance(raised.value, RejectedManifestError) == is_proven
+    assert "correct-horse" not in str(raised.value)
+
+
+def test_pods_are_diagnosed_while_helm_waits_for_a_hook(helm, monkeypatch):
+    finding = Finding(problem="An image cannot be pulled.", target="pod/raft-0", timeout_s=0)
+    monkeypatch.setattr("raftlab.remote.kubernetes.diagnosis.RULES", [lambda _: [finding]])
+    monkeypatch.setattr("raftlab.remote.kubernetes.diagnosis.watching.INTERVAL_S", 0)
+
+    with pytest.raises(DeploymentError, match="An image cannot be pulled"):
+        helm("exec sleep 1000", nodes())
 
 
 @pytest.mark.parametrize(
@@ -190,7 +285,7 @@ def client_pod(phase, **status):
 def test_their_client_passes_only_with_exit_code_0(kubectl, monkeypatch, client, pods, expected):
     applied = kubectl.deploy(client)
     kubectl.pods = pods
-    monkeypatch.setattr(their_client, "diagnose", lambda _: [])
+    monkeypatch.setattr(applied, "diagnose", list)
 
     result = their_client.run_client(applied)
 
@@ -242,6 +337,10 @@ def test_directory_of_deployments_counts_as_nodes():
 
     assert (deployment.nodes, deployment.workloads) == (3, ["deployment/a", "deployment/b", "deployment/c"])
 
+    Path("server.yaml").write_text(SERVER.replace("raft.yaml", "k8s").replace("6000", "{a: 1, b: 2}"), encoding="utf-8")
+    with pytest.raises(SettingsError, match="port: the node c is not among a, b"):
+        read_deployment(Path("server.yaml"))
+
 
 def deploy_and_test(context=LAB):
     done = CliRunner().invoke(run_named, ["all", "--server=server.yaml", f"--context={context}", "--json"])
@@ -261,6 +360,9 @@ def deploy_and_test(context=LAB):
         (LAB, "server.yaml", SERVER.replace(".}", "., args: {GO: 1.20}}"), "quoted strings"),
         (LAB, "server.yaml", SERVER.replace("raft.yaml", "{chart: ., values: [a]}"), "a does not exist"),
         (LAB, "server.yaml", SERVER.replace("raft.yaml", "{chart: ., value: a}"), "unknown field value. Allowed"),
+        (LAB, "server.yaml", SERVER.replace("6000", "{raft-0: 1}\nservice: kv"), "add the Service's port"),
+        (LAB, "server.yaml", SERVER.replace("6000", "{raft-0: 0}"), "a mapping of node names to ports"),
+        (LAB, "server.yaml", SERVER.replace("6000", "[1, 2]"), "a mapping of node names to ports"),
         (LAB, "server.yaml", SERVER.replace("app=raft", "app=kv"), "app=kv matches no pod"),
         (LAB, "raft.yaml", yaml.safe_dump(nodes(3) | {"kind": "Deployment"}), "expected 1, found 3."),
         (LAB, "raft.yaml", yaml.safe_dump(nodes(1) | {"kind": "Deployment"}), "expected 3 to 9, found 1."),

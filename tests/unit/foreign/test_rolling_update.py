@@ -4,6 +4,7 @@ import json
 from unittest.mock import MagicMock
 
 import pytest
+from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import Histories, Run
@@ -16,7 +17,7 @@ from tests.unit.histories import operation
 
 NODES = ("kv-0", "kv-1", "kv-2")
 START_S = 10  # until a node works
-PROBE = {"readinessProbe": {"httpGet": {"path": "/health"}}}
+PROBE = {"readinessProbe": {"httpGet": {"path": "/health?token=correct-horse", "port": 80}}}
 
 
 class Kubernetes:
@@ -62,8 +63,9 @@ class Kubernetes:
     ("ready_s", "container", "expected"),
     [
         (0, {}, "were restarting at the same time. Without a readinessProbe"),
-        (1, PROBE, "were restarting at the same time. The readinessProbe `httpGet /health` succeeds too early"),
-        (START_S, PROBE, "0.3 s without an acknowledged write. The pods have the readinessProbe `httpGet /health`."),
+        (1, PROBE, "were restarting at the same time. The readinessProbe (httpGet, port 80) succeeds too early"),
+        (START_S, PROBE, "0.3 s without an acknowledged write. The pods have a readinessProbe (httpGet, port 80)."),
+        (1, {"readinessProbe": {"exec": {"command": ["kv", "correct-horse"]}}}, "The readinessProbe succeeds too"),
     ],
 )
 def test_probe_is_named_if_the_quorum_is_lost(monkeypatch, has_deployments, ready_s, container, expected):
@@ -73,8 +75,23 @@ def test_probe_is_named_if_the_quorum_is_lost(monkeypatch, has_deployments, read
 
     assert effect.state == "installed"
     assert expected in text
+    assert "correct-horse" not in text
+    assert "had not ended" not in text
     assert kubernetes.restarted == ([f"deployment/{node}" for node in NODES] if has_deployments else ["statefulset/kv"])
     assert min(map(kubernetes.age_s, NODES)) >= START_S
+
+
+@pytest.mark.parametrize(("acknowledged", "outage_s"), [(0, 119), (3, 117)])
+def test_outage_that_has_not_ended_counts_until_the_clients_stop(acknowledged, outage_s):
+    kubernetes = Kubernetes(START_S)
+    update = RollingUpdate(MagicMock(), kubernetes, SERVER, lambda: 500.0)
+    update.began_s = 10.0
+    writes = [operation("c1", at_s, "put", at_s * 10**9, at_s * 10**9, value="v") for at_s in range(10, 130)]
+    writes[acknowledged:] = [replace(write, result="unknown", return_=None) for write in writes[acknowledged:]]
+
+    said = update.describe(writes)[0]
+
+    assert said.startswith(f"Longest outage: {outage_s}.0 s without an acknowledged write. It had not ended")
 
 
 def test_stuck_rollout_has_an_unknown_effect(monkeypatch):

@@ -52,7 +52,10 @@ def write(folder: Path, text: str) -> Path:
         ),
         ("pods: app=db", ":1: Object missing required field `client`"),
         ("pods: app=db\nclient: redis\nnode: x", ":3: unknown field node. Allowed: client, "),
-        ("pods: app=db\nclient: redis\nport: 0", ":3: port: expected a port from 1 to 65535, found 0."),
+        (
+            "pods: app=db\nclient: redis\nport: 0",
+            ":3: port: expected a port from 1 to 65535, or a mapping of node names to ports, found 0.",
+        ),
         (
             "pods: app=db\nclient: {put: {url: 'http://{node}/{key}/{value}'}, get: {url: 'http://{node}/{key}'}}",
             ":2: client: no port. Add the port that the pods listen on, such as port: 2379",

@@ -10,10 +10,11 @@ import yaml
 
 from raft_zmq.errors import SettingsError
 from raftlab import foreign
+from raftlab.experiments.commands.server import TEMPLATES
 from raftlab.experiments.other_servers.described_server import not_tested
 from raftlab.foreign.description.reading import read_running
 from raftlab.foreign.description.server_format import Chart
-from raftlab.foreign.draft.ways_to_deploy import DoesNotFitError
+from raftlab.foreign.draft.ways_to_deploy import NoManifestsError
 from raftlab.foreign.draft.writing import describe_folder
 from raftlab.foreign.manifests import rendering
 from raftlab.foreign.manifests.inspection import find_nodes
@@ -179,22 +180,79 @@ def test_new_and_check_name_the_next_command(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("files", "found"),
-    [
-        ({}, "Found no Kubernetes manifests."),
-        ({"docker-compose.yml": "services: {}"}, "Found docker-compose.yml, but no Kubernetes workload."),
-        ({"k8s/a.json": nodes("Deployment")}, "Found the Deployment kv with 3 replicas in k8s/a.json. The nodes must"),
-        ({"a.json": service("kv")}, "Found a.json, but no workload."),
-        ({"a.yaml": "apiVersion: v1\nkind: StatefulSet\nmetadata: {{ name }}\n"}, "Found a.yaml with placeholders"),
-        ({"api.json": '{"example": {"apiVersion": "v1", "kind": "Pod"}}'}, "Found no Kubernetes manifests."),
-    ],
+    "files", [{}, {"a.json": service("kv")}, {"api.json": '{"example": {"apiVersion": "v1", "kind": "Pod"}}'}]
 )
-def test_folder_that_does_not_fit_is_told_why_it_gets_the_local_template(files, found):
+def test_folder_without_workloads_gets_the_local_template(files):
     write(files)
     said = " ".join(run("server", "new").split())
-    assert found in said
-    assert "local processes" in said
+    assert "Found no Kubernetes workload. server.yaml therefore describes nodes that run as local processes" in said
     assert "node" in yaml.safe_load(Path("server.yaml").read_text(encoding="utf-8"))
+
+
+@pytest.mark.parametrize(
+    ("files", "found"),
+    [
+        ({"k8s/a.json": nodes("Deployment")}, "Found the Deployment kv .* with 3 replicas in k8s/a.json. The nodes"),
+        ({"a.yaml": "apiVersion: v1\nkind: StatefulSet\nmetadata: {{ name }}\n"}, "Found a.yaml with placeholders"),
+        (
+            {f"{name}.json": nodes("Deployment", name, container={"image": name}, replicas=1) for name in "abc"},
+            r"Deployment c \(image c\) in c.json.* run the same image",
+        ),
+    ],
+)
+def test_refusal_says_why_and_writes_nothing(files, found):
+    write(files)
+    with pytest.raises(SettingsError, match=f"(?s){found}.*--like http"):
+        run("server", "new")
+    assert not Path("server.yaml").exists()
+
+
+@pytest.mark.parametrize(
+    ("node", "advice"),
+    [
+        ({"build": "."}, "the ENTRYPOINT of Dockerfile, if it has one, followed by its CMD."),
+        (
+            {"build": {"context": "kv", "dockerfile": "node.docker"}, "command": "--token=correct-horse"},
+            "the ENTRYPOINT of kv/node.docker, if it has one, followed by `command` of the service a in compose.yaml.",
+        ),
+        (
+            {"image": "kv", "entrypoint": ["kv"], "environment": {"TOKEN": "correct-horse"}},
+            "`node`: `entrypoint` of the service a in compose.yaml. Put the variables from its `environment` in front",
+        ),
+        (None, "the ENTRYPOINT of the image grafana"),
+    ],
+)
+def test_compose_folder_gets_the_http_template_and_the_place_of_its_command(node, advice):
+    write({"compose.yaml": json.dumps({"services": {"ui": {"image": "grafana"}, **dict.fromkeys("abc", node)}})})
+
+    said = " ".join(run("server", "new").split())
+
+    assert advice in said.partition("To do:")[2]
+    assert "kompose" not in said
+    assert "correct-horse" not in said
+    assert Path("server.yaml").read_bytes() == (TEMPLATES / "http" / "server.yaml").read_bytes()
+
+
+def test_to_do_has_no_guesses():
+    _, said = drafted(PROJECT | {"old.json": nodes(), "code/cmd/srv/main.go": ""})
+
+    guesses, _, to_do = said.partition("Guesses:")[2].partition("To do:")
+    assert "old.json is left out" in guesses
+    assert "Add the command that makes srv" in to_do
+    assert "Check" not in to_do
+
+
+def test_advice_for_a_missing_helm_depends_on_whether_it_is_installed(monkeypatch, tmp_path):
+    write({"chart/Chart.yaml": "name: kv"})
+    monkeypatch.setenv("PATH", "")
+    monkeypatch.setattr("sys.executable", str(tmp_path / "bin" / "python"))
+
+    with pytest.raises(SettingsError, match=r"helm is not on PATH\. Install it\."):
+        run("server", "new")
+
+    write({"bin/helm": ""})
+    with pytest.raises(SettingsError, match=f"It is in {tmp_path / 'bin'}, so add"):
+        run("server", "new")
 
 
 def test_local_template_is_still_available():
@@ -216,7 +274,7 @@ def test_home_and_this_repository_are_not_deployments(tmp_path, monkeypatch):
     write(PROJECT)
     monkeypatch.setenv("HOME", str(tmp_path))
     for folder in (tmp_path, Path(foreign.__file__).parents[2]):
-        with pytest.raises(DoesNotFitError, match="not searched"):
+        with pytest.raises(NoManifestsError, match="not searched"):
             describe_folder(folder)
 
 
@@ -256,6 +314,31 @@ def test_each_deployment_is_a_node(path):
     server, _ = drafted(files)
 
     assert (server.pods, server.port, server.service) == ("app in (a,b,c)", 6000, "")
+
+
+PORTS = {"a": 8080, "b": 8081, "c": 8082}
+
+
+def with_port(name):
+    container = {"ports": [{"name": "http", "containerPort": PORTS[name]}], "args": [str(PORTS)]}
+    found = json.loads(nodes("Deployment", name, container=container, replicas=1))
+    found["spec"]["template"]["metadata"]["labels"]["node"] = name
+    return json.dumps(found)
+
+
+@pytest.mark.parametrize(
+    ("services", "expected"),
+    [
+        ([manifest("Service", name, selector={"node": name}, ports=[{"port": PORTS[name]}]) for name in PORTS], ""),
+        ([manifest("Service", "kv", selector={"app": "kv"}, ports=[{"port": 80, "targetPort": "http"}])], "kv:80"),
+        ([manifest("Service", "kv", selector={"app": "kv"}, ports=[{"port": 8080}])], ""),
+        ([manifest("Service", "kv", selector={"app": "kv"}, ports=[{"port": 8080}], clusterIP="None")], ""),
+    ],
+    ids=["one each", "port by name", "port of one node", "headless"],
+)
+def test_each_node_has_its_own_port_and_a_service_must_lead_to_all(services, expected):
+    server, _ = drafted({"kv.yaml": "\n---\n".join([*map(with_port, PORTS), *services])})
+    assert (server.port, server.service) == (PORTS, expected)
 
 
 def test_nodes_are_not_the_database_that_they_use():

@@ -1,6 +1,6 @@
 # A server with an HTTP API. Check it with `raftlab server check FILE`.
 
-# The command that starts a node. Paths are relative to this file. Each node runs in its own directory.
+# The command that starts a node. Paths are relative to this file. Each node runs in its own directory, {data}.
 #   {peers}                 the addresses of all nodes, including this one
 #   {listen} {host} {port}  this node's address, such as 10.77.0.1:12001, and its two parts
 #   {client} {client_port}  a separate address for clients, if your server has one, and just its port

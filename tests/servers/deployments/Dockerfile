@@ -1,0 +1,3 @@
+FROM python:3.13-slim
+COPY small_raft.py /
+WORKDIR /data
