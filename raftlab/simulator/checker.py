@@ -8,7 +8,7 @@ from raft_zmq.core.config import KEPT_LOGS
 from raft_zmq.core.inputs import CoreInput, Received, SnapshotWritten
 from raft_zmq.core.interface import RaftCore, Status
 from raft_zmq.core.membership import Membership, decode
-from raft_zmq.core.messages import Entry, EntryKind, PeerMessage, VoteReply, VoteRequest
+from raft_zmq.core.messages import Entry, EntryKind, PeerMessage, VoteRequest
 from raft_zmq.core.ready import Ready
 from raft_zmq.core.stored import Stored
 from raft_zmq.errors import InvariantError
@@ -91,8 +91,7 @@ class InvariantChecker:
             assert before is not None
             votes = [(status.term, status.voted_for) for status in (before, server.core.status())]
             self._check(invariants.pre_vote_changes_nothing, server.node_id, *votes)
-        granted = isinstance(message, VoteReply) and message.granted and not message.pre_vote
-        if isinstance(item, Received) and message and granted and self.counts_votes_at_once:
+        if isinstance(item, Received) and message and invariants.is_vote(message) and self.counts_votes_at_once:
             self._count_vote(server, item.sender, item.incarnation, message.term)
         if isinstance(item, SnapshotWritten):
             log = server.core.log

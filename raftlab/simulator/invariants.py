@@ -78,6 +78,11 @@ def is_pre_vote(message: PeerMessage) -> bool:
     return isinstance(message, VoteRequest) and (message.pre_vote or message.term == 0)
 
 
+def is_vote(message: PeerMessage) -> bool:
+    """Whether it grants a vote in an election, rather than a pre-vote."""
+    return isinstance(message, VoteReply) and message.granted and not message.pre_vote and message.term > 0
+
+
 def _remains_leader(before: View, after: View) -> bool:
     return before.role == after.role == LEADER and before.term == after.term
 
@@ -392,7 +397,7 @@ def promise_is_durable(sender: str, to: str, message: PeerMessage, synced: HardS
         return  # a pre-vote needs no sync (thesis 9.6)
     if message.term > synced.current_term:
         yield Text("{0} sent term {1} before it was synced (synced: {2}).", sender, message.term, synced.current_term)
-    vote = to if isinstance(message, VoteReply) and message.granted else ""
+    vote = to if is_vote(message) else ""
     vote = sender if isinstance(message, VoteRequest) else vote
     if vote and message.term == synced.current_term and synced.voted_for != vote:
         yield Text("{0} sent its vote for {1} in term {2} before it was synced.", sender, vote, message.term)

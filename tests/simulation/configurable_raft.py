@@ -4,6 +4,7 @@ from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, R
 
 LEADER_SAVES = "before sending"  # or later; it counts its own copy only once it is saved (thesis 10.2.1)
 FOLLOWER_SAVES = "at once"  # or once for several requests, whose replies wait until then
+SAVES_LEADERS_TERM = "at once"  # or only before it replies to that leader
 BATCH = 1  # entries in a request
 PIPELINES = False  # whether next_index advances when the entries are sent (thesis 10.2.2)
 BACKS_OFF = "by one"  # or to the match_index of the rejection
@@ -14,6 +15,7 @@ SENDS_ENTRIES = "at once"  # or holds them until the next heartbeat
 ENTRIES = "a list"  # or a tuple
 REJECTS_WITH = "a hint"  # or with the default match_index
 PRE_VOTE = "none"  # or the role in which it asks for pre-votes (thesis 9.6)
+PRE_VOTE_REPLY = "a refusal"  # or a vote in term 0
 CHECKS_QUORUM = False  # whether a leader steps down when it loses its quorum (thesis 6.2)
 COUNTS_TICKS = False  # whether its only timer expires every 10 ms
 HEARTBEAT_S = 0.075
@@ -39,6 +41,7 @@ class MyRaft:
         self.log = log or [Entry(0, 0)]
         self.commit_index = self.log[0].index
 
+        self.saved_term = current_term
         self.saved_index = self.log[-1].index
         self.held_replies = []  # until the next save
         self.has_leader = False  # until its election timeout expires
@@ -64,6 +67,7 @@ class MyRaft:
 
     def save(self):
         self.node.save()
+        self.saved_term = self.current_term
         self.saved_index = self.log[-1].index
 
         if FOLLOWER_SAVES == "on its tick, with one reply":
@@ -181,7 +185,7 @@ class MyRaft:
 
     def on_message(self, sender, message):
         if message.term > self.current_term:
-            self.adopt_term(message.term)
+            self.adopt_term(message)
         match message:
             case RequestVote(term=0) if PRE_VOTE != "none":
                 self.on_pre_vote(sender, message)
@@ -194,11 +198,17 @@ class MyRaft:
             case AppendReply():
                 self.on_append_reply(sender, message)
 
-    def adopt_term(self, term):
+    def adopt_term(self, message):
         self.step_down()
-        self.current_term = term
+        self.current_term = message.term
         self.voted_for = None
-        self.save()
+        if SAVES_LEADERS_TERM == "at once" or self.held_replies or not isinstance(message, AppendEntries):
+            self.save()
+
+    def reply_now(self, to, reply):
+        if self.saved_term < self.current_term:
+            self.save()
+        self.node.send(to, reply)
 
     def step_down(self):
         if self.role == "leader":
@@ -211,7 +221,8 @@ class MyRaft:
 
     def on_pre_vote(self, sender, request):
         if self.is_up_to_date(request) and not self.has_leader and self.role != "leader":
-            self.node.send(sender, VoteReply(self.current_term, False))
+            reply = VoteReply(self.current_term, False) if PRE_VOTE_REPLY == "a refusal" else VoteReply(0, True)
+            self.reply_now(sender, reply)
 
     def on_request_vote(self, sender, request):
         grants = request.term == self.current_term and self.voted_for in (None, sender) and self.is_up_to_date(request)
@@ -221,7 +232,7 @@ class MyRaft:
             self.voted_for = sender
             self.save()
             self.wait_for_leader()
-        self.node.send(sender, VoteReply(self.current_term, grants))
+        self.reply_now(sender, VoteReply(self.current_term, grants))
 
     def on_vote_reply(self, sender, reply):
         if self.pre_votes:
@@ -235,7 +246,7 @@ class MyRaft:
 
     def on_append_entries(self, sender, request):
         if request.term < self.current_term:
-            self.node.send(sender, AppendReply(self.current_term, False))
+            self.reply_now(sender, AppendReply(self.current_term, False))
             return
 
         self.role = "follower"
@@ -246,7 +257,7 @@ class MyRaft:
         previous = request.prev_log_index
         if not self.matches(previous, request.prev_log_term):
             hint = min(previous - 1, self.log[-1].index) if REJECTS_WITH == "a hint" else 0
-            self.node.send(sender, AppendReply(self.current_term, False, hint, request.round))
+            self.reply_now(sender, AppendReply(self.current_term, False, hint, request.round))
             return
 
         for entry in request.entries:
@@ -263,7 +274,7 @@ class MyRaft:
         return index < self.log[0].index or self.term_at(index) == term
 
     def acknowledge(self, leader, reply):
-        if reply.match_index <= self.saved_index:
+        if reply.term <= self.saved_term and reply.match_index <= self.saved_index:
             self.node.send(leader, reply)
             return
 

@@ -11,6 +11,7 @@ TEMPLATE = Path(__file__).with_name("configurable_raft.py")  # it explains the c
 IN_THE_MANUAL = {
     "LEADER_SAVES": "A leader may send entries first, as long as it counts its own copy only after `node.save()`",
     "FOLLOWER_SAVES": "A follower may save several requests at once, and acknowledge them afterwards",
+    "SAVES_LEADERS_TERM": "Your class also decides when to save",
     "BATCH": "send one entry per request",
     "BACKS_OFF": "On rejection, the leader should retry from the entry after it",
     "NO_OP": "A leader can append one at the start of its term, or only when a read or a membership change needs",
@@ -20,6 +21,7 @@ IN_THE_MANUAL = {
     "PRE_VOTE": "send a `RequestVote` with term 0, which changes no term or vote. Reply to it only if you would vote, "
     "and count any reply, whatever its `term` and `vote_granted`. While you wait for replies, your role can be "
     "follower or candidate",
+    "PRE_VOTE_REPLY": "Reply with `VoteReply(0, True)` or `VoteReply(current_term, False)`",
     "CHECKS_QUORUM": "the leader to step down when it loses its quorum",
     "COUNTS_TICKS": "count ticks of a 10 ms timer",
     "HEARTBEAT_S": "a heartbeat interval of 0.05 s",
@@ -31,6 +33,7 @@ IN_THE_MANUAL = {
 CHOICES = {  # those of the manual, and some from the paper and the thesis
     "LEADER_SAVES": ("before sending", "when it needs its copy", "on its heartbeat"),
     "FOLLOWER_SAVES": ("at once", "on its tick", "on its tick, with one reply"),
+    "SAVES_LEADERS_TERM": ("at once", "before it replies"),
     "BATCH": (1, 7, 1000),
     "PIPELINES": (False, True),
     "BACKS_OFF": ("by one", "to the hint"),
@@ -41,6 +44,7 @@ CHOICES = {  # those of the manual, and some from the paper and the thesis
     "ENTRIES": ("a list", "a tuple"),
     "REJECTS_WITH": ("a hint", "the default"),
     "PRE_VOTE": ("none", "as a follower", "as a candidate"),
+    "PRE_VOTE_REPLY": ("a refusal", "a vote in term 0"),
     "CHECKS_QUORUM": (False, True),
     "COUNTS_TICKS": (False, True),
     "HEARTBEAT_S": (0.075, 0.05),

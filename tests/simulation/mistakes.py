@@ -1021,8 +1021,8 @@ MISTAKES = (
     ),
     Mistake(
         "acknowledges before it saves on its tick",
-        "if reply.match_index <= self.saved_index:",
-        "if True:",
+        " and reply.match_index <= self.saved_index:",
+        ":",
         InSafetyTests(rules.PROMISE_IS_DURABLE, says="its synced log ends at"),
         original=SAVES_LATE,
     ),

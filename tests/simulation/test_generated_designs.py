@@ -58,8 +58,9 @@ def test_correct_design_is_not_accused(design, tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("role", ["as a follower", "as a candidate"])
-def test_pre_vote_in_term_0_is_no_vote(role, tmp_path):
-    file = write({"PRE_VOTE": role}, tmp_path)
+@pytest.mark.parametrize("reply", CHOICES["PRE_VOTE_REPLY"])
+def test_pre_vote_in_term_0_is_no_vote(role, reply, tmp_path):
+    file = write({"PRE_VOTE": role, "PRE_VOTE_REPLY": reply}, tmp_path)
 
     for name in ("CountVotes", "InitialElection", "SaveAsLeader"):
         (result,) = run_all(partial(examine, load(file)), LESSONS, name)
@@ -73,6 +74,24 @@ def test_follower_may_acknowledge_a_tick_later_before_a_snapshot(tmp_path):
 
     assert (result.failure, result.not_applicable) == (None, "")
     assert failed_safety_tests(file, "SnapshotReplacesAConflict".__eq__) == []
+
+
+def test_node_saves_the_term_before_its_own_reply_to_a_snapshot(tmp_path):
+    design = {"FOLLOWER_SAVES": "on its tick", "SAVES_LEADERS_TERM": "before it replies", "HAS_SNAPSHOTS": True}
+    file = write({**design, "BATCH": 1000}, tmp_path)
+
+    (result,) = run_all(partial(examine, load(file)), LESSONS, "SnapshotInstall")
+
+    assert (result.failure, result.not_applicable) == (None, "")
+
+
+def test_removed_leader_may_save_commit_and_step_down_in_one_call(tmp_path):
+    on_its_heartbeat = dict.fromkeys(("LEADER_SAVES", "COMMITS"), "on its heartbeat")
+    file = write({**on_its_heartbeat, "NO_OP": True, "HEARTBEAT_S": 0.05, "CHANGES_MEMBERS": True}, tmp_path)
+
+    (result,) = run_all(partial(examine, load(file)), LESSONS, "ChangeEveryServer")
+
+    assert (result.failure, result.not_applicable) == (None, "")
 
 
 @pytest.mark.go

@@ -73,6 +73,7 @@ class Adapter:
         self.log = Log(self.learner, log, stored.snapshot_index)
         self._commit_index_before = 0  # before the current call
         self._acknowledged_term = 0  # of the latest successful AppendReply
+        self._led_term = -1  # the latest term in which the class was leader
         self._settled_commit_index = 0  # it does not depend on a pending write
         self.calling: tuple[str, tuple[Any, ...]] | None = None  # the current call and its arguments
         self.learner.__init__(  # type: ignore[misc]  # it may already call this node
@@ -91,6 +92,7 @@ class Adapter:
     def send(self, to: str, message: Message) -> None:
         """Send immediately, or after the sync if the class has a save pending."""
         if isinstance(self._handling, core.InstallSnapshot) and getattr(message, "success", False):
+            self._acknowledged_term = message.term
             return  # the node replies to snapshot chunks
         waits = self._save_always or self._has_to_write()
         outbox = self._ready.messages_after_sync if waits else self._ready.messages
@@ -169,7 +171,7 @@ class Adapter:
             ready.hard_state = self._written = self._saved
         ready.reset_log_to = ready.reset_log_to or self.log.pending_reset()
         ready.entries = self.log.begin_write()
-        if self._observer.role is Role.LEADER and self._commit_index() < self.learner.commit_index:
+        if self._leaders_commit_waits():
             # The commit takes effect in the next round, and so do the messages that announce it.
             self._ready.messages += ready.messages_after_sync
             ready.messages_after_sync = []
@@ -195,7 +197,7 @@ class Adapter:
     def status(self) -> Status:
         raft, membership = self.learner, self.log.memberships[-1][1]
         return Status(
-            role=self._observer.role,
+            role=Role.LEADER if self._leaders_commit_waits() else self._observer.role,
             term=raft.current_term,
             voted_for=self._observer.voted_for,
             leader_id=self._observer.leader_id,
@@ -217,6 +219,10 @@ class Adapter:
             index = self._settled_commit_index
         return max(index, self._restored_index)
 
+    def _leaders_commit_waits(self) -> bool:
+        """A leader may save, commit and step down in one call. It leads until that commit takes effect."""
+        return self._led_term == self.learner.current_term and self._commit_index() < self.learner.commit_index
+
     def _save_committed_entries(self) -> None:
         """A node applies only entries that are on its disk, but a class may commit on the others' copies alone.
 
@@ -224,6 +230,11 @@ class Adapter:
         """
         if self.learner.commit_index > self.log.saved_index and not self._acts_in_unsaved_term():
             self._settled_commit_index = self.learner.commit_index
+            self.save()
+
+    def _save_term(self) -> None:
+        """A class may leave a new term unsaved until it replies, so the node saves before replying in its place."""
+        if self.learner.current_term > self._saved.current_term and not self._acts_in_unsaved_term():
             self.save()
 
     def _acts_in_unsaved_term(self) -> bool:
@@ -289,6 +300,8 @@ class Adapter:
             self.save()
         self._save_committed_entries()
         self._ready.events += self._observer.changes(*arguments[-1:])
+        if self._observer.role is Role.LEADER:
+            self._led_term = self.learner.current_term
         if self._reads and self._observer.role is not Role.LEADER:
             for ticket in self._reads:
                 self._reject(ticket, "not_leader")
@@ -308,6 +321,7 @@ class Adapter:
                 self._call(self.learner.on_timer)
                 self._transfer = False
             case core.Hello() if not message.has_data:
+                self._save_term()
                 self._reply(sender, core.Hello(term=self.learner.current_term, has_data=True))
             case core.AppendEntries() | core.AppendReply() | core.VoteRequest() | core.VoteReply():
                 self._pass_on(sender, message)
@@ -406,6 +420,7 @@ class Adapter:
         if chunk.term != self.learner.current_term:
             return
         self._heard_leader(sender, chunk.term)
+        self._save_term()
         known = self.log.term_at(chunk.last_index) == chunk.last_term or chunk.last_index <= self._commit_index()
         if not known and self._incoming.receive(sender, chunk):
             self._ready.snapshot_chunks.append(chunk)
