@@ -979,6 +979,20 @@ MISTAKES = (
         original=generated_designs.source({"PRE_VOTE": "as a follower"}),
     ),
     Mistake(
+        "never counts its own saved copy",
+        "others + (self.saved_index >= index)",
+        "others",
+        stall("it commits nothing.*does not count its own copy"),
+        original=SAVES_LATE,
+    ),
+    Mistake(
+        "checks its quorum, but sends no snapshot",
+        "self.node.snapshot(peer)",
+        "pass",
+        stall("Leaders keep losing their term.*no snapshot"),
+        original=generated_designs.source({"CHECKS_QUORUM": True, "HAS_SNAPSHOTS": True, "BATCH": 1000}),
+    ),
+    Mistake(
         "sends nothing to a follower that is far behind",
         "tuple(self.log[start:])",
         "tuple(self.log[start:]) if len(self.log) - start < 200 else ()",

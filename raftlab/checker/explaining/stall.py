@@ -79,8 +79,11 @@ def _describe(server: Position) -> Text:
 
 def _deposed_leaders(elections: Elections, positions: tuple[Text, ...]) -> Stall:
     summary = Text("Leaders keep losing their term: {0} elections were won.", elections.won.total())
-    cause = Text("The leader sends no heartbeats, or a follower does not restart its election timer when it gets one.")
-    return Stall(summary, (*_candidacies(elections), *positions), (cause,))
+    causes = (
+        Text("The leader sends no heartbeats, or a follower does not restart its election timer when it gets one."),
+        Text("The leader sends no entries, or no snapshot, to a follower that is far behind."),
+    )
+    return Stall(summary, (*_candidacies(elections), *positions), causes)
 
 
 def _failed_replication(
@@ -116,6 +119,7 @@ def _no_commit(leader: Position, positions: tuple[Text, ...]) -> Stall:
     causes = (
         Text("The leader does not advance matchIndex, or no longer accepts commands."),
         Text("The commit rule needs more than a majority, or stops at an entry from an earlier term."),
+        Text("The leader does not count its own copy after saving it."),
     )
     return Stall(summary, positions, causes)
 
