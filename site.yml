@@ -1,5 +1,5 @@
 ---
-# The whole lab. Each step is also a playbook, and has its name as a tag. docs/lab.md describes the options.
+# The whole lab. Each step is also a playbook, and has its name as a tag. docs/lab/lab.md describes the options.
 - name: Check this machine
   ansible.builtin.import_playbook: playbooks/preflight.yml
   vars:

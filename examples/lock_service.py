@@ -1,7 +1,7 @@
 """A custom state machine with all four methods and its own encoding: locks with leases.
 
 Run it with `raftctl local up --dir DIR --state-machine lock_service.py:LockService`, and pass encoded operations to
-`RaftClient.execute`. In production, use the built-in locks (docs/python.md).
+`RaftClient.execute`. In production, use the built-in locks (docs/build-on-it/python.md).
 
 A lock belongs to its owner until the owner releases it or another client takes it after the lease expires. Replicas
 must agree on when that happens, so they never read a clock. Instead, each command carries its client's time in

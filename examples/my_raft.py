@@ -1,6 +1,6 @@
 """Raft in one class, meant to be read alongside Figure 2 of the paper (https://raft.github.io/raft.pdf).
 
-docs/write-your-own.md describes the node that the class runs on.
+docs/learn/write-your-own.md describes the node that the class runs on.
 """
 
 from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, Message, Node, RequestVote, VoteReply

@@ -1,4 +1,4 @@
-"""A service on top of Raft: a key-value store that executes each request once (lesson 8 in docs/write-your-own.md)."""
+"""A service on top of Raft: a store that executes each request once (lesson 8 in docs/learn/write-your-own.md)."""
 
 import json
 

@@ -1,7 +1,7 @@
-"""Raft consensus over ZeroMQ: an engine, its nodes, and the tools to run them. See docs/python.md for the API.
+"""Raft consensus over ZeroMQ: an engine, its nodes, and the tools to run them. See docs/build-on-it/python.md.
 
 In comments, "§5.2" is a section of the Raft paper, "thesis 3.10" is a section of Ongaro's dissertation, and "rule 27"
-is a row of the last table in docs/raft.md.
+is a row of the last table in docs/develop/raft.md.
 """
 
 import sys

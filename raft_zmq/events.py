@@ -1,8 +1,8 @@
-"""Node log events: their names, fields and human-readable sentences (docs/log-events.md).
+"""Node log events: their names, fields and human-readable sentences (docs/reference/log-events.md).
 
 The class name in snake case is a line's `event` field. The docstrings and field comments become the descriptions in
-docs/log-events.md. `words` is the sentence that follows the node's name. `entry_term` is the term of the entry at
-`index`.
+docs/reference/log-events.md. `words` is the sentence that follows the node's name. `entry_term` is the term of the
+entry at `index`.
 
 Fields with a default may be missing from the logs of older versions and of simulated nodes.
 """

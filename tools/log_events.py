@@ -1,4 +1,4 @@
-"""Generate docs/log-events.md from the event classes: `python -m tools.log_events`."""
+"""Generate docs/reference/log-events.md from the event classes: `python -m tools.log_events`."""
 
 import inspect
 import re

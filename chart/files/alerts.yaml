@@ -22,7 +22,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: The cluster has no leader, so it cannot serve reads or writes.
       - alert: RaftNoFailureTolerated
         expr: >-
@@ -31,14 +31,14 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: If one more voter fails, the cluster loses quorum.
       - alert: RaftVoterMissing
         expr: max by (cluster, namespace) (raft_voters_silent{job="raft"}) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: "Voters not responding to the leader: {{ $value }}."
       - alert: RaftNodeBehind
         expr: >-
@@ -47,7 +47,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: "{{ $labels.instance }} is running, but is not catching up with the leader."
       # The series disappears while a follower briefly catches up, or has another bottleneck.
       - alert: RaftFollowerLagging
@@ -55,7 +55,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: "{{ $labels.peer }} lags by {{ $value | humanize1024 }}B. Bottleneck: {{ $labels.bottleneck }}."
       - alert: RaftSlowDisk
         expr: >-
@@ -63,47 +63,47 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: "Syncs on {{ $labels.instance }} take {{ $value | humanizeDuration }}. Every write waits for a sync."
       - alert: RaftDataDeleted
         expr: raft_disk{job="raft", raft_disk="deleted"} == 1
         labels: {severity: critical}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: "The data directory of {{ $labels.instance }} was deleted. Its data exists only in memory."
       - alert: RaftFileDamaged
         expr: raft_damaged_files{job="raft"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: "{{ $labels.instance }} has not repaired a damaged file, so it may be unable to restart."
       - alert: RaftSnapshotFailing
         expr: raft_snapshot_failed{job="raft"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: "{{ $labels.instance }} cannot take a snapshot, so its log keeps growing."
       - alert: RaftDiskNearlyFull
         expr: raft_disk_free_bytes{job="raft"} / raft_disk_bytes{job="raft"} < 0.1
         for: 1m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: "The disk on {{ $labels.instance }} has {{ $value | humanizePercentage }} free space."
       - alert: RaftMemoryNearlyFull
         expr: raft_memory_bytes{job="raft"} / (raft_memory_limit_bytes{job="raft"} > 0) > 0.65
         for: 1m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: "{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its memory limit."
       - alert: RaftFrequentElections
         expr: sum by (cluster, namespace) (increase(raft_elections_total{job="raft"}[10m])) > 5
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: "{{ $value | humanize }} elections in ten minutes. Each one briefly blocks writes."
       # Eight days suits weekly backups. The chart adjusts the number to its schedule.
       - alert: RaftBackupTooOld
@@ -113,5 +113,5 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          runbook: docs/operations.md#react-to-an-alert
+          runbook: docs/operate/operations.md#react-to-an-alert
           summary: "The last backup is {{ $value | humanizeDuration }} old."

@@ -1,4 +1,4 @@
-# Two replicas of shop.py. See "Connect a Deployment" in docs/kubernetes.md.
+# Two replicas of shop.py. See "Connect a Deployment" in docs/operate/kubernetes.md.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

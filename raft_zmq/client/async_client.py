@@ -1,4 +1,4 @@
-"""The asyncio client. See docs/python.md for its guarantees."""
+"""The asyncio client. See docs/build-on-it/python.md for its guarantees."""
 
 import asyncio
 import math

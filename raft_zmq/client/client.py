@@ -1,4 +1,4 @@
-"""The blocking client. See docs/python.md for its guarantees.
+"""The blocking client. See docs/build-on-it/python.md for its guarantees.
 
 Threads do not block each other: each request takes an idle engine and its session from a pool, or creates one.
 """

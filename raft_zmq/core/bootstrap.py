@@ -5,7 +5,8 @@ cluster by itself. It sends Hello to the initial members in its settings, and wa
 
 The input `Bootstrap` asks one such server to create a cluster. When a majority of the initial members is running with
 empty disks, they elect this server. It appends the initial configuration as entry 1, together with a random bootstrap
-id. Nodes with different bootstrap ids reject each other's messages. docs/decisions/0009 has the safety argument.
+id. Nodes with different bootstrap ids reject each other's messages. docs/develop/decisions/0009 has the safety
+argument.
 
 The first start of n1, n2 and n3, while n3 is down:
 

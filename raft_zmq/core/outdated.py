@@ -1,4 +1,4 @@
-"""A node whose cluster was recovered from another node's data (docs/decisions/0009-a-cluster-starts-once.md).
+"""A node whose cluster was recovered from another node's data (docs/develop/decisions/0009-a-cluster-starts-once.md).
 
 Its data may include writes that the recovered cluster lacks, so the node keeps it. However, it must not vote or serve
 clients, because several such nodes could form a second cluster (split brain).

@@ -1,7 +1,7 @@
 """Forward requests to other nodes, for clients that can connect to only one, for example with `kubectl port-forward`.
 
 The forwarding node keeps no state for these requests. If either node stops, the client gets no response, as if the
-connection had been lost (docs/decisions/0016-followers-redirect.md).
+connection had been lost (docs/develop/decisions/0016-followers-redirect.md).
 """
 
 from collections.abc import Callable, Iterable, Sequence

@@ -1,4 +1,4 @@
-"""Write a node's events to stdout, one JSON object per line (docs/log-events.md)."""
+"""Write a node's events to stdout, one JSON object per line (docs/reference/log-events.md)."""
 
 import io
 import threading

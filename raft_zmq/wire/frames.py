@@ -1,4 +1,4 @@
-"""The header frame of every ZeroMQ message, and the limits for frames (docs/wire-protocol.md).
+"""The header frame of every ZeroMQ message, and the limits for frames (docs/reference/wire-protocol.md).
 
 Between nodes, one frame for each message follows the PeerHeader. Between a client and a node, one frame with an array
 of requests or responses follows the ClientHeader. A ROUTER socket also puts its routing id in front.

@@ -1,4 +1,4 @@
-"""Damage a copy of a node's data. Its storage must refuse to open it, and change nothing (rule 26 in docs/raft.md)."""
+"""Damage a copy of a node's data. Its storage must refuse to open it, and change nothing (rule 26)."""
 
 from pathlib import Path
 from random import Random

@@ -273,7 +273,7 @@ class Mount(Disk):
         file.size_bytes = max(file.size_bytes, size_bytes)
 
     def fdatasync(self, descriptor: int) -> None:
-        """After a failed sync, the data stays in the page cache but is never written (rule 25 in docs/raft.md)."""
+        """After a failed sync, the data stays in the page cache but is never written (rule 25)."""
         file, path = self._alive().opened[descriptor]
         try:
             self._begin_on("fdatasync", descriptor)

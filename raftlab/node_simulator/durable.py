@@ -18,7 +18,7 @@ META_BYTES_MAX = 4096
 
 
 class Durable:
-    """Follows one data directory from its creation, and checks the order of its writes (docs/storage.md).
+    """Follows one data directory from its creation, and checks the order of its writes (docs/operate/storage.md).
 
     `log` has the entries without their data, and is never compacted. `on_snapshot` is called for each new snapshot.
     """
@@ -62,7 +62,7 @@ class Durable:
             self._next_path = segment_path(self._directory, self._segment + 1)
 
     def before_unlink(self, path: Path) -> None:
-        """The log must continue the snapshot, whichever file is deleted (rule 28 in docs/raft.md)."""
+        """The log must continue the snapshot, whichever file is deleted (rule 28 in docs/develop/raft.md)."""
         if path.suffix in (".log", ".snap"):
             left = {other: file for other, file in self._disk.files.items() if other != path}
             first = min((self._starts[other] for other in left if other in self._starts), default=0)

@@ -50,7 +50,7 @@ def find_bug(name: str) -> Any:
 
 
 class Plan(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A complete run. `bug` names a bug in docs/known-bugs.md. An experiment overrides `servers` and `clients`."""
+    """A run. `bug` is one of docs/develop/known-bugs.md. An experiment overrides `servers` and `clients`."""
 
     seed: Annotated[int, Meta(ge=0, le=2**31)] = 1
     servers: Annotated[int, Meta(ge=1, le=SERVERS_MAX)] = 5

@@ -1,6 +1,6 @@
 """Well-known bugs in Raft implementations, injected to verify that the simulator catches them.
 
-`python -m raftlab.simulator.known_bugs` updates their table in docs/known-bugs.md.
+`python -m raftlab.simulator.known_bugs` updates their table in docs/develop/known-bugs.md.
 
 While a seed runs, a bug replaces one function in the core or in the request handling code. To trigger sooner, a rare
 bug may override the plan's options or restrict the kinds of faults.
@@ -37,12 +37,12 @@ from raftlab.simulator.scripts import (
 )
 
 CAUGHT = "InvariantError: "  # prefix of failures detected by an invariant or the history check
-DOCUMENT = Path(__file__).parents[2] / "docs" / "known-bugs.md"
+DOCUMENT = Path(__file__).parents[2] / "docs" / "develop" / "known-bugs.md"
 HEADER = "| rule | bug | seeds | reported in |\n|---:|---|---:|---|\n"  # of the table in DOCUMENT
 
 
 class Bug(msgspec.Struct, frozen=True):
-    """An injectable bug. `rule` is its number in docs/raft.md, "Rules that are easy to get wrong"."""
+    """An injectable bug. `rule` is its number in docs/develop/raft.md, "Rules that are easy to get wrong"."""
 
     name: str
     description: str
@@ -477,7 +477,7 @@ def heartbeat_leaves_the_leader_in_office(original: Any, raft: Raft, sender: str
 
 
 def row(bug: Bug) -> str:
-    """The bug's row in the table in docs/known-bugs.md."""
+    """The bug's row in the table in docs/develop/known-bugs.md."""
     seeds = f"{bug.seeds}, scenario" if bug.scenario else bug.seeds
     reports = ", ".join(f"[{report}]({link(report)})" for report in bug.reports)
     return f"| {bug.rule} | {bug.description}. `{bug.name}` | {seeds} | {reports} |"

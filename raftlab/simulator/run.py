@@ -24,7 +24,7 @@ from raftlab.simulator.world import World, noop_command
 AGREEMENT_S_MAX = 10.0  # time allowed to converge after the clients stop: 20 maximum election timeouts …
 AGREEMENT_SYNCS_MAX = 160  # … plus the time of this many syncs, as some runs send and sync one entry at a time
 ELECTION_SYNCS_MAX = 10  # the same for an election
-STABLE_S = 2.0  # the leader must then stay in place for this long (rule 27 in docs/raft.md)
+STABLE_S = 2.0  # the leader must then stay in place for this long (rule 27 in docs/develop/raft.md)
 CLIENTS_S = 1.5  # how long clients continue after the faults, while the last delayed messages arrive
 
 

@@ -77,7 +77,7 @@ class Service:
         self._work()
 
     def stepped_down(self) -> None:
-        """Respond to pending requests after losing leadership. Their outcome is unknown (rule 24 in docs/raft.md)."""
+        """Respond to pending requests after losing leadership. Their outcome is unknown (rule 24)."""
         self._requests.leadership_lost()
         self._work()
 

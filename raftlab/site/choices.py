@@ -67,7 +67,7 @@ class Choice(msgspec.Struct, frozen=True):
 
 
 class InjectedBug(msgspec.Struct, frozen=True):
-    """A bug from docs/known-bugs.md, and a run that shows its impact."""
+    """A bug from docs/develop/known-bugs.md, and a run that shows its impact."""
 
     name: str
     title: str

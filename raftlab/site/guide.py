@@ -1,4 +1,4 @@
-"""Reference pages for the editor: docs/write-your-own.md and the source of the built-in Raft."""
+"""Reference pages for the editor: docs/learn/write-your-own.md and the source of the built-in Raft."""
 
 import html
 import re
@@ -11,7 +11,7 @@ import raft_zmq
 
 _INSTALLED = Path(__file__).with_name("docs")
 DOCS = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[2] / "docs"  # in a checkout
-FILES = {"en": "write-your-own.md", "es": "es/write-your-own.md"}
+FILES = {"en": "learn/write-your-own.md", "es": "es/write-your-own.md"}
 SECTION = 1  # of these files: "Your class", after "Start"
 
 PAGE = """<!doctype html>

@@ -259,6 +259,6 @@ def test_schedule_that_never_saved_a_backup_fires(render, tmp_path, schedule, sa
 
 def test_each_alert_has_a_case_and_an_explanation():
     assert ALERTS.keys() == {alert.name for case in CASES.values() for alert in case.fires}
-    page = (ROOT / "docs" / "operations.md").read_text()
+    page = (ROOT / "docs" / "operate" / "operations.md").read_text()
     explained = re.findall(r"^\| `(Raft\w+)` \|", page.partition("### React to an alert")[2], re.MULTILINE)
     assert set(explained) == ALERTS.keys()

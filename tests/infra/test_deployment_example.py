@@ -1,4 +1,4 @@
-"""The steps of "Connect a Deployment" in docs/kubernetes.md lead to a replica that holds a lock."""
+"""The steps of "Connect a Deployment" in docs/operate/kubernetes.md lead to a replica that holds a lock."""
 
 import os
 import re
@@ -40,7 +40,9 @@ def follow_the_page(namespaces, folder):
     (folder / "config").write_text(
         run("kubectl", "config", "view", "--minify", "--flatten", f"--context={LAB_CONTEXT}")
     )
-    section = (ROOT / "docs/kubernetes.md").read_text().partition("## Connect a Deployment\n")[2].partition("\n##")[0]
+    section = (
+        (ROOT / "docs/operate/kubernetes.md").read_text().partition("## Connect a Deployment\n")[2].partition("\n##")[0]
+    )
     script = renamed("\n".join(re.findall("(?m)^ {7}(.+)$", section)))
     subprocess.run(["bash", "-euxc", script], cwd=folder, env={**os.environ, "KUBECONFIG": "config"}, check=True)
 

@@ -110,14 +110,14 @@ def test_an_unknown_command_is_noticed(line):
     assert unknown_word(line)
 
 
-@pytest.mark.parametrize("page", ["drills.md", "es/drills.md"])
+@pytest.mark.parametrize("page", ["operate/drills.md", "es/drills.md"])
 def test_page_lists_each_drill(page):
     listed = re.findall(r"^\| `([\w-]+)` \|", (ROOT / "docs" / page).read_text(), re.MULTILINE)
     assert listed == [each.name for each in DRILLS]
 
 
 def test_page_states_the_limits_of_a_students_program():
-    page = " ".join((ROOT / "docs" / "teaching.md").read_text().split())
+    page = " ".join((ROOT / "docs" / "learn" / "teaching.md").read_text().split())
     for sentence in (
         f"server is limited to {limits.PROCESS_S_MAX} s of CPU time, {limits.MEMORY_BYTES_MAX >> 30} GB of memory",
         f"{limits.FILE_BYTES_MAX >> 20} MB per file.",

@@ -35,7 +35,7 @@ def test_custom_state_machine_passes_only_with_a_leader(home, tmp_path):
     with pytest.raises(AssertionError, match="pod raft-test failed"):
         home.helm("test", "raft")
 
-    page = (ROOT / "docs" / "kubernetes.md").read_text().partition("## Uninstall\n")[2]
+    page = (ROOT / "docs" / "operate" / "kubernetes.md").read_text().partition("## Uninstall\n")[2]
     home.helm("uninstall", "raft", "--wait")
     home.kubectl(*re.search(r"kubectl (delete pod .+ --ignore-not-found)", page)[1].replace("-n raft", "").split())
     assert "raft-test" not in home.kubectl("get", "pods")

@@ -11,7 +11,7 @@ import pytest
 from tests.infra.named_tests import ROOT
 from tests.sampling import slow
 
-GUIDE, SPANISH_GUIDE = ROOT / "docs" / "lab-guide.md", ROOT / "docs" / "es" / "lab-guide.md"
+GUIDE, SPANISH_GUIDE = ROOT / "docs" / "learn" / "lab-guide.md", ROOT / "docs" / "es" / "lab-guide.md"
 RESTART = "raftctl local up --dir build/local"
 PREPARATION = ("make ", "source ", "export ", RESTART)  # the tests run in a prepared environment
 NEEDS_KUBERNETES = re.compile(r"kubectl|ansible-playbook|raftlab (kill|log)")

@@ -1,4 +1,4 @@
-"""The steps of docs/recovery.md bring all nodes back, as they are written there."""
+"""The steps of docs/operate/recovery.md bring all nodes back, as they are written there."""
 
 import contextlib
 import os
@@ -18,7 +18,7 @@ from tests.infra.releases import CHART, Releases, wait_for
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
 
-PAGE = (ROOT / "docs" / "recovery.md").read_text()
+PAGE = (ROOT / "docs" / "operate" / "recovery.md").read_text()
 NEWEST = "$(kubectl exec job/backups -n raft -- ls /backups | grep 'p$' | tail -n 1)"
 AS_A_PROGRAM = {  # what a person does at the terminal
     "-it raft-0": "-i raft-0",

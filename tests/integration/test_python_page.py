@@ -1,4 +1,4 @@
-"""Every code block in docs/python.md works, and prints what its comments say."""
+"""Every code block in docs/build-on-it/python.md works, and prints what its comments say."""
 
 import os
 import re
@@ -14,7 +14,7 @@ from raft_zmq.local import cluster as local
 from tests.ports import free_port
 from tests.waiting import TIMEOUT_S
 
-PAGE = Path(__file__).parents[2] / "docs" / "python.md"
+PAGE = Path(__file__).parents[2] / "docs" / "build-on-it" / "python.md"
 BLOCKS = re.findall(r"^```(\w+)\n(.*?)^```", PAGE.read_text(), re.MULTILINE | re.DOTALL)
 FIRST, *OTHERS = [code for language, code in BLOCKS if language == "python"]
 ENVIRONMENT = {**os.environ, "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}

@@ -14,7 +14,7 @@ from tests.servers.foreign import HTTP, SERVERS
 from tests.verdicts import stall_in_output, without_stall
 
 README = ROOT / "README.md"
-TUTORIAL = ROOT / "docs" / "tutorial.md"
+TUTORIAL = ROOT / "docs" / "lab" / "tutorial.md"
 
 
 @dataclass(frozen=True)

@@ -1,1 +1,1 @@
-"""The benchmark of docs/performance.md: `python -m tests.performance`. Each row of its table is a module in rows/."""
+"""The benchmark of docs/operate/performance.md: `python -m tests.performance`. Its parts are in rows/."""

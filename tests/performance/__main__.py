@@ -1,7 +1,7 @@
-"""Measure the rows of docs/performance.md.
+"""Measure the rows of docs/operate/performance.md.
 
-A full run updates the document and docs/performance/results.json. A quick run changes neither. Both write the data
-behind their figures to build/performance/. The exit code is 1 if a row could not be measured.
+A full run updates the document and docs/reference/performance/results.json. A quick run changes neither. Both write the
+data behind their figures to build/performance/. The exit code is 1 if a row could not be measured.
 """
 
 import argparse

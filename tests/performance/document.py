@@ -1,4 +1,4 @@
-"""Write docs/performance/results.json, and the tables between two markers in the documentation."""
+"""Write docs/reference/performance/results.json, and the tables between two markers in the documentation."""
 
 import re
 from collections import defaultdict
@@ -11,11 +11,11 @@ from tests.performance.figures import Result
 from tests.performance.plan import ROOT
 from tests.performance.rows import ROWS, method
 
-DOCUMENT = ROOT / "docs" / "performance.md"
+DOCUMENT = ROOT / "docs" / "operate" / "performance.md"
 README = ROOT / "README.md"
-APPENDIX = ROOT / "docs" / "performance" / "results.md"
-RESULTS = ROOT / "docs" / "performance" / "results.json"
-PICTURE = ROOT / "docs" / "performance" / "throughput-latency.svg"
+APPENDIX = ROOT / "docs" / "reference" / "performance" / "results.md"
+RESULTS = ROOT / "docs" / "reference" / "performance" / "results.json"
+PICTURE = ROOT / "docs" / "reference" / "performance" / "throughput-latency.svg"
 BEGIN = "<!-- measured: begin; `make bench` writes the lines up to the next marker -->"
 END = "<!-- measured: end -->"
 HEADLINES = {  # title: (row, figure)

@@ -1,4 +1,4 @@
-"""Figures with their targets, and the results in docs/performance/results.json."""
+"""Figures with their targets, and the results in docs/reference/performance/results.json."""
 
 from pathlib import Path
 from typing import Any

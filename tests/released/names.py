@@ -53,7 +53,7 @@ USER_FILES = (
     "raftlab/**/*template.*",
     "raftlab/**/templates/**/*",
 )
-ABOUT_INTERNALS = re.compile(r"docs/(decisions/.*|architecture|raft|known-bugs|testing)\.md")
+ABOUT_INTERNALS = re.compile(r"docs/(develop/.*|decisions/.*|architecture|raft|known-bugs|testing)\.md")
 PYTHON_PATH = r"\b(?:raft_zmq|raftlab)(?:\.\w+)*"
 
 

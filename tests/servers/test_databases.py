@@ -1,4 +1,4 @@
-"""The examples of docs/running-database.md on kind, with an image of the PostgreSQL and Redis of this machine."""
+"""The examples of docs/build-on-it/running-database.md on kind, with this machine's PostgreSQL and Redis."""
 
 import json
 import re

@@ -7,7 +7,7 @@ from random import Random
 
 TEMPLATE = Path(__file__).with_name("configurable_raft.py")  # it explains the choices
 
-# Each choice that docs/write-your-own.md allows, with the words that allow it
+# Each choice that docs/learn/write-your-own.md allows, with the words that allow it
 IN_THE_MANUAL = {
     "LEADER_SAVES": "A leader may send entries first, as long as it counts its own copy only after `node.save()`",
     "FOLLOWER_SAVES": "A follower may save several requests at once, and acknowledge them afterwards",

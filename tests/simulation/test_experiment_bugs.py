@@ -1,4 +1,4 @@
-"""Experiments show planted bugs, as docs/experiments.md lists them."""
+"""Experiments show planted bugs, as docs/lab/experiments.md lists them."""
 
 import json
 import re
@@ -12,7 +12,7 @@ from raftlab.experiments.our_nodes.simulator import BUG_NAMES, Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
 
-DOCUMENT = Path(__file__).parents[2] / "docs" / "experiments.md"
+DOCUMENT = Path(__file__).parents[2] / "docs" / "lab" / "experiments.md"
 ROWS = re.findall(r"^\| `([\w-]+)` \| `([\w-]+)` \| (.+) \|$", DOCUMENT.read_text(), re.MULTILINE)
 
 

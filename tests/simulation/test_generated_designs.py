@@ -39,7 +39,7 @@ def lost_points(file, lessons, *, random_runs=True):
 
 
 def test_each_choice_of_the_manual_is_generated():
-    manual = " ".join((ROOT / "docs" / "write-your-own.md").read_text(encoding="utf-8").split())
+    manual = " ".join((ROOT / "docs" / "learn" / "write-your-own.md").read_text(encoding="utf-8").split())
 
     assert [words for words in IN_THE_MANUAL.values() if words not in manual] == []
     assert IN_THE_MANUAL.keys() <= CHOICES.keys()

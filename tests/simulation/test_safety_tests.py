@@ -22,7 +22,7 @@ from tests.simulation.planting import changed, first_violation
 
 PLAIN = Path(__file__).with_name("figure_2.py")  # Figure 2 alone, without a no-op
 
-ENGINE_BUGS = {  # from docs/known-bugs.md
+ENGINE_BUGS = {  # from docs/develop/known-bugs.md
     "commits_an_earlier_term_by_counting": rules.LEADER_COMMITS_ITS_OWN_TERM,
     "replies_before_the_sync": rules.PROMISE_IS_DURABLE,
     "leader_counts_what_it_has_not_synced": rules.COMMITTED_IS_DURABLE,

@@ -11,7 +11,7 @@ ROOT: Final = Path(__file__).parents[2]
 MARKER: Final = "<!-- `make golden` generates the rest of this page from the code. -->\n\n"
 GENERATORS: Final[dict[str, Callable[[], str]]] = {
     "chart/README.md": chart_values.reference,
-    "docs/log-events.md": log_events.reference,
+    "docs/reference/log-events.md": log_events.reference,
     "docs/reference/commands.md": commands.reference,
     "docs/reference/metrics.md": metrics.reference,
     "docs/reference/python-api.md": python_api.reference,

@@ -93,7 +93,7 @@ class Cluster(BaseCluster):
 
     def __init__(self, servers: int, seed: int = 0, make_raft: RaftFactory = Raft, **options: Any) -> None:
         super().__init__(servers)
-        self.faults: list[Fault] = []  # servers that were disconnected or crashed, named as in docs/experiments.md
+        self.faults: list[Fault] = []  # servers that were disconnected or crashed, named as in docs/lab/experiments.md
         self.world = World.cluster(servers, seed=seed, make_raft=make_raft, **options)
         self.world.checker.counts_votes_at_once = False  # a class may handle its messages with the next tick
         self.rng = self.world.rng

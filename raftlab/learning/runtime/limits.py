@@ -1,6 +1,6 @@
 """Resource limits for a student's program. They apply to every language unless noted otherwise.
 
-"Limits" in docs/teaching.md lists them too.
+"Limits" in docs/learn/teaching.md lists them too.
 """
 
 import contextlib

@@ -1,4 +1,4 @@
-// Checks a recorded history of puts and gets with porcupine, for the comparison in docs/performance.md.
+// Checks a recorded history of puts and gets with porcupine, for the comparison in docs/operate/performance.md.
 // Usage: porcupine history.jsonl. Prints whether the history is linearizable.
 package main
 

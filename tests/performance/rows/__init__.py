@@ -1,4 +1,4 @@
-"""The rows of the benchmark, in the order of docs/performance.md. The docstring of a row's module is its method."""
+"""The rows of the benchmark, in the order of the results page. The docstring of a row's module is its method."""
 
 from types import ModuleType
 

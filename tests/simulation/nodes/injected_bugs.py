@@ -1,7 +1,7 @@
 """Bugs in the node, its storage and the client, injected to verify that the simulator catches them.
 
 A bug replaces one function while seeds run. To keep the tests short, it also selects the load and the kinds of faults
-for those seeds. `python -m tests.simulation.nodes.injected_bugs` updates the table in docs/known-bugs.md.
+for those seeds. `python -m tests.simulation.nodes.injected_bugs` updates the table in docs/develop/known-bugs.md.
 """
 
 import math
@@ -399,7 +399,7 @@ def second_restore_repeats_tokens(_original: Any, last_index: int, _unix_time_s:
 
 
 def row(bug: Bug) -> str:
-    """The bug's row in the table in docs/known-bugs.md."""
+    """The bug's row in the table in docs/develop/known-bugs.md."""
     return f"| `{bug.replaces.split('.')[1]}` | {bug.description} | {', '.join(bug.faults).replace('_', ' ')} |"
 
 

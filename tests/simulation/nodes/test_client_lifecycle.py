@@ -1,4 +1,4 @@
-"""docs/python-guarantees.md holds for both clients. Tests that need real processes are in tests/integration."""
+"""docs/build-on-it/python-guarantees.md holds for both clients."""
 
 import asyncio
 import copy

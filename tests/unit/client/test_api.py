@@ -18,7 +18,7 @@ from raft_zmq.state_machine import errors as machine_errors
 from raft_zmq.storage import errors as storage_errors
 from tests.infra.named_tests import ROOT, defines
 
-PAGES = "".join((ROOT / "docs" / name).read_text() for name in ("python.md", "python-guarantees.md"))
+PAGES = "".join((ROOT / "docs" / "build-on-it" / name).read_text() for name in ("python.md", "python-guarantees.md"))
 ERRORS = {
     name: kind
     for module in (errors, watch, machine_errors, storage_errors)

@@ -69,7 +69,7 @@ def test_each_situation_is_either_attempted_or_listed_as_not_tested(nodes, has_p
 
 
 def test_manual_lists_each_situation_with_its_checks():
-    page = (ROOT / "docs" / "lab.md").read_text()
+    page = (ROOT / "docs" / "lab" / "lab.md").read_text()
     for situation in (situation for phase in phases.PHASES for situation in phase.situations):
         (row,) = (line for line in page.splitlines() if line.startswith(f"| {situation.title} |"))
         assert row.endswith(f"| {', '.join(rule.title for rule in situation.tests)} |")

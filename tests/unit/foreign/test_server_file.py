@@ -225,7 +225,9 @@ def test_check_says_why_a_node_ended(tmp_path, monkeypatch):
         raftlab.main(["server", "check"], standalone_mode=False)
 
 
-@pytest.mark.parametrize(("folder", "reference"), [("docs", "reference/server-file.md"), ("docs/es", "server-file.md")])
+@pytest.mark.parametrize(
+    ("folder", "reference"), [("docs/build-on-it", "../reference/server-file.md"), ("docs/es", "server-file.md")]
+)
 def test_pages_explain_each_field(folder, reference):
     names = ("test-your-server.md", "running-database.md", reference)
     text = "".join((ROOT / folder / name).read_text() for name in names)

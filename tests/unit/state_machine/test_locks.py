@@ -128,7 +128,7 @@ def test_new_session_replaces_the_least_recently_used_one(log, monkeypatch):
 
 
 def test_queued_claim_expires_and_a_late_renewal_acquires_again(log):
-    """As docs/wire-protocol.md tells the authors of clients."""
+    """As docs/reference/wire-protocol.md tells the authors of clients."""
     token = claim(log, b"holder")
     assert claim(log, b"waiter") == 0
     advance(log, 1)

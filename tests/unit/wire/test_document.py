@@ -1,4 +1,4 @@
-"""docs/wire-protocol.md says what the code does: its examples byte by byte, its messages field by field."""
+"""docs/reference/wire-protocol.md says what the code does: its examples byte by byte, its messages field by field."""
 
 import json
 import re
@@ -15,7 +15,7 @@ from raft_zmq.wire import client_messages as client
 from raft_zmq.wire import commands, frames
 from raft_zmq.wire.node_messages import NodeMessage
 
-DOCUMENT = (Path(__file__).parents[3] / "docs" / "wire-protocol.md").read_text()
+DOCUMENT = (Path(__file__).parents[3] / "docs" / "reference" / "wire-protocol.md").read_text()
 
 EXAMPLES: dict[str, Any] = {  # by the type of the message
     "client-header": frames.ClientHeader,
