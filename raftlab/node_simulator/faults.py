@@ -43,6 +43,7 @@ _LOST_MESSAGES_SHARE = 0.7  # of the isolated leaders; the messages of the other
 _EXTRA_SYNC_S = (0.02, 0.15, 0.6)
 _STALLED_BYTES_PER_S = (500, 5000, 100_000)
 _OPERATION_S = (0.005, 0.02, 0.05)
+_FOLLOWER_OPERATION_S = 0.02  # a slower follower usually has a full backlog, and then gets no transfer
 _POLL_S = 0.05
 _SNAPSHOT_FILES = ("snapshot", "received", "copy")  # by the start of their names
 _SNAPSHOT_CALLS = ("create", "pwrite", "fdatasync", "rename", "unlink")
@@ -118,7 +119,7 @@ class Faults:
         cluster = self.cluster
         for node in cluster:
             if node.name != cluster.current_leader():
-                cluster.scheduler.play(apply_slowly(cluster, node, max(_OPERATION_S), duration_s))
+                cluster.scheduler.play(apply_slowly(cluster, node, _FOLLOWER_OPERATION_S, duration_s))
 
     def end(self) -> None:
         """Wait until all faults have ended."""
