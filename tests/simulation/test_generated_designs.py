@@ -2,12 +2,16 @@
 
 from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from raft_zmq.events import BecamePreCandidate
+from raftlab.learning import Entry
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.runtime.load import load
+from raftlab.learning.runtime.observer import Observer
 from raftlab.safety import progress
 from raftlab.safety.run import outcome_of, run_tests, scenarios_for
 from raftlab.safety.scenario import Outcome
@@ -65,6 +69,17 @@ def test_pre_vote_in_term_0_is_no_vote(role, reply, tmp_path):
     for name in ("CountVotes", "InitialElection", "SaveAsLeader"):
         (result,) = run_all(partial(examine, load(file)), LESSONS, name)
         assert (result.failure, result.not_applicable) == (None, "")
+
+
+def test_candidate_that_asks_for_pre_votes_logs_no_election():
+    """The checker of real nodes reads `became_candidate` as a vote for itself."""
+    raft = SimpleNamespace(role="follower", current_term=1, voted_for="n2", log=[Entry(0, 0)], commit_index=0)
+    observer = Observer("n1", raft)
+
+    raft.role = "candidate"
+    observer.pre_vote_requested()
+
+    assert [type(event) for event in observer.changes()] == [BecamePreCandidate]
 
 
 def test_follower_may_acknowledge_a_tick_later_before_a_snapshot(tmp_path):

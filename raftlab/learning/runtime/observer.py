@@ -48,16 +48,18 @@ class Observer:
             self.leader_id = ""
         if raft.voted_for == self._me:
             self._votes.add(self._me)
+        is_pre_candidate = self._requests_pre_votes and now[1] == before[1]
         if now != before:
             if before[0] is Role.LEADER:
                 same_term = "another_leader" if isinstance(cause, AppendEntries) else "no_quorum"
                 reason = "higher_term" if now[1] > before[1] else same_term
                 yield events.SteppedDown(term=before[1], reason=reason, last_log_index=self._last_entry.index)
-            yield self._became()
+            if not is_pre_candidate:
+                yield self._became()
             if self.role is Role.LEADER:
                 self.leader_id = self._me
                 yield events.LeaderElected(term=self.term, leader_id=self._me)
-        if self._requests_pre_votes and now[1] == before[1]:
+        if is_pre_candidate:
             yield self._became_pre_candidate()
 
         vote = (raft.current_term, raft.voted_for or "")
