@@ -1,4 +1,4 @@
-"""One line of a history: a client operation and its response. docs/lab/histories.md describes the format."""
+"""One line of a history: a client operation and its response. docs/reference/checks.md describes the format."""
 
 import math
 from typing import Annotated

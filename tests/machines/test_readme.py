@@ -34,7 +34,7 @@ def test_every_command_has_an_expected_output() -> None:
 
 
 def test_spanish_tutorial_has_the_same_commands() -> None:
-    assert commands((TUTORIAL.parent / "es" / TUTORIAL.name).read_text()) == TUTORIAL_COMMANDS
+    assert commands((TUTORIAL.parents[1] / "es" / TUTORIAL.name).read_text()) == TUTORIAL_COMMANDS
 
 
 def test_tutorial_shows_the_line_that_it_changes() -> None:

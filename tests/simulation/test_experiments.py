@@ -259,23 +259,23 @@ def test_simulator_can_do_every_action():
 
 
 def test_document_lists_every_action():
-    page = (catalog.FOLDER.parent / "docs" / "lab" / "experiments.md").read_text()
+    page = (catalog.FOLDER.parent / "docs" / "reference" / "experiment-file.md").read_text()
     for name, action in ACTIONS.items():
         able = ["yes" if name in platform.actions else "no" for platform in PLATFORMS.values()]
         options = ", ".join(f"`{option}`" for option in action.options) or "none"
         row = " | ".join((f"`{name}`", action.meaning, options, *able))
-        assert f"| {row} |" in page, f"docs/lab/experiments.md: expected the row | {row} |"
+        assert f"| {row} |" in page, f"docs/reference/experiment-file.md: expected the row | {row} |"
 
 
 def test_each_expectation_has_a_check_and_a_description():
     fields = Expectations.__struct_fields__
     assert set(fields) == set(CHECKS), "write the check in raftlab/experiments/judging/expectations.py"
-    page = (catalog.FOLDER.parent / "docs" / "lab" / "experiments.md").read_text()
-    assert [name for name in fields if f"| `{name}: " not in page] == [], "describe them in docs/lab/experiments.md"
+    page = (catalog.FOLDER.parent / "docs" / "reference" / "experiment-file.md").read_text()
+    assert [name for name in fields if f"| `{name}: " not in page] == [], "describe them in experiment-file.md"
 
 
 def test_document_describes_each_situation():
-    page = (catalog.FOLDER.parent / "docs" / "lab" / "experiments.md").read_text()
+    page = (catalog.FOLDER.parent / "docs" / "reference" / "experiment-file.md").read_text()
     assert [name for name, situation in SITUATIONS.items() if f"| `{name}` | {situation.meaning}" not in page] == []
 
 
