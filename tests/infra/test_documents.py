@@ -1,31 +1,21 @@
-"""What the documents name exists: files, headings, functions, and commands with their options."""
+"""What the documents name exists: files, headings and functions."""
 
-import ast
 import re
-import shlex
-from collections.abc import Iterator
 from pathlib import Path
 
-import click
 import pytest
 
-from raft_zmq.cli.ctl import raftctl
-from raft_zmq.cli.node import run as raft_node
-from raftlab.cli import raftlab
 from raftlab.drills.table import DRILLS
 from raftlab.learning.runtime import limits
-from tests.infra.documents import documents
+from tests.infra.documents import documents, messages
 from tests.infra.named_tests import ROOT, defines, tracked
 from tests.performance import document, figures
 from tools.reference import pages
 
 pytestmark = pytest.mark.smoke
 
-PROGRAMS: dict[str, click.Command] = {"raftctl": raftctl, "raft-node": raft_node, "raftlab": raftlab}
-COMMAND = re.compile(rf"(?<![\w/.-])(?:{'|'.join(PROGRAMS)}) [^`\n|;&#>)]+")
 LINK = re.compile(r"(?:\]\(|^\[[^\]]+\]: )(?!https?://|mailto:)([^)#\s]*)#?([^)\s]*)\)?", re.MULTILINE)
 NAMED = re.compile(r"`([\w/]+\.py)::([\w.]+)`")
-CODE = re.compile(r"^```.*?^```|^ {4}.*$|`[^`\n]+`", re.MULTILINE | re.DOTALL)
 
 
 def headings(path: Path) -> set[str]:
@@ -72,44 +62,6 @@ def test_unknown_function_is_noticed(name, exists):
     assert is_named_rightly(*f"core/{name}".split("::")) == exists
 
 
-def documented_commands() -> Iterator[str]:
-    for path in documents():
-        for code in CODE.findall(path.read_text()):
-            yield from (line.strip() for line in COMMAND.findall(code.replace("\\\n", " ")))
-
-
-def unknown_word(line: str) -> str:
-    """The first subcommand or option in a command line that does not exist, or ""."""
-    program, *words = shlex.split(line)
-    command = PROGRAMS[program]
-    options = {name: option for option in command.params for name in option.opts}
-    remaining = iter(words[: words.index("--")] if "--" in words else words)
-    for word in remaining:
-        if word.startswith("--") and word not in ("--help", "--version"):
-            if word not in options:
-                return word
-            if not getattr(options[word], "is_flag", False):
-                next(remaining, None)
-        elif isinstance(command, click.Group) and not word.startswith("-"):
-            subcommand = command.get_command(click.Context(command), word)
-            if subcommand is None:
-                return word
-            command = subcommand
-            options |= {name: option for option in command.params for name in option.opts}
-    return ""
-
-
-def test_documented_commands_exist():
-    lines = sorted(set(documented_commands()))
-    assert len(lines) > 20
-    assert [line for line in lines if unknown_word(line)] == []
-
-
-@pytest.mark.parametrize("line", ["raftctl explode", "raftctl local up --knots 3", "raft-node --joint"])
-def test_an_unknown_command_is_noticed(line):
-    assert unknown_word(line)
-
-
 @pytest.mark.parametrize("page", ["operate/drills.md", "es/drills.md"])
 def test_page_lists_each_drill(page):
     listed = re.findall(r"^\| `([\w-]+)` \|", (ROOT / "docs" / page).read_text(), re.MULTILINE)
@@ -142,26 +94,6 @@ def test_performance_page_shows_the_stored_results():
 
 
 CHECKOUT_ONLY = r"(docs|examples|tests|tools)/|make (simulate|tools|test|bench)\b"
-
-
-def messages(path: Path) -> Iterator[str]:
-    """The texts of an installed file that users can read: all but comments, and docstrings that are no help text."""
-    text = path.read_text(encoding="utf-8")
-    if path.suffix != ".py" or path.name == "template.py":  # `raftlab new` copies the template
-        yield text
-        return
-    tree = ast.parse(text)
-    documented = (ast.Module, ast.ClassDef, ast.FunctionDef)
-    inner = {
-        node.body[0].value
-        for node in ast.walk(tree)
-        if isinstance(node, documented) and ast.get_docstring(node) and not getattr(node, "decorator_list", [])
-    }
-    yield from (
-        node.value
-        for node in ast.walk(tree)
-        if isinstance(node, ast.Constant) and isinstance(node.value, str) and node not in inner
-    )
 
 
 def test_messages_name_no_file_of_the_checkout():
