@@ -1,7 +1,7 @@
 """Deprecated names from earlier releases. Each one still works, and warns once per process.
 
-Commands are in raft_zmq/cli/old_commands.py. docs/operate/upgrade.md lists both. Add a name only if users were offered
-it.
+Commands are in raft_zmq/cli/old_commands.py. docs/reference/deprecated-names.md lists both. Add a name only if
+users were offered it.
 """
 
 import inspect

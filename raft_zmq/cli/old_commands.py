@@ -1,4 +1,4 @@
-"""Deprecated commands, listed in docs/operate/upgrade.md. Each one either still works or points to its replacement.
+"""Deprecated commands, listed in docs/reference/deprecated-names.md. Each still works or points to its replacement.
 
 For an unknown command, such as `cont` in the group `local`, a CommandGroup looks here for `local_cont`.
 """

@@ -1,7 +1,7 @@
 """Keep compacted entries on disk for followers that are catching up, and delete the rest.
 
 A follower that receives a snapshot also needs every entry written in the meantime. Clients never wait for it, so only
-disk space limits how far it can fall behind (docs/operate/storage.md).
+disk space limits how far it can fall behind (docs/reference/storage.md).
 """
 
 import math

@@ -250,7 +250,7 @@ class CheckedRaft(Raft):
             )
 
     def _check_log_is_kept(self, first_index: int) -> None:
-        """With enough disk space, no limit in docs/operate/storage.md drops a backlog that fits into one window."""
+        """With enough disk space, no limit in docs/reference/storage.md drops a backlog that fits into one window."""
         node = self._node.node
         disk = self._node.disk
         if node is None or disk.damage or disk.is_filled or disk.capacity_bytes < math.inf:

@@ -18,7 +18,7 @@ META_BYTES_MAX = 4096
 
 
 class Durable:
-    """Follows one data directory from its creation, and checks the order of its writes (docs/operate/storage.md).
+    """Follows one data directory from its creation, and checks the order of its writes.
 
     `log` has the entries without their data, and is never compacted. `on_snapshot` is called for each new snapshot.
     """

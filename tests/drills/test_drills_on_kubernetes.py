@@ -16,7 +16,7 @@ from tests.infra.named_tests import ROOT
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(1200)]
 
 BIN = Path(sys.executable).parent
-PAGES = ("operate/operations.md", "operate/kubernetes.md", "lab/troubleshooting.md", "operate/recovery.md")
+PAGES = ("operate/security.md", "operate/kubernetes.md", "lab/troubleshooting.md", "operate/recovery.md")
 DOCUMENT = "".join((ROOT / "docs" / name).read_text() for name in PAGES)
 SOLVED_S = 300.0
 NOT_READY = "$(kubectl get pods -n $N --selector=app.kubernetes.io/component=server | awk '/ 0.1 / {print $1}')"

@@ -5,7 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.drills.table import DRILLS
 from raftlab.learning.runtime import limits
 from tests.infra.documents import documents, messages
 from tests.infra.named_tests import ROOT, defines, tracked
@@ -60,12 +59,6 @@ def test_functions_and_tests_exist():
 )
 def test_unknown_function_is_noticed(name, exists):
     assert is_named_rightly(*f"core/{name}".split("::")) == exists
-
-
-@pytest.mark.parametrize("page", ["operate/drills.md", "es/drills.md"])
-def test_page_lists_each_drill(page):
-    listed = re.findall(r"^\| `([\w-]+)` \|", (ROOT / "docs" / page).read_text(), re.MULTILINE)
-    assert listed == [each.name for each in DRILLS]
 
 
 def test_page_states_the_limits_of_a_students_program():

@@ -1,4 +1,4 @@
-"""Every setting and metric that docs/operate/security.md names exists."""
+"""Every setting and metric that the pages about security and limits name exists."""
 
 import re
 
@@ -10,7 +10,7 @@ from tests.infra.named_tests import ROOT
 
 pytestmark = pytest.mark.smoke
 
-TEXT = (ROOT / "docs" / "operate" / "security.md").read_text()
+TEXT = "".join((ROOT / "docs" / page).read_text() for page in ("operate/security.md", "reference/python-guarantees.md"))
 SETTINGS = re.findall(r"\(`(\w+_(?:max|s))`\)", TEXT)
 
 

@@ -1,4 +1,4 @@
-"""Read-only, failing and damaged disks: real nodes behave as docs/operate/storage.md describes."""
+"""Read-only, failing and damaged disks: real nodes behave as docs/reference/storage.md describes."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""What a node promises beyond safety (docs/build-on-it/python-guarantees.md). Every seed checks all four.
+"""What a node promises beyond safety (docs/reference/python-guarantees.md). Every seed checks all four.
 
 1. Ready is true: ready.py.
 2. A bystander is served: bystander.py.

@@ -12,7 +12,7 @@ from raftlab.node_simulator.promises.costly import PATIENT_S, CostlyCluster, Wri
 from raftlab.simulator.simulation import Steps, TooSlowError
 
 KIB = 1 << 10
-# The bound, as docs/build-on-it/python-guarantees.md states it:
+# The bound, as docs/reference/python-guarantees.md states it:
 WAIT_S = 0.5
 APPLIES = 100
 APPLIES_PER_CONNECTION = 4

@@ -1,4 +1,4 @@
-"""docs/build-on-it/python-guarantees.md holds for both clients."""
+"""docs/reference/python-guarantees.md holds for both clients."""
 
 import asyncio
 import copy

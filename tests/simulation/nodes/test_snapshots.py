@@ -117,7 +117,7 @@ def test_a_snapshot_on_demand(simulate):
 def test_compaction_limits_the_disk_during_many_writes(simulate):
     """A restarted node and a node without its disk also recover while the writes continue.
 
-    The limit is that of docs/operate/storage.md. The log grows to twice the snapshot interval while a snapshot is
+    The limit is that of docs/reference/storage.md. The log grows to twice the snapshot interval while a snapshot is
     written, plus the trailing entries. It consists of whole segments, one of them spare. Two snapshots exist while one
     replaces the other.
     """

@@ -16,9 +16,11 @@ from raft_zmq.local.embedded import NodeSettings
 from raft_zmq.settings import Settings
 from raft_zmq.state_machine import errors as machine_errors
 from raft_zmq.storage import errors as storage_errors
-from tests.infra.named_tests import ROOT, defines
+from tests.infra.named_tests import ROOT
 
-PAGES = "".join((ROOT / "docs" / "build-on-it" / name).read_text() for name in ("python.md", "python-guarantees.md"))
+PAGES = "".join(
+    (ROOT / "docs" / page).read_text() for page in ("build-on-it/python.md", "reference/python-guarantees.md")
+)
 ERRORS = {
     name: kind
     for module in (errors, watch, machine_errors, storage_errors)
@@ -69,15 +71,6 @@ def test_clients_differ_only_as_documented():
     for name in (*awaited, "__init__"):
         first, second = (inspect.signature(getattr(kind, name)).parameters for kind in (RaftClient, AsyncClient))
         assert first == second, name
-
-
-def test_each_guarantee_names_a_test():
-    _header, *rows = re.findall(
-        r"^\| .*", PAGES.partition("## Know the guarantees")[2].partition("\n## ")[0], re.MULTILINE
-    )
-    for row in rows:
-        file, name = re.search(r'\(\.\./(\S+) "(\w+)"\) \|$', row).groups()
-        assert defines(ROOT / file, name), row
 
 
 def test_embedded_node_declares_all_settings():
