@@ -1,4 +1,4 @@
-"""Runs real servers in a safe and an unsafe configuration, and prints the table of docs/reference/server-file.md.
+"""Runs real servers in a safe and an unsafe configuration, and prints a table of the verdicts.
 
     python -m tests.servers.table [--runs 5] [SERVER…]
 

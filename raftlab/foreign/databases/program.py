@@ -1,4 +1,4 @@
-"""Code shared by these client programs: one line in, one line out (docs/build-on-it/test-your-server.md).
+"""Code shared by these client programs: one line in, one line out (docs/reference/server-file.md).
 
     python -m raftlab.foreign.databases.postgres                    # executes operations until its input ends
     python -m raftlab.foreign.databases.postgres ADDRESS ADDRESS …  # deletes everything that the clients wrote

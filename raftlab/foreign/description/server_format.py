@@ -99,7 +99,7 @@ Check = Annotated[str | Request | None, Meta(description="a command, or a mappin
 
 
 class Behavior(_Fields, frozen=True, kw_only=True):
-    """A server's capabilities, guarantees and timeouts. docs/build-on-it/test-your-server.md describes each field."""
+    """A server's capabilities, guarantees and timeouts. docs/reference/server-file.md describes each field."""
 
     client: str | HttpClient = ""
     operations: Annotated[tuple[MoreOperation, ...], Meta(description="a list of cas, append and incr")] = ()

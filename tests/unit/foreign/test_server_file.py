@@ -225,12 +225,9 @@ def test_check_says_why_a_node_ended(tmp_path, monkeypatch):
         raftlab.main(["server", "check"], standalone_mode=False)
 
 
-@pytest.mark.parametrize(
-    ("folder", "reference"), [("docs/build-on-it", "../reference/server-file.md"), ("docs/es", "server-file.md")]
-)
-def test_pages_explain_each_field(folder, reference):
-    names = ("test-your-server.md", "running-database.md", reference)
-    text = "".join((ROOT / folder / name).read_text() for name in names)
+@pytest.mark.parametrize("folder", ["reference", "es"])
+def test_reference_explains_each_field(folder):
+    text = (ROOT / "docs" / folder / "server-file.md").read_text(encoding="utf-8")
     fields = {name for mapping in STRUCTS.values() for name in mapping.__struct_fields__}
     assert {name for name in fields if f"{name}:" not in text} == set()
 
