@@ -1,6 +1,6 @@
 // Raft in one program, meant to be read alongside Figure 2 of the paper (https://raft.github.io/raft.pdf).
 //
-// It reads one event per line and responds with one line of JSON. docs/learn/write-your-own.md describes both.
+// It reads one event per line and responds with one line of JSON. docs/reference/json-protocol.md describes both.
 package main
 
 import (

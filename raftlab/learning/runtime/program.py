@@ -1,7 +1,7 @@
 """A proxy for a student's server, which may run in another process and be written in any language.
 
-docs/learn/write-your-own.md specifies the JSON lines protocol. The server receives one line per event and responds with
-one line. It must not use its own clock or random numbers.
+docs/reference/json-protocol.md specifies the JSON lines protocol. The server receives one line per event and
+responds with one line. It must not use its own clock or random numbers.
 """
 
 from collections import Counter, deque
