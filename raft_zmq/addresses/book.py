@@ -6,6 +6,8 @@ that increases at each start and each change, and nodes pass on the newest repor
 
 An address can be wrong. The transport checks which node answers there, and calls `failed` if it is not the right one.
 The book then returns the next address: the node's own report, the one in the settings, or the one in the configuration.
+
+A wrong address cannot affect safety: each message names its receiver, which counts it by the sender's identity.
 """
 
 from collections.abc import Iterable

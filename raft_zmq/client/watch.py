@@ -1,4 +1,8 @@
-"""A watch's position, from which it requests further changes from the current leader."""
+"""A watch's position, from which it requests further changes from the current leader.
+
+A watch is a series of long polls, so resuming is an ordinary retry, and a slow watcher costs the node nothing. A pushed
+stream would need a queue and flow control for each watcher, and its own handling of failover and forwarding.
+"""
 
 from math import inf
 

@@ -19,7 +19,7 @@ class Config(msgspec.Struct, frozen=True, kw_only=True):
     own_record: Member | None = None  # the server asks to be added with this record; None: it waits to be added
     election_timeout_s_min: float = 0.25
     election_timeout_s_max: float = 0.5
-    heartbeat_interval_s: float = 0.075
+    heartbeat_interval_s: float = 0.075  # three per election timeout; more would cost an idle cluster CPU time
     pre_vote: bool = True
     check_quorum: bool = True
     lease_reads: bool = False  # serve reads locally while the lease is valid (thesis 6.4.1)

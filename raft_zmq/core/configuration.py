@@ -1,4 +1,8 @@
-"""Membership changes by joint consensus (§6, thesis 4.3), with learners (thesis 4.2.1) and their promotion."""
+"""Membership changes by joint consensus (§6, thesis 4.3), with learners (thesis 4.2.1) and their promotion.
+
+Every change of voters is joint. Changing one server at a time has known pitfalls, and takes several changes to replace
+a member.
+"""
 
 from collections.abc import Iterable
 

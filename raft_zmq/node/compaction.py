@@ -3,7 +3,8 @@
 Writing is slow, so a thread writes a frozen view of the state while the loop continues (thesis 5.1.1).
 
 A snapshot rewrites all data, so the log must first grow by a fixed fraction of the snapshot's size. This bounds write
-amplification regardless of the data size (thesis 5.1.2).
+amplification regardless of the data size (thesis 5.1.2). The thesis lets the log grow to several times the snapshot's
+size, but this log is also kept in memory.
 
 A failed snapshot leaves the log intact, so the node reports it, keeps serving, and tries again later.
 """

@@ -1,7 +1,10 @@
 """Forward requests to other nodes, for clients that can connect to only one, for example with `kubectl port-forward`.
 
 The forwarding node keeps no state for these requests. If either node stops, the client gets no response, as if the
-connection had been lost (docs/develop/decisions/0016-followers-redirect.md).
+connection had been lost.
+
+A node forwards only a request in a `Forward`, and redirects all others. Those involve only one node, so the client
+knows which failures leave their outcome unknown. The leader trusts a forwarding node with the client's name and role.
 """
 
 from collections.abc import Callable, Iterable, Sequence

@@ -6,6 +6,11 @@ Each round has these steps: send to followers, write, sync, send the replies, ap
 Everything, including the sync, runs in one thread. Requests that arrive during a sync share the next one (group
 commit), so the cost per operation drops under load. The loop waits for no file but its log: other threads write
 snapshots, read for followers, check and delete files, and serve HTTP. They reach the loop through the mailbox.
+The exceptions are a repair, and a node that receives a snapshot or a backup.
+
+The core therefore needs no locks. The loop does not use `zmq.asyncio`, with which a round trip takes 1.8 times as long.
+It handles each message at once: holding requests for a larger batch slows reads, and busy polling keeps most of a core
+busy for a single client.
 """
 
 import math

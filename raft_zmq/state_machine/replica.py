@@ -355,6 +355,7 @@ def _has_own_apply(store: KeyValueStore) -> bool:
 
 def chain(digest: int, entry: Entry) -> int:
     """The digest after `entry`: xxh3_64 of its data. The seed combines the previous digest, index, term and kind."""
+    # Never change this function: nodes on different versions would appear to diverge.
     seed = digest + entry.index * 0x9E3779B97F4A7C15 + entry.term * 0xC2B2AE3D27D4EB4F + entry.kind
     return xxhash.xxh3_64_intdigest(entry.data, seed=seed & 0xFFFFFFFFFFFFFFFF)
 

@@ -2,6 +2,8 @@
 
 For each CURVE handshake, libzmq sends a request over an inproc socket and waits for the response. The user id in the
 response is the public key. The ports check it for every message, so revoked keys also stop working in open connections.
+
+pyzmq's own authenticator would not do: it runs in a separate thread, which dies on an exception.
 """
 
 import zmq

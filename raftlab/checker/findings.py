@@ -2,6 +2,9 @@
 
 `anomalies.py` derives findings from a history, and experiments add those that depend on faults or processes. Only
 `finding_text.py` renders them. In JSON, the `id` field identifies the class. Times use the history's clock.
+
+A finding never guesses a cause inside the server, because different bugs look alike from the outside. Tools compare
+the IDs, so an ID must keep its meaning.
 """
 
 import msgspec

@@ -4,7 +4,7 @@ The server blocks in every system call that makes data durable until this proces
 the sync. A power failure restores each file from its last copy. Where file systems differ, this disk loses only what
 all of them can lose, so that a correct server never fails:
 
-- Directory entries are durable immediately, including for new, renamed and deleted files.
+- Directory entries are durable immediately, including for new, renamed and deleted files. SQLite relies on this.
 - A file's data becomes durable when the file is renamed, as on ext4 and btrfs.
 """
 

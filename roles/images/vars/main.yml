@@ -7,6 +7,7 @@ images_tags: "{{ [images_source_tag, images_tag] | unique }}"
 
 images_target_architecture: "{{ images_platform.split('/')[1] if images_platform else images_architecture }}"
 
-# The files and directories on which the images depend
+# Every file and directory on which the images depend. Their hash is the tag, because Kubernetes may keep running an old
+# image if the tag stays the same.
 images_sources:
   [raft_zmq, raftlab, experiments, client, Dockerfile, .dockerignore, pyproject.toml, requirements.txt, README.md]

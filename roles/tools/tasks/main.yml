@@ -1,4 +1,6 @@
 ---
+# The roles run these tools and docker as commands. The modules of community.docker and kubernetes.core take a second
+# or two for each task, ignore the current Docker context, reject Helm 4, and add 350 MB to .venv.
 - name: Read the versions of the tools  # one line for each, even if it is missing
   ansible.builtin.shell:
     cmd: |
