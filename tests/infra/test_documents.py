@@ -82,7 +82,6 @@ def test_reference_page_is_current(page):
 def test_performance_page_shows_the_stored_results():
     results = figures.read(document.RESULTS)
     assert document.summary(results) in document.README.read_text()
-    assert document.summary(results) in document.DOCUMENT.read_text()
     assert document.tables(results) in document.APPENDIX.read_text()
 
 

@@ -35,7 +35,7 @@ def main() -> int:
     results = {name: result for name, result in measured.items() if result is not None}
     if results and not arguments.quick:
         document.update(results)
-        print(f"\nupdated {document.DOCUMENT}")
+        print(f"\nupdated {document.APPENDIX}")
     return int(len(results) < len(names))
 
 

@@ -11,7 +11,6 @@ from tests.performance.figures import Result
 from tests.performance.plan import ROOT
 from tests.performance.rows import ROWS, method
 
-DOCUMENT = ROOT / "docs" / "operate" / "performance.md"
 README = ROOT / "README.md"
 APPENDIX = ROOT / "docs" / "reference" / "performance" / "results.md"
 RESULTS = ROOT / "docs" / "reference" / "performance" / "results.json"
@@ -36,7 +35,6 @@ def update(new: dict[str, Result]) -> None:
     RESULTS.write_bytes(b"{\n" + b",\n".join(rows) + b"\n}\n")  # a line for each row
 
     _write_between_markers(README, summary(results))
-    _write_between_markers(DOCUMENT, summary(results))
     _write_between_markers(APPENDIX, tables(results))
 
 
@@ -89,8 +87,8 @@ def _conditions(results: dict[str, Result]) -> str:
     parts: dict[str, list[str]] = defaultdict(list)
     for name, result in results.items():
         machine = f"{result.machine['cores']} cores, {result.machine['processor']}"
-        parts[f"{result.date[:10]} | {result.code} | {machine}"].append(name)
-    lines = ["| parts | date | commit | machine | other load, at most |", "|---|---|---|---|---|"]
+        parts[f"{result.date[:10]} | {result.versions['raft-zmq']} | {result.code} | {machine}"].append(name)
+    lines = ["| parts | date | version | commit | machine | other load, at most |", "|---|---|---|---|---|---|"]
     for conditions, names in parts.items():
         load = max(results[name].others_busy_before for name in names)
         lines.append(f"| {', '.join(f'`{name}`' for name in names)} | {conditions} | {load:.0%} |")
