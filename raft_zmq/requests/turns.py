@@ -6,6 +6,7 @@ taken in the order of their ends. So a small write overtakes large ones, and a l
 """
 
 import itertools
+import math
 from heapq import heappop, heappush
 from typing import Final
 
@@ -15,7 +16,11 @@ from raft_zmq.requests.costs import Cost
 from raft_zmq.requests.responses import Pending
 
 ROUNDS_MAX: Final = 3
-ROUND_BYTES: Final = 32 << 10  # add a round
+
+
+def rounds(size_bytes: int) -> float:
+    """One for an empty write, two for 256 KiB and three for 16 MiB, so that each size overtakes much larger ones."""
+    return min(1 + math.log2(1 + size_bytes / 4096) / 6, ROUNDS_MAX)
 
 
 class _Connection(msgspec.Struct, gc=False):
@@ -57,7 +62,7 @@ class Turns:
 
         self._connections[write.connection] = connection
         start = connection.end
-        connection.end += min(1 + size_bytes / ROUND_BYTES, ROUNDS_MAX)
+        connection.end += rounds(size_bytes)
         connection.waiting_bytes += size_bytes
         self.waiting_bytes += size_bytes
 
@@ -68,10 +73,10 @@ class Turns:
     def _has_space(self, own_bytes: int, size_bytes: int) -> bool:
         """A write leaves space for smaller ones. The more its connection has waiting, the more it leaves for others.
 
-        With the default limit, a third fits the largest value.
+        With the default limit, two fifths fit the largest command.
         """
         left_bytes = self._bytes_max - self.waiting_bytes - size_bytes
-        return left_bytes >= size_bytes // 4 + min(16 * own_bytes, self._bytes_max // 3)
+        return left_bytes >= size_bytes // 4 + min(16 * own_bytes, self._bytes_max * 2 // 5)
 
     def pop(self) -> tuple[Pending, int, Cost]:
         """Remove the next write, and return the arguments with which it was added."""

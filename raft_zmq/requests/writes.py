@@ -131,7 +131,7 @@ class Writes:
         return writes
 
     def _append_us(self, cost: Cost, taken_bytes: int) -> int:
-        """The writes ahead of an append may extend its value."""
+        """The writes ahead of an append may extend its value. All count, because tracking keys would slow each put."""
         assert self._built_in is not None
         return cost.with_copy_us(self._built_in.value_bytes(cost.copied_key) + self.window.used_bytes + taken_bytes)
 

@@ -240,11 +240,10 @@ def connections_share_one_queue(original: Any, turns: Any, write: Any, *details:
     return original(turns, write, *details)
 
 
-@_bug("requests.turns.Turns.add", "snapshot", promise="bystander")
-def turns_are_charged_by_bytes(original: Any, *arguments: Any) -> Any:
+@_bug("requests.turns.rounds", "snapshot", promise="bystander")
+def turns_are_charged_by_bytes(_original: Any, size_bytes: int) -> float:
     """A large write waits until every other connection has sent as many bytes."""
-    with patch.multiple("raft_zmq.requests.turns", ROUNDS_MAX=math.inf, ROUND_BYTES=1024):
-        return original(*arguments)
+    return 1 + size_bytes / 1024
 
 
 @_bug("requests.window.Window.room_us", "snapshot", promise="bystander")

@@ -10,6 +10,7 @@ from raft_zmq.requests.costs import UNKNOWN
 from raft_zmq.requests.responses import Pending
 from raft_zmq.requests.turns import Turns
 from raft_zmq.wire.client_messages import Write
+from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 
 MIB = 1 << 20
 _numbers = count()
@@ -63,13 +64,13 @@ def test_write_of_any_size_waits_for_at_most_four_of_each_connection(size_bytes,
     pytest.fail("it still waits")
 
 
-def test_imports_leave_space_for_each_other_and_for_the_largest_value():
+@pytest.mark.parametrize("sizes", [[1024] * 1000, [COMMAND_BYTES_MAX]], ids=["another import", "the largest command"])
+def test_import_leaves_space_for(sizes):
     turns = Turns(64 * MIB)
-    while add(turns, b"first", MIB // 8):
+    while add(turns, b"import", MIB // 8):
         pass
 
-    assert all(add(turns, b"second", 1024) for _ in range(1000))
-    assert add(turns, b"light", 16 * MIB)
+    assert all(add(turns, b"other", size_bytes) for size_bytes in sizes)
 
 
 def test_large_writes_that_have_left_delay_nobody():
@@ -107,3 +108,13 @@ def test_the_waiting_writes_have_a_limit_and_taken_ones_free_their_space():
     for _ in range(10):
         take(turns, 3)
         assert fill(turns, MIB) == 3
+
+
+@pytest.mark.parametrize(("clients", "size_bytes"), [(3, 16 * MIB), (8, 4 * MIB)])
+def test_medium_write_overtakes_much_larger_ones(clients, size_bytes):
+    turns = Turns(64 * MIB)
+    for number in range(clients):
+        add(turns, b"%d" % number, size_bytes)
+
+    add(turns, b"medium", 64 << 10)
+    assert take(turns, 1) == [b"medium"]
