@@ -1,6 +1,7 @@
 """Log the digest of the applied entries at indexes where the other nodes log theirs.
 
 The checker sees only log output. Equal digests at one index show it that two nodes applied the same entries (Figure 3).
+The hash detects errors, not tampering.
 """
 
 import msgspec
