@@ -79,7 +79,8 @@ WHOLE_EVENTS = (
 PHRASES = re.compile(
     r"^(?:Startup|Liveness|Readiness) probe (?:failed|errored)"
     r"|dial tcp [\d.:a-f\[\]]+ connect: [a-z ]+|statuscode: \d+|timed out|deadline exceeded"
-    r"|^Failed to pull image .*|^Error: \w+$"
+    r'|^Failed to pull image "[\w.:/@-]+"|^Error: \w+$|not found|not present with pull policy of Never|no such host'
+    r"|pull access denied|401 Unauthorized|403 Forbidden|429 Too Many Requests|invalid reference|no match for platform"
     r'|^MountVolume\.\w+ failed for volume "[\w.-]+"|no space left on device|[\w.]+ "[\w.-]+" not found'
     r"|executable file not found|no such file or directory|permission denied|couldn't find key [\w.-]+ in \w+ [\w./-]+"
     r"|(?:exceeded|failed) quota: .*|violates PodSecurity .*|(?:maximum|minimum) \w+ usage per .*"

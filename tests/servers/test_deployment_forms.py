@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import subprocess
 
 import pytest
 
@@ -42,6 +43,11 @@ def node(name):
     ]
 
 
+def uid_of(target):
+    where = (f"--context={LAB_CONTEXT}", "--namespace=forms-chart")
+    return subprocess.check_output(["kubectl", *where, "get", target, "--output=jsonpath={.metadata.uid}"])
+
+
 @pytest.fixture
 def draft_and_test(tmp_path, request):
     namespace = f"forms-{request.node.name.split('_')[1]}"
@@ -49,10 +55,11 @@ def draft_and_test(tmp_path, request):
     shutil.copy(SERVERS / "deployments" / "Dockerfile", tmp_path)
 
     def draft_and_test():
-        code, output = raftlab(tmp_path, "server", "new")
-        assert code == 0, output
         file = tmp_path / "server.yaml"
-        file.write_text(f"{file.read_text()}namespace: {namespace}\n")
+        if not file.exists():
+            code, output = raftlab(tmp_path, "server", "new")
+            assert code == 0, output
+            file.write_text(f"{file.read_text()}namespace: {namespace}\n")
 
         code, output = raftlab(tmp_path, "experiment", "run", "all", "--server=server.yaml")
         assert (code, output.endswith("VERDICT: passed")) == (0, True), output
@@ -69,6 +76,12 @@ def test_chart_that_checks_capabilities_and_forms_the_cluster_in_a_hook(draft_an
 
     (log,) = tmp_path.glob("artifacts/experiments/*/logs/form-cluster-*.log")
     assert "kv-2 has joined" in log.read_text()
+
+    claim, nodes = uid_of("pvc/backups"), uid_of("statefulset/kv")
+    draft_and_test()
+
+    assert uid_of("pvc/backups") == claim, "a second run keeps the chart's own claim"
+    assert uid_of("statefulset/kv") != nodes
 
 
 def test_deployments_with_a_port_each(draft_and_test, tmp_path):

@@ -2,7 +2,7 @@
 
 import json
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -12,9 +12,9 @@ import click
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
 from raftlab.evidence.allowed import allowed_finding, allowed_phrases
-from raftlab.experiments.own_deployment.charts import Charts, HelmError, uninstall
+from raftlab.experiments.own_deployment.charts import BY_THE_LAB, Charts, HelmError, adopt, forget, releases_of
 from raftlab.foreign.manifests.inspection import mapping_at, may_be_custom
-from raftlab.foreign.manifests.rendering import Manifest, objects_of
+from raftlab.foreign.manifests.rendering import Manifest, installed_by_helm, objects_of
 from raftlab.foreign.pods.node_pods import workload_of
 from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.finding import Finding
@@ -30,11 +30,11 @@ CLIENT_KINDS = ("Pod", "Job")
 # A second run does not delete these objects, because they hold data.
 KEPT_KINDS = ("Namespace", "PersistentVolume", "PersistentVolumeClaim", "StorageClass", "CustomResourceDefinition")
 NAME = re.compile(r"[\w.:-]+")  # kubectl would refuse to delete some other names, in every later run
-RECORD = "raftlab-applied"  # a ConfigMap with the objects and Helm releases that the next run deletes
+RECORD = "raftlab-applied"  # a ConfigMap with the objects of plain manifests that the next run deletes
 SIGNS_OF_OVERLOAD = ("No response within", "timed out", "Timeout", "Unable to connect", "was refused", "InternalError")
 SIGNS_OF_KEPT_OBJECT = (
     *("immutable", "error when patching", "can not be less than", "updates to"),
-    *("already exists", "cannot be imported", "still in use"),
+    *("already exists", "cannot be imported"),
 )
 SIGNS_OF_HOOK = ("failed pre-install", "failed post-install")
 SIGNS_OF_REJECTION = ("no matches for kind", " is invalid", "cannot be handled as")  # among Helm's many errors
@@ -50,6 +50,7 @@ class Applied:
         self.release = release
         self._pods, self._service = pods, service.partition(":")[0]
         self._has_custom_kinds = any(map(may_be_custom, objects_of(manifests)))
+        self._manifests = manifests
         self._charts = Charts(release, manifests)
 
         plain = [manifest for manifest in manifests if manifest.objects and not manifest.release]
@@ -75,8 +76,10 @@ class Applied:
 
     def start_nodes(self, selector: str, count: int, timeout_s: float = START_S) -> None:
         """Replace the objects of the previous run, and wait for the nodes. Raises RaftLabError."""
+        self._remove_releases()
         self._replace_record()
-        self._apply([self._charts.namespace()])
+        self._apply([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.release.namespace}}])
+        self._adopt_kept_objects()
         self._apply(self._rest)
         self.wait_for_nodes(selector, count, timeout_s)
 
@@ -128,26 +131,31 @@ class Applied:
                 title = name if run is runs[-1] else f"{name}, previous run"
                 yield f"==> container {title} <==\n{run.text or run.error}\n"
 
+    def _remove_releases(self) -> None:
+        """Only those that the lab has installed. `helm uninstall` would also delete the objects that hold data."""
+        for namespace, name in releases_of(self.release, BY_THE_LAB):
+            release = Release(self.release.context, namespace)
+            objects = installed_by_helm(release, name)
+            _delete(release, _targets(found for found in objects if found["kind"] not in KEPT_KINDS))
+            forget(release, name)
+
+    def _adopt_kept_objects(self) -> None:
+        """Helm did not create the namespace, nor what an earlier run has applied with kubectl."""
+        for chart in (manifest for manifest in self._manifests if manifest.release):
+            for target in _targets(found for found in chart.objects if found["kind"] in KEPT_KINDS):
+                adopt(self.release, chart.release, target)
+
     def _replace_record(self) -> None:
         """Pods must be recreated to run a rebuilt image, and the manifests may no longer have some of the objects."""
         system = Release(self.release.context, "kube-system")
         record = json.loads(
             system.kubectl("get", "configmap", RECORD, "--ignore-not-found", "-ojsonpath={.data}") or "{}"
         )
-        for name in record.get("releases", "").split():
-            uninstall(Release(self.release.context, record["namespace"]), name)
-        if record.get("objects"):
-            how = ("--now", "--ignore-not-found", "--cascade=foreground")
-            Release(self.release.context, record["namespace"]).kubectl("delete", *how, *record["objects"].split())
+        if record:
+            _delete(Release(self.release.context, record["namespace"]), record.get("objects", "").split())
 
         deleted = [found for found in (*self._rest, *self._held_back) if found["kind"] not in KEPT_KINDS]
-        named = [(found["kind"], str(field_of(found, "metadata", "name") or "")) for found in deleted]
-        names = [f"{kind}/{name}" for kind, name in named if NAME.fullmatch(name)]
-        data = {
-            "namespace": self.release.namespace,
-            "objects": " ".join(names),
-            "releases": " ".join(self._charts.names),
-        }
+        data = {"namespace": self.release.namespace, "objects": " ".join(_targets(deleted))}
         record = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": RECORD}, "data": data}
         system.kubectl("apply", "--filename=-", text=json.dumps(record))
 
@@ -168,6 +176,11 @@ class Applied:
         click.echo(reason)
         said = f"{source}: {allowed_phrases(reason)}."
 
+        if "name that is still in use" in reason:
+            return RaftLabError(
+                f"{source}: a Helm release of this name exists.\nThe lab did not install it, and does not remove it. "
+                "Uninstall it, or set another `namespace` in the server file."
+            )
         if _has_sign(reason, SIGNS_OF_KEPT_OBJECT):
             return RaftLabError(f"{said}\nAn earlier run may have left this object. Run `make lab SERVER=…` again.")
         if _has_sign(reason, SIGNS_OF_HOOK):
@@ -193,6 +206,16 @@ def only_allowed_fields(release: Release) -> Iterator[None]:
         yield
     except DeploymentError as error:
         raise DeploymentError(release, [*map(allowed_finding, error.findings)]) from None
+
+
+def _targets(objects: Iterable[Object]) -> list[str]:
+    named = [(found["kind"], str(field_of(found, "metadata", "name") or "")) for found in objects]
+    return [f"{kind}/{name}" for kind, name in named if NAME.fullmatch(name)]
+
+
+def _delete(release: Release, targets: Sequence[str]) -> None:
+    if targets:
+        release.kubectl("delete", "--now", "--ignore-not-found", "--cascade=foreground", *targets)
 
 
 def _has_sign(reason: str, signs: Sequence[str]) -> bool:

@@ -1,15 +1,19 @@
 """Let Helm install a user's charts. It waits for their hooks, and the lab diagnoses the pods in the meantime."""
 
+import json
 import subprocess
 from collections.abc import Sequence
 
+from raftlab.foreign.manifests.inspection import mapping_at
 from raftlab.foreign.manifests.rendering import Manifest
-from raftlab.remote import programs
-from raftlab.remote.kubernetes.objects import Object, name_of
+from raftlab.remote.kubernetes.objects import labels_of
 from raftlab.remote.kubernetes.pod_states import POLL_S
 from raftlab.remote.kubernetes.release import Release
 
 HOOK_S = 240.0  # less than the lab waits for the nodes, so that Helm names a hook that never ends
+RECORDS = "owner=helm"  # selects the Secrets in which Helm records its releases
+BY_THE_LAB = "installed-by=raftlab"  # a label of such a Secret
+OWNER = ("meta.helm.sh/release-namespace", "meta.helm.sh/release-name")  # annotations of a release's objects
 
 
 class HelmError(Exception):
@@ -21,23 +25,8 @@ class Charts:
 
     def __init__(self, release: Release, manifests: Sequence[Manifest]) -> None:
         self._release = release
-        self._charts = [manifest for manifest in manifests if manifest.release]
-        self._waiting = list(self._charts)
+        self._waiting = [manifest for manifest in manifests if manifest.release]
         self._helm: subprocess.Popen[str] | None = None
-
-    @property
-    def names(self) -> list[str]:
-        return [chart.release for chart in self._charts]
-
-    def namespace(self) -> Object:
-        """The namespace must exist first. If a chart also defines it, Helm needs these marks to adopt it."""
-        name = self._release.namespace
-        metadata: Object = {"name": name}
-        for chart in self._charts:
-            if any((found["kind"], name_of(found)) == ("Namespace", name) for found in chart.objects):
-                owner = {"meta.helm.sh/release-name": chart.release, "meta.helm.sh/release-namespace": name}
-                metadata |= {"labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": owner}
-        return {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}
 
     def advance(self) -> bool:
         """Continue the installation for a moment. Returns whether it is complete. Raises HelmError."""
@@ -61,16 +50,34 @@ class Charts:
 
     def _start(self, chart: Manifest) -> "subprocess.Popen[str]":
         # No --wait: Helm would hold back a post-install Job until the nodes are ready, and they may need that Job.
-        command = [*_helm(self._release), "install", f"--timeout={HOOK_S:g}s", *chart.helm_arguments]
+        where = (f"--kube-context={self._release.context}", f"--namespace={self._release.namespace}")
+        options = (f"--timeout={HOOK_S:g}s", f"--labels={BY_THE_LAB}")
+        command = ["helm", *where, "install", *options, *chart.helm_arguments]
         return subprocess.Popen(
             command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, encoding="utf-8", errors="replace"
         )
 
 
-def uninstall(release: Release, name: str) -> None:
-    """Helm reports an error if the chart's namespace goes with it. A release that remains fails the next install."""
-    programs.run([*_helm(release), "uninstall", "--no-hooks", "--wait", "--cascade=foreground", "--", name])
+def releases_of(cluster: Release, selector: str = RECORDS) -> list[tuple[str, str]]:
+    """The namespace and the name of each Helm release in the cluster."""
+    output = cluster.kubectl("get", "secrets", "--all-namespaces", "-ojson", f"--selector={selector}")
+    records = json.loads(output)["items"]
+    return sorted({(record["metadata"]["namespace"], labels_of(record)["name"]) for record in records})
 
 
-def _helm(release: Release) -> list[str]:
-    return ["helm", f"--kube-context={release.context}", f"--namespace={release.namespace}"]
+def forget(release: Release, name: str) -> None:
+    """Free a release's name. Unlike `helm uninstall`, this deletes none of its objects."""
+    release.kubectl("delete", "secrets", f"--selector={RECORDS},name={name}")
+
+
+def adopt(release: Release, name: str, target: str) -> None:
+    """Helm installs over an existing object only if it has these marks. An object of another release stays as it is."""
+    output = release.kubectl("get", target, "--ignore-not-found", "-ojson")
+    if not output.strip():
+        return
+
+    annotations = mapping_at(json.loads(output), "metadata", "annotations")
+    if tuple(map(annotations.get, OWNER)) not in releases_of(release):
+        owner = dict(zip(OWNER, (release.namespace, name), strict=True))
+        marks = {"labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": owner}
+        release.kubectl("patch", target, "--type=merge", f"--patch={json.dumps({'metadata': marks})}")

@@ -62,6 +62,12 @@ def objects_of(manifests: Iterable[Manifest]) -> list[Object]:
     return [found for manifest in manifests for found in manifest.objects]
 
 
+def installed_by_helm(release: Release, name: str) -> list[Object]:
+    """The objects of a Helm release, without its hooks. They may differ from the preview."""
+    where = (f"--kube-context={release.context}", f"--namespace={release.namespace}")
+    return _output_of(["helm", "get", "manifest", *where, "--", name], f"the release {name}").objects
+
+
 def _preview(chart: Chart, home: Path, namespace: str) -> Manifest:
     """This needs no cluster, and is enough to find the nodes, their images and their namespace."""
     arguments = (

@@ -43,6 +43,7 @@ class Kubectl:
 
     def __init__(self):
         self.pods, self.changes, self.errors, self.record = [], [], {}, ""
+        self.objects, self.releases = {}, {}  # by KIND/NAME, and the labels of Helm's records by the release's name
 
     def __call__(self, release, verb, *arguments, text=None, **_):
         assert release.context == LAB
@@ -57,9 +58,23 @@ class Kubectl:
         if verb == "apply":
             objects = map(json.loads, text.splitlines())
             self.changes += [f"apply {found['kind']}/{found['metadata']['name']}" for found in objects]
+        if arguments[0] == "secrets":
+            return self.helm_records(verb, arguments[-1].removeprefix("--selector="))
+        if verb == "get" and "--ignore-not-found" in arguments:
+            return json.dumps(self.objects[arguments[0]]) if arguments[0] in self.objects else ""
+        if verb == "patch":
+            self.objects[arguments[0]]["metadata"] |= json.loads(arguments[-1].removeprefix("--patch="))["metadata"]
         if verb == "delete":
             self.changes += [f"delete {word}" for word in arguments if not word.startswith("--")]
         return json.dumps({"items": self.pods if arguments[0] == "pods" else []})
+
+    def helm_records(self, verb, selector):
+        records = [labels | {"owner": "helm", "name": name} for name, labels in self.releases.items()]
+        found = [labels for labels in records if matches(selector, labels)]
+        if verb == "delete":
+            self.changes += [f"forget {labels['name']}" for labels in found]
+            self.releases = {labels["name"]: labels for labels in records if labels not in found}
+        return json.dumps({"items": [{"metadata": {"namespace": "own", "labels": labels}} for labels in found]})
 
     def deploy(self, *manifests):
         self.changes = []
@@ -211,17 +226,55 @@ def helm(kubectl, tmp_path, monkeypatch):
     return install
 
 
-def test_helm_installs_a_chart_and_first_uninstalls_the_previous_one(helm, kubectl):
-    helm("", nodes())
-    applied, calls = helm("", nodes(), made("Pod", "client"))
+def test_helm_installs_a_chart_with_its_clients(helm, kubectl):
+    applied, (install,) = helm("", nodes(), made("Pod", "client"))
     applied.start_clients()
 
-    assert [call.split()[:3] for call in calls] == [
-        [f"--kube-context={LAB}", "--namespace=own", verb] for verb in ("install", "uninstall", "install")
-    ]
-    assert "--wait" not in calls[0], "a post-install Job must start before the nodes are ready"
-    assert kubectl.changes == ["apply Namespace/own"] * 2
+    assert install.split()[:3] == [f"--kube-context={LAB}", "--namespace=own", "install"]
+    assert "--wait" not in install, "a post-install Job must start before the nodes are ready"
+    assert kubectl.changes == ["apply Namespace/own"]
     assert applied.clients == [made("Pod", "client")]
+
+
+def test_second_run_deletes_what_helm_has_installed_but_no_data(helm, kubectl):
+    objects = [made("Namespace", "own"), made("PersistentVolumeClaim", "data"), nodes()]
+    _, (install,) = helm("", *objects)
+    kubectl.releases["kv"] = dict(word.split("=")[1:] for word in install.split() if word.startswith("--labels="))
+    kubectl.changes = []
+
+    installed = yaml.safe_dump_all([*objects, made("Service", "not-in-the-preview")])
+    _, calls = helm(f"echo '{installed}'", *objects)
+
+    deleted = ["delete StatefulSet/raft", "delete Service/not-in-the-preview", "forget kv"]
+    assert kubectl.changes == [*deleted, "apply Namespace/own"]
+    assert "uninstall" not in " ".join(calls)
+
+
+def test_release_that_the_user_has_installed_is_never_removed(helm, kubectl, tmp_path):
+    kubectl.releases["kv"] = {}
+
+    for _ in range(2):
+        with pytest.raises(RaftLabError, match="The lab did not install"):
+            helm("echo 'cannot re-use a name that is still in use' >&2; exit 1", nodes())
+
+    assert kubectl.changes == ["apply Namespace/own"] * 2
+    assert "uninstall" not in (tmp_path / "calls").read_text()
+
+
+@pytest.mark.parametrize(("before", "after"), [("", "kv"), ("removed", "kv"), ("by-hand", "by-hand")])
+@pytest.mark.parametrize("kind", ["Namespace", "PersistentVolumeClaim"])
+def test_chart_adopts_a_kept_object_unless_another_release_has_it(helm, kubectl, kind, before, after):
+    def owner(name):
+        return {"meta.helm.sh/release-name": name, "meta.helm.sh/release-namespace": "own"} if name else {}
+
+    metadata = {"annotations": owner(before)}
+    kubectl.objects[f"{kind}/own"] = {"metadata": metadata}
+    kubectl.releases["by-hand"] = {}
+
+    helm("", made(kind, "own"), made("PersistentVolumeClaim", "new"))
+
+    assert metadata["annotations"] == owner(after)
+    assert metadata.get("labels") == ({"app.kubernetes.io/managed-by": "Helm"} if after == "kv" else None)
 
 
 @pytest.mark.parametrize(
@@ -229,7 +282,7 @@ def test_helm_installs_a_chart_and_first_uninstalls_the_previous_one(helm, kubec
     [
         ("failed post-install: 1 error occurred: job init failed: BackoffLimitExceeded", "job init failed", False),
         ('resource mapping not found: no matches for kind "Pod" in version "v2"', '"Pod" in version "v2"', True),
-        ("cannot re-use a name that is still in use", "An earlier run", False),
+        ("exists and cannot be imported into the current release", "An earlier run", False),
         ("something new about correct-horse", "The terminal shows", False),
     ],
 )

@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from raft_zmq.waiting import wait
+from raftlab.evidence.allowed import allowed_finding
 from raftlab.remote.kubernetes import pod_states
 from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.reading import read_objects
@@ -142,7 +143,7 @@ def violates_the_policy(cluster):
 NO_IMAGE = {"image": "srv:1", "state": {"waiting": {"reason": "ErrImagePull", "message": "srv:1: not found"}}}
 NEVER = 'Container image "srv:1" is not present with pull policy of Never'
 MISTAKES = {  # the change, and the object, the field and a part of the explanation
-    "missing image": (waiting("ErrImagePull", '"srv:1": srv:1: not found'), "pod/ss-0", "image", "srv:1: not found"),
+    "missing image": (waiting("ErrImagePull", '"srv:1": srv:1: not found'), "pod/ss-0", "image", "not found"),
     "reason only in an event": (old_pull_error, "pod/ss-0", "image", "pull access denied"),
     "never pulled": (waiting("ErrImageNeverPull", NEVER), "pod/ss-0", "image", "`images`"),
     "image of Deployments": (as_deployments, "pod/ss-0", "image", "not found"),
@@ -199,6 +200,20 @@ def test_mistake_ends_the_wait_with_its_cause(cluster, name):
     assert len(lines) <= 10
     assert all(len(line) <= 76 and line.isprintable() for line in lines)
     assert "kubectl --context=kind-lab --namespace=default " in command
+
+
+@pytest.mark.parametrize("has_event", [False, True])
+@pytest.mark.parametrize("reason", ["ErrImagePull", "ContainerCreating"])
+def test_run_folder_gets_no_signed_url_from_a_failed_pull(cluster, reason, has_event):
+    error = 'Failed to pull image "srv:1": GET https://blobs.example/a?Signature=correct-horse: 403 Forbidden'
+    waiting(reason, error)(cluster)
+    if has_event:
+        cluster.warn("ss-0", "Failed", error)
+
+    said = allowed_finding(diagnose(read_objects(cluster, "--selector=app=rep"))[0]).sentence()
+
+    assert "403 Forbidden" in said
+    assert "correct-horse" not in said
 
 
 def init_container_retries(cluster):

@@ -167,8 +167,7 @@ def _without_image(finding: Finding, pod: Object, status: Object) -> Finding:
 
     image = status.get("image", "")
     reason = message.rpartition(image)[2].lstrip('": ') if image else ""  # the message repeats the name several times
-    evidence = _joined(image, reason or message)
-    finding = replace(finding, problem="An image cannot be pulled.", evidence=evidence, message="")
+    finding = replace(finding, problem="An image cannot be pulled.", evidence=image, message=reason or message)
 
     may_get_access = bool(pod.get("spec", {}).get("imagePullSecrets"))
     if waiting["reason"] == "ErrImageNeverPull":

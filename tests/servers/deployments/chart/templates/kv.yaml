@@ -34,10 +34,16 @@ spec:
               exec python /small_raft.py "${HOSTNAME##*-}" none $peers
           ports: [{name: http, containerPort: 8000}]
           readinessProbe: {tcpSocket: {port: 8000}, periodSeconds: 1}
-          volumeMounts: [{name: data, mountPath: /data}]
+          volumeMounts: [{name: data, mountPath: /data}, {name: backups, mountPath: /backups}]
+      volumes: [{name: backups, persistentVolumeClaim: {claimName: backups}}]
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 100Mi}}}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: backups}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 100Mi}}}
 ---
 # Without a cluster, Helm gets both of these wrong.
 {{- $has := .Capabilities.APIVersions }}
