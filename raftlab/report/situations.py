@@ -16,6 +16,7 @@ from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.times import seconds, to_unix_s, to_utc, unix_s, utc_offset_s, with_run_times
 from raftlab.checker.verdict import Verdict, Violation
 from raftlab.checker.words import capitalized, counted, utc
+from raftlab.history import SERVICE
 from raftlab.report import quotes, reported_logs
 from raftlab.report.logs import Table, side_by_side
 from raftlab.report.picture import Picture, draw
@@ -261,8 +262,10 @@ class _Evidence:
                 times.setdefault(operation.node or "The server", []).append(at - self._timeline.zero)
 
         for node, own in times.items():
+            who = f"Through {node}, the nodes" if node.startswith(SERVICE) else node
+            what = f"{who} acknowledged {counted(len(own), 'write')}"
             when = f"from {seconds(min(own))} to {seconds(max(own))}" if own[1:] else f"at {seconds(own[0])}"
-            yield f"{node} acknowledged {counted(len(own), 'write')} {when}."
+            yield f"{what} {when}." if self._faults else f"{what}."  # times matter only next to a fault
         if not times:
             yield "No write was acknowledged."
 

@@ -13,6 +13,7 @@ from raftlab.history import Operation
 NEVER = "9999"  # sorts after every timestamp
 RECOVERY_S = 1.0  # belongs to a fault, because the nodes react to its end too
 CLIENT_SCENARIO = "The client's scenario"
+WITHOUT_FAULTS = "Without faults"
 
 
 class Situation(NamedTuple):
@@ -45,8 +46,8 @@ def situations_of(run: Run) -> list[Situation]:
 
     operations = run.histories.operations
     if operations and not faults:
-        action = f"Clients sent {counted(len(operations), 'request')}. The run records no fault."
-        return [Situation("Without faults", *_span(run, operations), action)]
+        action = f"Clients sent {counted(len(operations), 'request')}."
+        return [Situation(WITHOUT_FAULTS, *_span(run, operations), action)]
     return [_of_fault(fault) for fault in faults]
 
 

@@ -8,6 +8,7 @@ import click
 import msgspec
 
 from raftlab.checker.command import VERDICT_FILE
+from raftlab.checker.explaining.situations import WITHOUT_FAULTS
 from raftlab.checker.reading.gather import REPORT_FILE, gather
 from raftlab.checker.verdict import Verdict
 from raftlab.experiments.show import NOT_RUN, Row, fill, overall
@@ -31,6 +32,7 @@ def show_summary(rows: Sequence[Row], untested: Sequence[str]) -> None:
 
 def write_summary(folder: Path, rows: Sequence[Row], untested: Sequence[str], repeat: str) -> None:
     result = overall(rows)
+    told = {row.name: story for row in rows if row.folder and (story := _story_of(Path(row.folder)))}
     html = page.fill(
         page.SOURCES / "steps.html",
         title=folder.name,
@@ -38,7 +40,8 @@ def write_summary(folder: Path, rows: Sequence[Row], untested: Sequence[str], re
         decisive=next((row.name for row in rows if row.status == result != "passed"), ""),
         rows=rows,
         timelines={row.name: f"{Path(row.folder).name}/{REPORT_FILE}" for row in rows if row.folder},
-        told={row.name: told for row in rows if row.folder and (told := _story_of(Path(row.folder)))},
+        told=told,
+        with_faults=[name for name, (story, _) in told.items() if story.title != WITHOUT_FAULTS],
         plain=lambda evidence: MARKUP.sub("", evidence).strip(),
         logs=sorted(path.relative_to(folder) for path in folder.glob(f"{LOGS}/*.log")),
         untested=untested,

@@ -1,12 +1,14 @@
 """Situations in made-up runs and in those of released versions. test_lab_report.py has the lab's own."""
 
+import re
+
 import msgspec
 import pytest
 from click.testing import CliRunner
 from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
-from raftlab.checker.facts import Fault, FaultScenario, Reached
+from raftlab.checker.facts import Fault, FaultScenario, Reached, Run
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import Gap, NodeCoverage
 from raftlab.events.command import log
@@ -111,6 +113,25 @@ def test_stage_of_a_deployment_has_its_story(tmp_path):
     stories = stories_of((tmp_path / "report.html").read_text())
     assert "raft-0 was killed at 4.300 s" in stories["✓ kill"]
     assert "What the lab did" not in stories["✓ nodes"]
+
+
+def test_stage_without_a_fault_has_no_times_and_does_not_open_the_report(tmp_path, monkeypatch):
+    run = gather(Sample().write(tmp_path))
+    operations = [replace(operation, node="service/kv") for operation in run.histories.operations]
+    calm = Run(histories=replace(run.histories, operations=operations))
+    runs = {"calm": calm, "kill": run}
+    for name in runs:
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "verdict.json").write_bytes(msgspec.json.encode(check_run(runs[name])))
+    monkeypatch.setattr("raftlab.experiments.own_deployment.summary.gather", lambda folder: runs[folder.name])
+
+    write_summary(tmp_path, [Row(name, "passed", folder=str(tmp_path / name)) for name in runs], [], "make lab")
+
+    page = (tmp_path / "report.html").read_text()
+    story = stories_of(page)["✓ calm"]
+    assert re.search(r"Through service/kv, the nodes acknowledged \d+ writes?\.", story)
+    assert "no fault" not in story
+    assert 'id="choice-2" checked' in page
 
 
 def test_gap_in_a_log_is_unknown_and_not_stopped(tmp_path):
