@@ -1,12 +1,14 @@
 """Connections take turns at the log, so that an import delays only its own writes.
 
-This is fair queuing (Demers, Keshav and Shenker, 1989). Time is counted in rounds, in which each waiting connection
-could send one write. A write ends one to three rounds after the previous one of its connection, and the writes are
-taken in the order of their ends. So a small write overtakes large ones, and a large one waits only a few rounds.
+This is fair queuing (Demers, Keshav and Shenker, 1989). Imagine that all waiting connections sent their bytes at once,
+at equal speeds. The writes are taken in the order in which they would then end, so a small one overtakes large ones.
+
+That alone would starve a large write if the scarce thing is a place in the window, and not its bytes. So a connection
+that has waited for ROUNDS_MAX writes of each other one goes first.
 """
 
 import itertools
-import math
+from collections import OrderedDict, deque
 from heapq import heappop, heappush
 from typing import Final
 
@@ -15,19 +17,18 @@ import msgspec
 from raft_zmq.requests.costs import Cost
 from raft_zmq.requests.responses import Pending
 
+TURN_BYTES: Final = 1024  # added to the size of each write, because even an empty one has to be applied
 ROUNDS_MAX: Final = 3
 
 
-def rounds(size_bytes: int) -> float:
-    """One for an empty write, two for 256 KiB and three for 16 MiB, so that each size overtakes much larger ones."""
-    return min(1 + math.log2(1 + size_bytes / 4096) / 6, ROUNDS_MAX)
-
-
 class _Connection(msgspec.Struct, gc=False):
-    """A connection with waiting writes."""
+    """A connection with waiting writes. The last three fields are about the first of them."""
 
-    end: float  # of its last write
+    writes: deque[tuple[Pending, int, Cost]]
     waiting_bytes: int = 0
+    end_bytes: float = 0.0
+    number: int = 0
+    overdue_at: int = 0  # a count of taken writes
 
 
 class Turns:
@@ -36,14 +37,15 @@ class Turns:
     def __init__(self, bytes_max: int) -> None:
         self.waiting_bytes = 0
         self._bytes_max = bytes_max
-        self._round = 0.0
-        self._heap: list[tuple[float, int, float, int, Pending, Cost]] = []  # end, number, start, size
-        self._connections: dict[bytes, _Connection] = {}
+        self._added = self._taken = 0
+        self._sent_bytes = 0.0  # the imagined progress of each connection
+        self._connections: OrderedDict[bytes, _Connection] = OrderedDict()  # the longest wait comes first
+        self._heap: list[tuple[float, int, bytes]] = []  # end and number of each first write, and of some taken ones
         self._by_id: dict[tuple[bytes, int], Pending] = {}
         self._numbers = itertools.count()
 
     def __len__(self) -> int:
-        return len(self._heap)
+        return self._added - self._taken
 
     @property
     def connections(self) -> int:
@@ -56,18 +58,18 @@ class Turns:
 
     def add(self, write: Pending, size_bytes: int, cost: Cost) -> bool:
         """False if there is no space."""
-        connection = self._connections.get(write.connection) or _Connection(self._round)
-        if self._heap and not self._has_space(connection.waiting_bytes, size_bytes):
+        connection = self._connections.get(write.connection) or _Connection(deque())
+        if self._connections and not self._has_space(connection.waiting_bytes, size_bytes):
             return False
 
-        self._connections[write.connection] = connection
-        start = connection.end
-        connection.end += rounds(size_bytes)
+        connection.writes.append((write, size_bytes, cost))
         connection.waiting_bytes += size_bytes
         self.waiting_bytes += size_bytes
-
+        self._added += 1
         self._by_id[write.connection, write.request.request_id] = write
-        heappush(self._heap, (connection.end, next(self._numbers), start, size_bytes, write, cost))
+
+        if len(connection.writes) == 1:
+            self._line_up(write.connection, connection, self._sent_bytes)
         return True
 
     def _has_space(self, own_bytes: int, size_bytes: int) -> bool:
@@ -78,20 +80,39 @@ class Turns:
         left_bytes = self._bytes_max - self.waiting_bytes - size_bytes
         return left_bytes >= size_bytes // 4 + min(16 * own_bytes, self._bytes_max * 2 // 5)
 
+    def _line_up(self, name: bytes, connection: _Connection, start_bytes: float) -> None:
+        """The connection's first write begins to wait for its turn."""
+        self._connections[name] = connection
+        connection.end_bytes = start_bytes + connection.writes[0][1] + TURN_BYTES
+        connection.number = next(self._numbers)
+        connection.overdue_at = self._taken + ROUNDS_MAX * len(self._connections)
+        heappush(self._heap, (connection.end_bytes, connection.number, name))
+
     def pop(self) -> tuple[Pending, int, Cost]:
         """Remove the next write, and return the arguments with which it was added."""
-        heap, connections = self._heap, self._connections
-        end, _, start, size_bytes, write, cost = heappop(heap)
+        name, connection = next(iter(self._connections.items()))
+        if self._taken < connection.overdue_at:
+            name = heappop(self._heap)[2]
 
-        self._round = max(start, self._round + 1 / len(connections))
-        if heap:  # a write cannot have ended while it waits
-            self._round = min(self._round, heap[0][0])
-
-        connection = connections[write.connection]
+        share = 1 / len(self._connections)
+        connection = self._connections.pop(name)
+        write, size_bytes, _ = taken = connection.writes.popleft()
         connection.waiting_bytes -= size_bytes
-        if connection.end == end:
-            del connections[write.connection]
-
-        self._by_id.pop((write.connection, write.request.request_id), None)
         self.waiting_bytes -= size_bytes
-        return write, size_bytes, cost
+        self._taken += 1
+        self._by_id.pop((name, write.request.request_id), None)
+
+        if connection.writes:
+            self._line_up(name, connection, connection.end_bytes)
+        self._advance((size_bytes + TURN_BYTES) * share)
+        return taken
+
+    def _advance(self, sent_bytes: float) -> None:
+        """Drop the overdue writes that were taken out of turn from the top of the heap. No other write has ended."""
+        heap = self._heap
+        while heap and not ((found := self._connections.get(heap[0][2])) and found.number == heap[0][1]):
+            heappop(heap)
+
+        self._sent_bytes += sent_bytes
+        if heap:
+            self._sent_bytes = min(self._sent_bytes, heap[0][0])

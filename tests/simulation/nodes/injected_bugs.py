@@ -233,17 +233,20 @@ def ready_with_a_backlog(_original: Any, **_: Any) -> bool:
     return True
 
 
-@_bug("requests.turns.Turns.add", "snapshot", promise="bystander")
-def connections_share_one_queue(original: Any, turns: Any, write: Any, *details: Any) -> Any:
+@_bug("requests.turns.Turns.pop", "snapshot", promise="bystander")
+def connections_share_one_queue(original: Any, turns: Any) -> Any:
     """Writes enter the log in the order of their arrival, so every client waits for an import."""
-    turns._round = max((connection.end for connection in turns._connections.values()), default=0.0)
-    return original(turns, write, *details)
+    name, connection = min(turns._connections.items(), key=lambda item: item[1].writes[0][0].arrived_s)
+    turns._connections.move_to_end(name, last=False)
+    connection.overdue_at = 0
+    return original(turns)
 
 
-@_bug("requests.turns.rounds", "snapshot", promise="bystander")
-def turns_are_charged_by_bytes(_original: Any, size_bytes: int) -> float:
+@_bug("requests.turns.Turns._line_up", "snapshot", promise="bystander")
+def turns_are_charged_by_bytes(original: Any, turns: Any, name: bytes, connection: Any, start_bytes: float) -> None:
     """A large write waits until every other connection has sent as many bytes."""
-    return 1 + size_bytes / 1024
+    original(turns, name, connection, start_bytes)
+    connection.overdue_at = math.inf
 
 
 @_bug("requests.window.Window.room_us", "snapshot", promise="bystander")

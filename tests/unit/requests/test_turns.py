@@ -36,17 +36,21 @@ def test_late_connection_alternates_with_an_import():
 
 
 @pytest.mark.parametrize("writes_at_once", [1, 2])
-def test_small_write_overtakes_large_ones_at_any_moment(writes_at_once):
+@pytest.mark.parametrize(("small_bytes", "large_bytes"), [(64, 15 << 10), (2048, MIB), (16 << 10, MIB)])
+def test_small_write_overtakes_most_large_ones_at_any_moment(small_bytes, large_bytes, writes_at_once):
     turns = Turns(64 * MIB)
     for number in range(20 * writes_at_once):
-        add(turns, b"%d" % (number % 20), MIB)
+        add(turns, b"%d" % (number % 20), large_bytes)
 
     for _ in range(10):
         for _ in range(17):
-            add(turns, *take(turns, 1), MIB)
+            add(turns, *take(turns, 1), large_bytes)
 
-        add(turns, b"small", 2048)
-        assert take(turns, 1) == [b"small"]
+        add(turns, b"small", small_bytes)
+        taken = take(turns, 4)
+        taken.remove(b"small")
+        for connection in taken:
+            add(turns, connection, large_bytes)
 
 
 @pytest.mark.parametrize("writes_at_once", [1, 50])
