@@ -101,9 +101,14 @@ def _check_no_operation_slows_the_others(cluster: CostlyCluster, rng: Random) ->
         node.disk.sync_s = (SLOW_SYNC_S, SLOW_SYNC_S)
 
     def duration_s(writes: list[Write]) -> float:
-        begun_s = cluster.now_s
-        cluster.wait_for_imports(cluster.start_import(writes))
-        return cluster.now_s - begun_s
+        """Without connecting and closing, which take a varying number of round trips."""
+        moments_s: list[float] = []
+
+        async def note_time(_: object) -> None:
+            moments_s.append(cluster.now_s)
+
+        cluster.wait_for_imports(cluster.start_import(writes[:1], [note_time], writes, [note_time]))
+        return moments_s[1] - moments_s[0]
 
     puts_s = duration_s([_CHEAP_WRITES[0]] * CHEAP_WRITES)
     mixed_s = duration_s(rng.choices(_CHEAP_WRITES, k=CHEAP_WRITES))
