@@ -112,7 +112,7 @@ def _check_no_operation_slows_the_others(cluster: CostlyCluster, rng: Random) ->
 
     puts_s = duration_s([_CHEAP_WRITES[0]] * CHEAP_WRITES)
     mixed_s = duration_s(rng.choices(_CHEAP_WRITES, k=CHEAP_WRITES))
-    if mixed_s > MIXED_SLOWDOWN_MAX * puts_s:
+    if mixed_s > MIXED_SLOWDOWN_MAX * puts_s + SLOW_SYNC_S:  # an entry of the clock can add a sync
         raise TooSlowError(f"an import of all operations took {mixed_s:.2f} s, and one of puts {puts_s:.2f} s")
 
 
