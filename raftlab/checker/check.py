@@ -16,7 +16,17 @@ from raftlab.checker.explaining.remedy import remedies
 from raftlab.checker.explaining.usual_causes import cause_in_logs
 from raftlab.checker.facts import Run
 from raftlab.checker.node_logs.coverage import cover
-from raftlab.checker.verdict import VIOLATIONS_MAX, Checked, Result, Verdict, Violation, by_time, of, to_check
+from raftlab.checker.verdict import (
+    UNKNOWN_IN_GAPS,
+    VIOLATIONS_MAX,
+    Checked,
+    Result,
+    Verdict,
+    Violation,
+    by_time,
+    of,
+    to_check,
+)
 from raftlab.rules import Rule
 
 # A check returns None if it does not apply: the run has no client scenario, simulator or expectations.
@@ -65,6 +75,7 @@ def check_run(run: Run) -> Verdict:
     if run.safety_tests:
         safety_tests.add_rows(results, run.safety_tests)
     untested += _remove_untested(results)
+    untested += tuple(part for _, checked in results.values() for part in checked.untested_parts)
     if inputs.lost_lines(run):
         _mark_as_unknown(results)
     results = {name: (as_promised(rule, run), check) for name, (rule, check) in results.items()}
@@ -90,20 +101,20 @@ def check_run(run: Run) -> Verdict:
 
 
 def _remove_untested(results: dict[str, tuple[Rule, Checked]]) -> tuple[str, ...]:
-    """Remove the rules that had nothing to judge, and return a sentence about each."""
-    reasons = {
-        title: found.untested for title, (_, found) in results.items() if found.untested and not found.violations
-    }
-    for title in reasons:
-        del results[title]
-    return tuple(f"{title}: {reason}." for title, reason in reasons.items())
+    """Remove the rules that had nothing to judge, and return a sentence for each reason."""
+    titles: dict[str, list[str]] = {}  # by reason
+    for title, (_, found) in list(results.items()):
+        if found.untested and not found.violations:
+            titles.setdefault(found.untested, []).append(title)
+            del results[title]
+    return tuple(f"{', '.join(names)}: {reason}." for reason, names in titles.items())
 
 
 def _mark_as_unknown(results: dict[str, tuple[Rule, Checked]]) -> None:
     """Any line that is missing may be the one that shows a violation. The check of the logs says which are missing."""
     for rule, checked in results.values():
         if rule in CHECKS_OF_LOGS and rule != rules.NODE_LOGS and not checked.violations:
-            checked.missing.append(inputs.UNKNOWN_IN_GAPS)
+            checked.missing.append(UNKNOWN_IN_GAPS)
 
 
 def _not_simulated(run: Run) -> list[str]:

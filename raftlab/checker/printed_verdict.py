@@ -14,11 +14,20 @@ from raftlab.checker.explaining.broken_rules import broken_rules, is_of_the_lab
 from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.reading.gather import REPORT_FILE
 from raftlab.checker.times import with_run_times
-from raftlab.checker.verdict import Check, Coverage, NodeCoverage, Verdict, Violation, missing_evidence
+from raftlab.checker.verdict import (
+    Check,
+    Coverage,
+    NodeCoverage,
+    Verdict,
+    Violation,
+    has_incomplete_logs,
+    missing_evidence,
+)
 from raftlab.checker.words import capitalized, clock, counted
 
 STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
 RESULT_STYLES = {"passed": "green", "failed": "bold red", "inconclusive": "bold yellow"}
+INCOMPLETE = "The logs show no violation, but they are incomplete."
 PLAIN_WIDTH = 80  # columns, if the output is not a terminal
 TEXT_WIDTH_MIN = 20  # next to a label, in a very narrow terminal
 UNIT = re.compile(r"(?<=\d) s\b")  # keeps a unit on the same line as its number
@@ -59,6 +68,9 @@ def show(verdict: Verdict, is_brief: bool = False) -> None:
     if verdict.violations and is_of_the_lab(verdict):
         _show_cause_and_consequences(verdict, console)
         return
+    if has_incomplete_logs(verdict):
+        _show_missing_logs(verdict, console)
+        return
 
     _show_checks(verdict.checks, console)
     explain(verdict, console)
@@ -69,6 +81,17 @@ def show(verdict: Verdict, is_brief: bool = False) -> None:
 
     for line in covered(verdict.coverage):
         print_wrapped(console, line)
+    _show_remedies_and_result(verdict, console)
+
+
+def _show_missing_logs(verdict: Verdict, console: Console) -> None:
+    print_wrapped(console, INCOMPLETE, style="bold")
+    for _, missing in missing_evidence(verdict):
+        print_wrapped(console, missing, "Inconclusive: ", STYLES["inconclusive"])
+    _show_remedies_and_result(verdict, console)
+
+
+def _show_remedies_and_result(verdict: Verdict, console: Console) -> None:
     for remedy in verdict.remedies:
         print_wrapped(console, f"{remedy.purpose}:")
         _print_lines(console, wrap_command(remedy.command, console.width - 2), "  ")
@@ -233,6 +256,9 @@ def _covered_by(node: NodeCoverage) -> str:
 
 def conclusion(verdict: Verdict) -> str:
     """Summarize the verdict in one line."""
+    if has_incomplete_logs(verdict):
+        return "VERDICT: inconclusive, because the missing lines could hide a violation"
+
     passed = sum(check.status == "pass" for check in verdict.checks)
     details = ""
     for status, word in (("fail", "failed"), ("inconclusive", "inconclusive")):

@@ -80,6 +80,11 @@ def with_run_times(text: str, ts: str, at: float | None) -> str:
     return _CLOCK.sub(run_time, text)
 
 
+def without_milliseconds(text: str) -> str:
+    """Shorten the times of day in a sentence."""
+    return _CLOCK.sub(lambda found: found[0].partition(".")[0], text)
+
+
 def seconds(at: float) -> str:
     """Format a run-relative time, rounded to milliseconds like times of day. view.js uses the same format."""
     return f"{math.floor(at * 1000 + 0.5 + ROUNDING_MS) / 1000:.3f} s"

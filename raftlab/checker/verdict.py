@@ -29,6 +29,7 @@ Result = Literal["passed", "failed", "inconclusive"]
 
 MISSING_MAX = 20  # shown per check
 VIOLATIONS_MAX = 20  # kept per check
+UNKNOWN_IN_GAPS = "It is unknown what the nodes did where their logs are incomplete."
 
 
 class Violation(msgspec.Struct, frozen=True, kw_only=True):
@@ -75,6 +76,7 @@ class Checked(msgspec.Struct):
     """Result of one check function: number of checked items, summary, violations and missing evidence.
 
     `untested` says why nothing in a complete run could have violated the rule. Such a rule is not listed as a check.
+    `untested_parts` are the periods or nodes that the check leaves out, although it can pass.
     """
 
     checked: int
@@ -82,6 +84,7 @@ class Checked(msgspec.Struct):
     violations: list[Violation] = []
     missing: list[str] = []
     untested: str = ""
+    untested_parts: list[str] = []
 
 
 class Check(msgspec.Struct, frozen=True, kw_only=True):
@@ -156,7 +159,14 @@ def missing_evidence(verdict: Verdict) -> list[tuple[str, str]]:
     for check in verdict.checks:
         for sentence in check.missing:
             names.setdefault(sentence, []).append(check.name)
+
+    names.pop(UNKNOWN_IN_GAPS, None)  # follows from the sentence about the gap
     return [(", ".join(checks), sentence) for sentence, checks in names.items()]
+
+
+def has_incomplete_logs(verdict: Verdict) -> bool:
+    """Whether a gap leaves all checks of the logs open. That is one finding, not one for each check."""
+    return verdict.result == "inconclusive" and any(UNKNOWN_IN_GAPS in check.missing for check in verdict.checks)
 
 
 def to_check(rule: Rule, checked: Checked, tested_by: tuple[str, ...] = ()) -> Check:

@@ -1,10 +1,11 @@
 """A few seconds of the timeline as a still picture. Positions are percentages of its width, so it fits any screen."""
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby
 from typing import NamedTuple
 
+from raftlab.checker.words import clock, utc
 from raftlab.report.quotes import Quote
 from raftlab.report.states import NodeState
 from raftlab.report.timeline import Timeline
@@ -64,7 +65,14 @@ class _Scale(NamedTuple):
         return self.left(begin), round(self.left(end) - self.left(begin), 2)
 
 
-def draw(timeline: Timeline, period: tuple[float, float], quotes: Sequence[Quote], violated: float | None) -> Picture:
+def draw(
+    timeline: Timeline,
+    period: tuple[float, float],
+    quotes: Sequence[Quote],
+    violated: float | None,
+    *,
+    has_time_of_day: bool = False,
+) -> Picture:
     """Draw the period. All times are on the timeline's axis."""
     begin, end = period
     margin_s = max(MARGIN * (end - begin), SPAN_MIN_S)
@@ -79,8 +87,9 @@ def draw(timeline: Timeline, period: tuple[float, float], quotes: Sequence[Quote
         for fault in timeline.faults
         if fault.begin < end and begin <= fault.end
     ]
+    zero, label = (-(timeline.unix_begin or 0), _time_of_day) if has_time_of_day else (timeline.zero, _seconds)
     return Picture(
-        ticks=_ticks(scale, timeline.zero),
+        ticks=_ticks(scale, zero, label),
         rows=rows,
         faults=faults[:FAULTS_MAX],
         more_faults=len(faults[FAULTS_MAX:]),
@@ -117,12 +126,20 @@ def _served(timeline: Timeline, scale: _Scale) -> list[Bar]:
     return [Bar(percent, 1) for percent in sorted(percents - {100})]
 
 
-def _ticks(scale: _Scale, zero: float) -> list[Mark]:
+def _ticks(scale: _Scale, zero: float, label: Callable[[float], str]) -> list[Mark]:
     """Round times, counted from `zero`."""
     least_s = (scale.end - scale.begin) / TICKS_MAX
     power = 10 ** math.floor(math.log10(least_s))
     step_s = next(factor * power for factor in (1, 2, 5, 10) if factor * power >= least_s)
 
     numbers = range(math.ceil((scale.begin - zero) / step_s), math.floor((scale.end - zero) / step_s) + 1)
-    ticks = [Mark(scale.left(zero + number * step_s), f"{round(number * step_s, 3):g} s") for number in numbers]
+    ticks = [Mark(scale.left(zero + number * step_s), label(number * step_s)) for number in numbers]
     return [tick for tick in ticks if tick.left < TICK_LEFT_MAX]
+
+
+def _seconds(at: float) -> str:
+    return f"{round(at, 3):g} s"
+
+
+def _time_of_day(unix_s: float) -> str:
+    return clock(utc(unix_s)).rstrip("0").removesuffix(".")

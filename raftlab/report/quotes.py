@@ -28,6 +28,7 @@ class Quote(NamedTuple):
     at: float
     node: str
     text: str
+    clock: str = ""  # the time of day, if it is shown instead
 
 
 class _Lines:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from raft_zmq.events import BecameLeader, LogTruncated
+from raft_zmq.sentences import sentence
 from raftlab import rules
 from raftlab.actions import action_named
 from raftlab.checker.explaining.broken_rules import first_violation
@@ -13,9 +14,9 @@ from raftlab.checker.explaining.fault_words import SHAPES, faults_before, faults
 from raftlab.checker.explaining.situations import CLIENT_SCENARIO, Situation, situations_of
 from raftlab.checker.facts import Run
 from raftlab.checker.node_logs.gaps import describe_gap
-from raftlab.checker.times import seconds, to_unix_s, to_utc, unix_s, utc_offset_s, with_run_times
+from raftlab.checker.times import seconds, to_unix_s, to_utc, unix_s, utc_offset_s, with_run_times, without_milliseconds
 from raftlab.checker.verdict import Verdict, Violation
-from raftlab.checker.words import capitalized, counted, utc
+from raftlab.checker.words import capitalized, clock, counted, utc
 from raftlab.history import SERVICE
 from raftlab.report import quotes, reported_logs
 from raftlab.report.logs import Table, side_by_side
@@ -24,7 +25,8 @@ from raftlab.report.quotes import Quote
 from raftlab.report.timeline import Timeline, begin_s
 from raftlab.report.waits import PROBE, describe_waits, idle_s_around, is_probe, waits_s
 
-STORIES_MAX = 24  # the timeline has all faults
+STORIES_MAX = 40  # the first and the last ones
+CLAIMS_MAX = 16  # in a story
 LEAD_IN_S = 2.0  # shown before a violation outside the lab's situations
 AFTERMATH_S = 0.25  # shown after a violation
 ELECTIONS_MAX = 3  # named in a story
@@ -73,7 +75,9 @@ def stories_of(run: Run, verdict: Verdict, timeline: Timeline, lesson: str = "")
     """`lesson` is what an experiment is meant to show."""
     evidence = _Evidence(run, verdict, timeline, lesson)
     found = situations_of(run)
-    stories = [evidence.story(each)._replace(number=number) for number, each in enumerate(found[:STORIES_MAX], start=1)]
+    numbered = list(enumerate(found, start=1))
+    del numbered[STORIES_MAX // 2 : -STORIES_MAX // 2]
+    stories = [evidence.story(each)._replace(number=number) for number, each in numbered]
 
     reached = run.fault_scenario.reached if run.fault_scenario else []
     stories[:0] = [evidence.untimed_story(each.title, each.proof) for each in reached if not each.begin]
@@ -115,6 +119,37 @@ class _Evidence:
         return Story(capitalized(title), "passed" if self._verdict.ok else "", "", "", self._sentence(proof))
 
     def story(self, situation: Situation) -> Story:
+        return self._logged_story(situation) if situation.claims else self._scripted_story(situation)
+
+    def _logged_story(self, situation: Situation) -> Story:
+        """People remember what they did by the time of day, not by the seconds since the first log line."""
+        begin, end = situation.begin, situation.end
+        period = self._at(begin), min(self._at(end), self._timeline.end)
+        claims = situation.claims[:CLAIMS_MAX]
+        proofs = {line.place: line for claim in claims for line in claim.lines}
+        lines = sorted(
+            Quote(self._at(line.ts), line.node, sentence(line.raw), clock(line.ts)) for line in proofs.values()
+        )
+
+        broken = dict.fromkeys(found.rule for found in self._verdict.violations if begin <= found.ts <= end)
+        outcome = [f"Failed: {', '.join(broken)}."] if broken else []
+        outcome += [without_milliseconds(claim.text) for claim in claims]
+        if omitted := situation.claims[CLAIMS_MAX:]:
+            outcome.append(f"The timeline shows {counted(len(omitted), 'more step')}.")
+
+        return Story(
+            situation.title,
+            result="failed" if broken else "passed" if self._verdict.ok else "",
+            action="",
+            duty=situation.duty or _RAFTS_DUTY,
+            outcome=" ".join(outcome),
+            period=period,
+            picture=draw(self._timeline, period, lines, None, has_time_of_day=True),
+            quotes=tuple(lines),
+            gaps=self._gaps(begin, end),
+        )
+
+    def _scripted_story(self, situation: Situation) -> Story:
         begin = situation.begin
         end = max(begin, min(situation.end, utc(self._begin_s + self._timeline.end)))
         period = self._at(begin), self._at(end)
@@ -146,7 +181,7 @@ class _Evidence:
             quotes=tuple(lines),
             logs=reported_logs.before_and_after(self._run, self._verdict, begin, end) if is_about_logs else (),
             clients=self._clients(begin, end) if self._run.fault_scenario else "",  # others may ask only one node
-            gaps=self._gaps(begin, end),
+            gaps=self._in_run_time(self._gaps(begin, end)),
         )
 
     def violation_story(self, violation: Violation, found: list[Situation]) -> Story:
@@ -173,7 +208,7 @@ class _Evidence:
             picture=draw(self._timeline, (begin, end), lines, at),
             quotes=tuple(lines),
             logs=(table,) if table else (),
-            gaps=self._gaps(utc(self._begin_s + begin), utc(self._begin_s + end)),
+            gaps=self._in_run_time(self._gaps(utc(self._begin_s + begin), utc(self._begin_s + end))),
         )
 
     def _proof(self, situation: Situation) -> str:
@@ -234,7 +269,9 @@ class _Evidence:
     def _leader_at(self, at: float) -> tuple[int, str] | None:
         """The term and the name of the newest leader. An isolated node may still lead an older term."""
         states = {lane.name: lane.state_at(at) for lane in self._timeline.nodes}
-        return max(((state.term, node) for node, state in states.items() if state.role == "leader"), default=None)
+        unknown = {node for node, state in states.items() if state.role == "unknown"}  # only its followers can tell
+        named = (state for state in states.values() if state.role == "leader" or state.leader in unknown)
+        return max(((state.term, state.leader) for state in named), default=None)
 
     def _cut_off(self, begin: float, end: float) -> Iterator[str]:
         """What each partitioned node did with the writes that it was sent while the partition certainly held."""
@@ -282,7 +319,7 @@ class _Evidence:
             for gap in node.gaps
             if gap.begin < end and (not gap.end or begin < gap.end)
         ]
-        return self._in_run_time(" ".join(sentences))
+        return " ".join(sentences)
 
     def _sentence(self, text: str) -> str:
         begins_with_node = text.startswith(tuple(lane.name for lane in self._timeline.nodes))

@@ -16,8 +16,8 @@ from raft_zmq.sentences import HEAD, sentence
 from raftlab.checker.explaining.broken_rules import broken_rules
 from raftlab.checker.explaining.client_words import describe, successive_clients
 from raftlab.checker.explaining.fault_words import describe as describe_fault
-from raftlab.checker.explaining.fault_words import faults_of
-from raftlab.checker.explaining.situations import fault_label, zero_ts
+from raftlab.checker.explaining.fault_words import fault_label, faults_of
+from raftlab.checker.explaining.situations import zero_ts
 from raftlab.checker.facts import Fault, NodeLog, Run
 from raftlab.checker.reading.gather import MESSAGES_FILE
 from raftlab.checker.times import ROUNDING_MS, to_unix_s, unix_s, utc_offset_s, with_run_times

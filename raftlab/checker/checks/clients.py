@@ -16,10 +16,12 @@ from raftlab.checker.histories.anomalies import Anomalies
 from raftlab.checker.linearizability import SearchOutcome
 from raftlab.checker.node_logs import coverage
 from raftlab.checker.node_logs.empty_disks import NO_VOLUME, EmptyMajority, empty_majority
+from raftlab.checker.node_logs.late_elections import has_applied_all_writes, late_elections
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import clock, counted, listed, violation
 
 IN_MEMORY = "the nodes keep their data in memory, so they may lose it in this run"
+NO_CLIENT = "there is no test client whose history could be checked"
 _RESULT = re.compile(r"RESULT: (passed|failed), (\d{1,9}) of (\d{1,9}) steps (?:passed|held)")  # "held" is older
 
 
@@ -50,6 +52,8 @@ def scenario(run: Run) -> Checked | None:
 def acknowledged_writes(run: Run) -> Checked:
     """Find writes that no node returns anymore. A node that is merely lagging has not lost them."""
     histories = run.histories
+    if run.had_no_client:
+        return Checked(0, "", untested=NO_CLIENT)
     if histories.error:
         return Checked(0, "no complete client history", missing=[histories.error])
     if run.allows_lost_writes:
@@ -68,7 +72,7 @@ def acknowledged_writes(run: Run) -> Checked:
         unclear = [
             f"Responses are misrouted, so reads cannot prove that a write was lost. {headline(anomalies.misrouted)}"
         ]
-    missing = [*histories.weighed.questions, *unclear, *_undecided(histories), *coverage.unread_leaders(run)]
+    missing = [*histories.weighed.questions, *unclear, *_undecided(histories)]
     if not checked and not missing:
         missing = ["No acknowledged write is followed by a read of its key. Read all keys at the end."]
 
@@ -77,9 +81,31 @@ def acknowledged_writes(run: Run) -> Checked:
         detail = primaries.summary(run, len(lost), checked)
         lost = [] if run.primary.asynchronous else lost
 
-    result = Checked(checked, detail, lost, missing)
+    result = _after_last_read(run, Checked(checked, detail, lost, missing))
     emptied = empty_majority(run)
     return _after_losing_disks(run, result, emptied) if emptied else result
+
+
+def _after_last_read(run: Run, result: Checked) -> Checked:
+    """A cluster outlives its test client, so later elections are normal, unless the run itself has caused them."""
+    late = late_elections(run)
+    if not late or not result.checked or result.violations:
+        return result
+
+    latest = late[-1]
+    if has_applied_all_writes(run, latest):
+        proof = f"the digests show that {latest.node} still had all of them as the leader of term {latest.term}"
+        return replace(result, detail=f"{result.detail}; {proof}")
+
+    first = late[0]
+    elected = f"{first.node} won term {first.term} at {clock(first.ts)}"
+    clients_end = coverage.cover(run).clients_end
+    if any(fault.ts >= clients_end for fault in run.faults):
+        doubt = f"{elected}, after the clients' last read. Keep a workload running until the last fault has ended."
+        return replace(result, missing=[*result.missing, doubt])
+
+    part = f"Lost writes since {elected}, because no read followed and the logs do not decide it."
+    return replace(result, untested_parts=[part])
 
 
 def _after_losing_disks(run: Run, result: Checked, emptied: EmptyMajority) -> Checked:
@@ -126,6 +152,8 @@ def _with_election(run: Run, lost: LostWrite, to_utc: Utc) -> Violation:
 
 def linearizability(run: Run) -> Checked:
     """Each operation takes effect atomically between its invocation and its response (§8; Herlihy & Wing 1990)."""
+    if run.had_no_client:
+        return Checked(0, "", untested=NO_CLIENT)
     if run.histories.error:
         return Checked(0, "no complete client history", missing=[run.histories.error])
     if run.allows_lost_writes:

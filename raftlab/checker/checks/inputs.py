@@ -1,19 +1,27 @@
 """Check that the input files are complete, since all other checks depend on them."""
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
-from raft_zmq.events import Event, LogLinesDropped, MembershipChanged, NodeStarted
+from raft_zmq.events import Event, LeaderElected, LogLinesDropped, MembershipChanged, NodeStarted
 from raftlab.checker.explaining.finding_text import render
 from raftlab.checker.facts import Expectation, NodeLog, Run
 from raftlab.checker.formats.evidence_file import MANIFEST_FILE
+from raftlab.checker.node_logs.configurations import removal
 from raftlab.checker.node_logs.coverage import cover
 from raftlab.checker.node_logs.gaps import ROTATED, describe_gap
 from raftlab.checker.times import to_utc, utc_offset_s
 from raftlab.checker.verdict import Checked, Violation
-from raftlab.checker.words import counted
+from raftlab.checker.words import clock, counted
 
-UNKNOWN_IN_GAPS = "It is unknown what the nodes did where their logs are incomplete."
 _QUOTE_LENGTH_MAX = 400  # enough for an error with its fix
+
+
+class _Missing(NamedTuple):
+    """A part of the logs that is gone. If it is excused, the verdict lists it as not tested."""
+
+    text: str
+    is_excused: bool = False
 
 
 def node_logs(run: Run) -> Checked:
@@ -29,19 +37,15 @@ def node_logs(run: Run) -> Checked:
     if other_lines:
         others = counted(len(other_lines), "line is not an event", "lines are not events")
         detail += f"; {others}, the first at {other_lines[0]}"
-    return Checked(len(run.logs), detail, missing=missing)
+
+    excused = [] if run.period else [part.text for part in _missing_parts(run) if part.is_excused]
+    return Checked(len(run.logs), detail, missing=missing, untested_parts=excused)
 
 
 def lost_lines(run: Run) -> list[str]:
     """Describe each part of a node's log that the checks need and cannot read."""
     lost = [problem for log in run.logs if _is_needed(run, log.node) for problem in _problems(log)]
-    lost += _gaps(run)
-
-    present = {log.node for log in run.logs}
-    for node, place in sorted(members(run).items()):
-        if node not in present:
-            lost.append(f"{node}.log is missing, although {place} lists {node} as a member.")
-    return lost
+    return lost + [part.text for part in _missing_parts(run) if not part.is_excused]
 
 
 def simulator(run: Run) -> Checked | None:
@@ -90,8 +94,8 @@ def _is_needed(run: Run, node: str) -> bool:
     return run.period is None or node in run.period.members
 
 
-def _gaps(run: Run) -> Iterator[str]:
-    """Describe the gaps that reach past the start of the clients. Earlier gaps only limit the coverage."""
+def _missing_parts(run: Run) -> Iterator[_Missing]:
+    """A gap that ended before the clients began only limits the coverage."""
     coverage = cover(run)
     _, has_same_clock = utc_offset_s(run)
     begin = (coverage.judged_from or coverage.clients_begin) if has_same_clock else ""
@@ -99,9 +103,27 @@ def _gaps(run: Run) -> Iterator[str]:
     for node in coverage.nodes:
         for gap in node.gaps if _is_needed(run, node.node) else ():
             if gap.reason == ROTATED and not gap.begin and not run.manifest:
-                yield f"{node.node}.log does not begin with a node_started event: older lines are missing."
-            elif not gap.end or gap.end > begin:
-                yield f"{node.node} has {describe_gap(gap)}."
+                yield _Missing(f"{node.node}.log does not begin with a node_started event: older lines are missing.")
+            else:
+                yield _Missing(f"{node.node} has {describe_gap(gap)}.", is_excused=bool(gap.end) and gap.end <= begin)
+
+    present = {log.node for log in run.logs}
+    for member, place in sorted(members(run).items()):
+        if member not in present:
+            yield _missing_log(run, member, place, begin)
+
+
+def _missing_log(run: Run, node: str, place: str, begin: str) -> _Missing:
+    """Scaling down leaves no pod to ask. The other nodes' logs suffice, unless the removed node was their leader."""
+    removed = removal(run, node)
+    if not removed or not run.manifest:
+        return _Missing(f"{node}.log is missing, although {place} lists {node} as a member.")
+
+    text = f"{node} was removed at {clock(removed.ts)}, and its log is gone with its pod."
+    terms = sorted({line.term for line in run.of(LeaderElected) if line.event.leader_id == node})
+    if terms and removed.ts > begin:
+        return _Missing(f"{text} It had led term {terms[-1]}.")
+    return _Missing(text, is_excused=True)
 
 
 def _problems(log: NodeLog) -> Iterator[str]:

@@ -57,6 +57,17 @@ def faults_before(run: Run, ts: str) -> list[str]:
     return [describe(fault) for fault in begun if fault in shown]
 
 
+def fault_label(fault: Fault) -> str:
+    """A few words, such as "partition raft-1 from raft-2"."""
+    label = f"{fault.action.replace('_', ' ')} {', '.join(fault.nodes)}".strip()
+    if not action_named(fault.action).cuts_links:
+        return label
+
+    peers = f" from {', '.join(fault.peers)}" if fault.peers else ""
+    one_way = {"to": " (incoming)", "from": " (outgoing)"}
+    return label + peers + one_way.get(fault.direction, "")
+
+
 def describe(fault: Fault) -> str:
     """One sentence about the fault, with its time."""
     time = f"from {clock(fault.ts)} to {clock(fault.end_ts)}" if fault.end_ts else f"from {clock(fault.ts)} on"

@@ -3,8 +3,11 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from raftlab.actions import action_named
-from raftlab.checker.explaining.fault_words import describe, faults_of
+from raftlab.checker.explaining.episodes.chronicle import chronicle
+from raftlab.checker.explaining.episodes.episode import Claim, Episode
+from raftlab.checker.explaining.episodes.restarts import ALL_NODES_STOP
+from raftlab.checker.explaining.episodes.writes import recorded_writes
+from raftlab.checker.explaining.fault_words import describe, fault_label, faults_of
 from raftlab.checker.facts import Fault, FaultScenario, Run
 from raftlab.checker.times import to_unix_s, to_utc
 from raftlab.checker.words import capitalized, counted, utc
@@ -12,12 +15,16 @@ from raftlab.history import Operation
 
 NEVER = "9999"  # sorts after every timestamp
 RECOVERY_S = 1.0  # belongs to a fault, because the nodes react to its end too
+LAST_LINE_S = 0.001  # a period does not include its end
 CLIENT_SCENARIO = "The client's scenario"
 WITHOUT_FAULTS = "Without faults"
 
 
 class Situation(NamedTuple):
-    """A period from `begin` to `end`, which can be NEVER. The other fields are those of `Reached`."""
+    """A period from `begin` to `end`, which can be NEVER. Most other fields are those of `Reached`.
+
+    Without an `action`, the lab did not cause it, and only its `claims` say what happened.
+    """
 
     title: str
     begin: str
@@ -27,6 +34,7 @@ class Situation(NamedTuple):
     proof: str = ""
     tests: tuple[str, ...] = ()
     is_cut_short: bool = False
+    claims: tuple[Claim, ...] = ()
 
 
 def zero_ts(run: Run) -> str:
@@ -36,30 +44,22 @@ def zero_ts(run: Run) -> str:
 
 
 def situations_of(run: Run) -> list[Situation]:
-    """Those of the lab, or else one for each fault. They are numbered from 1.
+    """Those of the lab, one for each fault of an experiment, and otherwise what the logs show. Numbers begin at 1.
 
     Runs of 0.4.0 and earlier did not record the times of the lab's situations.
     """
     faults = faults_of(run)
     if run.fault_scenario and (found := list(_of_the_lab(run, run.fault_scenario, faults))):
-        return found
+        later = [found[-1], *_after_the_lab(run, run.fault_scenario, found[-1])]
+        return [*found[:-1], *sorted(later, key=lambda situation: situation.begin)]
+    if run.logs and not run.is_scripted:
+        return _of_the_logs(run)
 
     operations = run.histories.operations
     if operations and not faults:
         action = f"Clients sent {counted(len(operations), 'request')}."
         return [Situation(WITHOUT_FAULTS, *_span(run, operations), action)]
     return [_of_fault(fault) for fault in faults]
-
-
-def fault_label(fault: Fault) -> str:
-    """A few words, such as "partition raft-1 from raft-2"."""
-    label = f"{fault.action.replace('_', ' ')} {', '.join(fault.nodes)}".strip()
-    if not action_named(fault.action).cuts_links:
-        return label
-
-    peers = f" from {', '.join(fault.peers)}" if fault.peers else ""
-    one_way = {"to": " (incoming)", "from": " (outgoing)"}
-    return label + peers + one_way.get(fault.direction, "")
 
 
 def _of_the_lab(run: Run, scenario: FaultScenario, faults: Sequence[Fault]) -> Iterator[Situation]:
@@ -83,6 +83,25 @@ def _of_the_lab(run: Run, scenario: FaultScenario, faults: Sequence[Fault]) -> I
         begin, end = _span(run, later)
         action = with_faults("Ran the steps in the client log.", begin, end)
         yield Situation(CLIENT_SCENARIO, begin, end, action, "Every step gets the response that the client expects.")
+
+
+def _after_the_lab(run: Run, scenario: FaultScenario, last: Situation) -> list[Situation]:
+    """What somebody did with the cluster later. An upgrade replaces the client, whose scenario can thus come last."""
+    later = chronicle(run, since=scenario.end or NEVER, recorded=(last.begin, last.end))
+    if run.repeat and later and later[-1].title == ALL_NODES_STOP:  # the end of a local run
+        later.pop()
+    return [_of_episode(found) for found in later if not last.begin <= found.begin <= last.end]
+
+
+def _of_the_logs(run: Run) -> list[Situation]:
+    client = recorded_writes(run)
+    episodes = [client, *chronicle(run, recorded=(client.begin, client.end))] if client else chronicle(run)
+    return sorted(map(_of_episode, episodes), key=lambda situation: situation.begin)
+
+
+def _of_episode(episode: Episode) -> Situation:
+    end = utc(to_unix_s(episode.end) + LAST_LINE_S)
+    return Situation(episode.title, episode.begin, end, "", episode.duty, claims=episode.claims)
 
 
 def _of_fault(fault: Fault) -> Situation:

@@ -1,14 +1,14 @@
 """The faults that node logs show, and how they combine with those that an experiment recorded."""
 
 from collections.abc import Iterator, Sequence
-from itertools import groupby, zip_longest
 
 from msgspec.structs import replace
 
-from raft_zmq.events import Event, FaultCleared, FaultInjected, NodeStarted, NodeStopped, PeerEvent, PeerLost
+from raft_zmq.events import Event, FaultCleared, FaultInjected, NodeStarted
 from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, Run
 from raftlab.checker.formats.node_events import Line, has
+from raftlab.checker.node_logs.downtimes import downtimes
 from raftlab.checker.times import to_unix_s, unix_s
 from raftlab.checker.words import in_order, utc
 
@@ -108,32 +108,11 @@ def _without_repeats(faults: Sequence[Fault]) -> list[Fault]:
 
 def _killed(run: Run) -> Iterator[Fault]:
     """Find processes that exited without announcing it. The first peer to lose its connection shows when."""
-    for log in run.logs:
-        processes = [list(lines) for _, lines in groupby(log.events, lambda line: line.process)]
-        for lines, following in zip_longest(processes, processes[1:]):
-            if any(_announces_exit(line.event) for line in lines):
-                continue
-
-            end_ts = following[0].ts if following else ""
-            lost_ts = _connection_lost(run, log.node, lines[-1].ts, end_ts)
-            if following or lost_ts:
-                yield Fault(lost_ts or lines[-1].ts, "kill", nodes=(log.node,), end_ts=end_ts)
-
-
-def _announces_exit(event: Event) -> bool:
-    if isinstance(event, FaultInjected):
-        return action_named(event.kind).ends_process
-    return isinstance(event, NodeStopped)
-
-
-def _connection_lost(run: Run, node: str, begin_ts: str, end_ts: str) -> str:
-    """When the first peer lost its connection to the node and did not reconnect within this period, or ""."""
-    latest = {
-        line.node: line
-        for line in run.of(PeerEvent)
-        if line.event.peer == node and begin_ts <= line.ts and (not end_ts or line.ts < end_ts)
-    }
-    return min((line.ts for line in latest.values() if isinstance(line.event, PeerLost)), default="")
+    for downtime in downtimes(run):
+        if downtime.before and not downtime.exit and not downtime.has_gap:
+            last_seen = downtime.lost or downtime.before[-1]
+            end_ts = downtime.after[0].ts if downtime.after else ""
+            yield Fault(last_seen.ts, "kill", nodes=(downtime.node,), end_ts=end_ts)
 
 
 def _with_logged_times(recorded: Fault, injected: Sequence[Fault]) -> Fault:

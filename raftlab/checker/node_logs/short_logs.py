@@ -5,9 +5,10 @@ Each write is an entry, so after n writes every running member has applied at le
 
 import re
 
-from raft_zmq.events import Checkpoint, MembershipChanged, NodeStarted, NodeStopped, PeerConnected, PeerLost
+from raft_zmq.events import Checkpoint, NodeStarted, NodeStopped, PeerConnected, PeerLost
 from raftlab.checker.facts import NodeLog, Run
 from raftlab.checker.formats.node_events import has
+from raftlab.checker.node_logs.configurations import removal
 from raftlab.checker.times import SLACK_S, unix_s
 from raftlab.checker.words import counted
 
@@ -19,7 +20,7 @@ _LOGS_ONLY_POWERS = re.compile(r"0\.[0-3]\.")  # these versions
 def why_short(run: Run, log: NodeLog) -> str:
     """Why the log does not cover the acknowledged writes; "" if it does, or if the node took no part in them."""
     writes = run.histories.acknowledged_writes
-    if not writes or not log.events or _is_known_complete(run, log) or _was_removed(run, log.node):
+    if not writes or not log.events or _is_known_complete(run, log) or removal(run, log.node):
         return ""
 
     applied = _highest_applied(log)
@@ -46,12 +47,6 @@ def _ends_a_broken_run(run: Run, log: NodeLog) -> bool:
     scenario = run.fault_scenario
     is_broken = scenario is not None and bool(scenario.violations or scenario.seen_in_logs)
     return is_broken and has(log.events[-1], NodeStopped)
-
-
-def _was_removed(run: Run, node: str) -> bool:
-    changes = (line.event for line in run.of(MembershipChanged))
-    latest = max(changes, key=lambda change: change.index, default=None)
-    return latest is not None and node not in (*latest.voters, *latest.outgoing, *latest.learners)
 
 
 def _highest_applied(log: NodeLog) -> int:

@@ -35,6 +35,7 @@ PROMISES_FILE = "promises.json"  # only for a server that guarantees less than l
 EXPERIMENT_FILE = "experiment.json"
 EXPECTATIONS_FILE = "expectations.jsonl"
 FAULTS_FOLDER = "faults"  # holds the files of the fault scenario until the logs are collected
+CLUSTER_FOLDER = "cluster"  # settings and versions, written by the collector
 REPEAT_FILE = "repeat.txt"  # the command that produced the run and can repeat it
 SIMULATOR_FILE = "simulator.json"  # only simulated runs have this file and the next one
 MESSAGES_FILE = "messages.jsonl"
@@ -82,6 +83,10 @@ def _read_folder(folder: Path, run: Run) -> None:
         run.zero_ts = in_utc(str(experiment.get("zero_ts", "")))
     if (folder / REPEAT_FILE).exists():
         run.repeat = read_text(folder / REPEAT_FILE).strip()
+
+    is_collected = run.manifest is not None or (folder / CLUSTER_FOLDER).is_dir()
+    expects_client = run.is_scripted or run.repeat or run.period or run.client is not None
+    run.had_no_client = is_collected and not expects_client and not find_histories(folder)
 
 
 def read_output(path: Path) -> Iterator[dict[str, Any]]:

@@ -122,7 +122,7 @@ def test_loss_names_the_last_election_between_the_write_and_the_read(times_s, te
 
 
 def test_election_after_the_last_read_may_have_lost_a_write():
-    assert acknowledged_writes(with_log(KEPT, leads(2, last=(4, 1), at_s=10))).missing
+    assert acknowledged_writes(with_log(KEPT, leads(2, last=(4, 1), at_s=10))).untested_parts
 
 
 def wiped(at_s):

@@ -7,7 +7,8 @@ import re
 import pytest
 
 from raftlab.checker.formats.timestamps import in_utc
-from raftlab.checker.node_logs.coverage import cover, unread_leaders
+from raftlab.checker.node_logs.coverage import cover
+from raftlab.checker.node_logs.late_elections import late_elections
 from raftlab.checker.reading.gather import FAULTS_FILE, gather, read_faults
 from raftlab.events.sources import read_folder
 from tests.unit.verify_samples import Sample
@@ -42,7 +43,7 @@ def test_logs_with_an_offset_describe_the_same_run(tmp_path, hours):
 
     def described():
         run = gather(folder)
-        return cover(run), unread_leaders(run), read_folder(folder)
+        return cover(run), [line.ts for line in late_elections(run)], read_folder(folder)
 
     def shifted(found):
         return datetime.datetime.fromisoformat(found[0]).astimezone(zone).isoformat()

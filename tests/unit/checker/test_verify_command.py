@@ -285,21 +285,6 @@ def test_run_without_the_scenario_can_pass(tmp_path: Path, client_log: str | Non
     assert "Client scenario" not in checks_of(tmp_path)
 
 
-def test_history_that_ends_before_an_election_is_inconclusive(tmp_path: Path) -> None:
-    """Writes may have been lost in the election, and no read would show it."""
-    sample = Sample()
-    sample.operations = sample.operations[:40]
-    told = "raft-1 became the leader of term 2 at 12:00:04.360, but the clients' last read was at 12:00:0"
-    assert_inconclusive(sample.write(tmp_path), {"No acknowledged write lost"}, told)
-
-    (tmp_path / "repeat.txt").write_text("make lab\n")  # one command did all of the run, so its end needs no read
-    assert run(tmp_path).exit_code == 0
-    elected = next(line for line in sample.logs["raft-1"] if line["event"] == "became_leader")
-    fault = {"ts": elected["ts"], "action": "kill", "nodes": ["raft-0"]}
-    (tmp_path / "faults.jsonl").write_text(json.dumps(fault))  # the clients ended too early to see its effect
-    assert run(tmp_path).exit_code == 1
-
-
 @pytest.mark.parametrize(
     ("manipulate", "checks", "message"),
     [  # Kubernetes keeps only the end of a long log

@@ -6,9 +6,9 @@ import pytest
 from raft_zmq.errors import SettingsError
 from raftlab.checker import printed_verdict
 from raftlab.checker.check import check_run
-from raftlab.checker.checks.inputs import UNKNOWN_IN_GAPS
 from raftlab.checker.formats.evidence_file import Observation, Period, read_manifest
 from raftlab.checker.reading.gather import gather
+from raftlab.checker.verdict import UNKNOWN_IN_GAPS
 from raftlab.evidence.probe import Probe
 from raftlab.remote import programs
 from tests.unit.fake_release import FakeRelease, restarted
@@ -95,7 +95,7 @@ def test_pod_between_a_saved_one_and_the_current_one_leaves_a_gap(release):
 def test_client_counts_only_for_its_own_installation(release, created, counts):
     metadata = release.pods["demo-raft-client"]["metadata"]
     metadata.update(creationTimestamp=created, annotations={"helm.sh/hook": "post-install"})
-    assert release.verdict().ok == counts
+    assert ("Linearizability" in [check.name for check in release.verdict().checks]) == counts
 
 
 def test_pods_that_the_lab_deleted_leave_no_gap(release):

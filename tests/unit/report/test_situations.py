@@ -41,7 +41,7 @@ def test_client_scenario_follows_with_its_fault(tmp_path):
     operations = [put("a", 3.6, 3.7), put("a", 4.0, 4.4)]
     page = page_of(tmp_path, operations, reached=[Reached("x", "y", (), ts(2), ts(3))])
 
-    *_, idle, client = stories_of(page).values()
+    idle, client = text_of(page, "story-1"), text_of(page, "story-2")
     assert idle.endswith("No requests began.")
     assert client.startswith("The client's scenario 1.600 s to 2.400 s")  # counted from the first fault
     assert "Ran the steps in the client log. raft-0 was killed at 2.300 s" in client
@@ -96,8 +96,8 @@ def test_situation_that_was_cut_short_tells_only_the_faults_that_happened(tmp_pa
     assert "Isolated the new leader." not in story
 
 
-def test_run_without_situations_tells_each_fault(tmp_path):
-    run = gather(Sample().write(tmp_path))
+def test_experiment_tells_each_fault(tmp_path):
+    run = replace(gather(Sample().write(tmp_path)), zero_ts=ts(0))
     stories = stories_of(render(tmp_path, run, check_run(run)))
 
     assert list(stories) == ["✓ 1. Delay raft-2", "✓ 2. Kill raft-0"]
@@ -107,6 +107,7 @@ def test_run_without_situations_tells_each_fault(tmp_path):
 
 def test_stage_of_a_deployment_has_its_story(tmp_path):
     (stage := tmp_path / "stage").mkdir()
+    (stage / "experiment.json").write_bytes(msgspec.json.encode({"zero_ts": ts(0)}))
     (stage / "verdict.json").write_bytes(msgspec.json.encode(check_run(gather(Sample().write(stage)))))
     write_summary(tmp_path, [Row("nodes", "passed"), Row("kill", "passed", folder=str(stage))], [], "make lab")
 
@@ -138,7 +139,7 @@ def test_gap_in_a_log_is_unknown_and_not_stopped(tmp_path):
     sample = Sample()
     sample.logs["raft-2"] = [line for line in sample.logs["raft-2"] if line["ts"] < ts(3)]
     add(sample, "raft-2", 3, "node_stopped", reason="SIGTERM")
-    run = gather(sample.write(tmp_path))
+    run = replace(gather(sample.write(tmp_path)), zero_ts=ts(0))
     verdict = check_run(run)
     covered = NodeCoverage(node="raft-2", begin=ts(0), end=ts(3), gaps=(Gap(ts(3), "", "its pod is gone"),))
     verdict = replace(verdict, coverage=replace(verdict.coverage, nodes=(covered,)))

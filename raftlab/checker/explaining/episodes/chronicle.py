@@ -1,0 +1,68 @@
+"""All episodes of a run, in the order in which they happened."""
+
+from collections.abc import Iterator, Sequence
+
+from raftlab.checker.explaining.episodes import disturbances
+from raftlab.checker.explaining.episodes.episode import Episode
+from raftlab.checker.explaining.episodes.leaders import leader_changes
+from raftlab.checker.explaining.episodes.members import member_changes
+from raftlab.checker.explaining.episodes.restarts import restarts
+from raftlab.checker.explaining.episodes.writes import other_writes
+from raftlab.checker.facts import Run
+from raftlab.checker.times import to_unix_s
+
+REACTION_S = 2.0  # nodes react to a fault, or to its end, within this time
+HANDOVER_S = 0.1  # a leader that shuts down stops this soon after its successor has won
+
+
+def chronicle(run: Run, since: str = "", recorded: tuple[str, str] | None = None) -> list[Episode]:
+    """Each fault or restart with what it led to, and all else by itself.
+
+    The writes of the period `recorded` are left out, because the clients' history tells them better.
+    """
+    causes = [*disturbances.injected_faults(run), *restarts(run), *disturbances.lost_connections(run)]
+    effects = [*member_changes(run), *leader_changes(run), *disturbances.repairs(run)]
+    causes = _without_overlaps([cause for cause in causes if cause.begin > since])
+    changes = _attached([effect for effect in effects if effect.begin > since], causes, REACTION_S)
+
+    borders = [since, *(ts for change in changes for ts in (change.begin, change.end))]
+    writes = [found for found in other_writes(run, borders, recorded) if found.begin > since]
+    return sorted(_attached(writes, changes, 0.0), key=lambda found: found.begin)
+
+
+def _without_overlaps(episodes: Sequence[Episode]) -> list[Episode]:
+    joined: list[Episode] = []
+    for found in sorted(episodes, key=lambda found: found.begin):
+        if joined and found.begin <= joined[-1].end:
+            joined[-1] = _joined(joined[-1], found)
+        else:
+            joined.append(found)
+    return joined
+
+
+def _attached(parts: Sequence[Episode], wholes: Sequence[Episode], late_s: float) -> list[Episode]:
+    """Join each part to the latest whole that it overlaps, or follows by `late_s` at most."""
+    result = list(wholes)
+    for part in parts:
+        number = max(_matches(part, wholes, late_s), default=None)
+        if number is None:
+            result.append(part)
+        else:
+            result[number] = _joined(result[number], part)
+    return result
+
+
+def _matches(part: Episode, wholes: Sequence[Episode], late_s: float) -> Iterator[int]:
+    begin_s = to_unix_s(part.begin) - (0.0 if part.is_requested else late_s)
+    end_s = to_unix_s(part.end) + (HANDOVER_S if part.is_requested else 0.0)
+    for number, whole in enumerate(wholes):
+        if to_unix_s(whole.begin) <= end_s and begin_s <= to_unix_s(whole.end):
+            yield number
+
+
+def _joined(whole: Episode, part: Episode) -> Episode:
+    return whole._replace(
+        begin=min(whole.begin, part.begin),
+        end=max(whole.end, part.end),
+        claims=tuple(sorted((*whole.claims, *part.claims), key=lambda claim: claim.ts)),
+    )

@@ -1,0 +1,75 @@
+"""What happened to nodes that kept running: injected faults, lost connections, and repairs of their logs and disks."""
+
+from collections.abc import Iterator
+
+from raft_zmq import events
+from raftlab.actions import action_named
+from raftlab.checker.explaining.episodes.episode import Claim, Episode, as_logged, claim, episode
+from raftlab.checker.explaining.fault_words import describe, fault_label
+from raftlab.checker.facts import NodeLog, Run
+from raftlab.checker.formats.node_events import Line, has
+from raftlab.checker.node_logs.configurations import configurations, members_of
+from raftlab.checker.node_logs.logged_faults import faults_of
+from raftlab.checker.times import to_unix_s, unix_s
+from raftlab.checker.words import capitalized, clock
+
+REQUEST_S = 0.2  # between the line about a fault and its effect
+NOTICE_S = 2.0  # between a cause and a peer's line about it
+
+TITLES: dict[type[events.Event], str] = {
+    events.LogTruncated: "repairs its log",
+    events.SnapshotInstalled: "installs a snapshot",
+    events.CommittedEntryConflict: "finds a conflict",
+    events.SyncedEntriesLost: "has lost entries",
+    events.DataDeleted: "loses its data",
+    events.FileDamaged: "has a damaged file",
+    events.DiskFull: "has a full disk",
+}
+
+
+def injected_faults(run: Run) -> Iterator[Episode]:
+    """Those that end a process are told as restarts."""
+    requests = list(run.of(events.FaultInjected))
+    for fault in faults_of(run):
+        alike = (line for line in requests if line.node in fault.nodes and line.event.kind == fault.action)
+        lines = tuple(line for line in alike if abs(unix_s(line) - to_unix_s(fault.ts)) < REQUEST_S)
+        if lines and not action_named(fault.action).ends_process:
+            told = episode(capitalized(fault_label(fault)), "", [Claim(fault.ts, describe(fault), lines)])
+            yield told._replace(end=max(told.end, fault.end_ts))
+
+
+def repairs(run: Run) -> Iterator[Episode]:
+    for line in run.of(events.Event):
+        if title := TITLES.get(type(line.event)):
+            yield episode(f"{line.node} {title}", "", [as_logged(line)])
+
+
+def lost_connections(run: Run) -> Iterator[Episode]:
+    """The connections that broke and returned, although the peer neither restarted nor was removed."""
+    starts = list(run.of(events.NodeStarted))
+    changes = configurations(run)
+    logged = {log.node for log in run.logs}
+
+    for log in run.logs:
+        for lost, back in _interruptions(log):
+            peer = lost.event.peer
+            causes: list[Line[events.Event]] = [line for line in starts if line.node == peer]
+            causes += [line for line in changes if peer not in members_of(line.event)]
+            if peer not in logged or any(_is_around(line, lost, back) for line in causes):
+                continue
+
+            text = f"{log.node} had no connection to {peer} from {clock(lost.ts)} to {clock(back.ts)}."
+            yield episode("Lost connections", "", [claim(text, lost, back)])
+
+
+def _interruptions(log: NodeLog) -> Iterator[tuple[Line[events.PeerLost], Line[events.PeerConnected]]]:
+    lost: dict[tuple[int, str], Line[events.PeerLost]] = {}  # by process and peer
+    for line in log.events:
+        if has(line, events.PeerLost):
+            lost[line.process, line.event.peer] = line
+        elif has(line, events.PeerConnected) and (line.process, line.event.peer) in lost:
+            yield lost.pop((line.process, line.event.peer)), line
+
+
+def _is_around(line: Line[events.Event], first: Line[events.Event], last: Line[events.Event]) -> bool:
+    return unix_s(first) - NOTICE_S < unix_s(line) < unix_s(last) + NOTICE_S

@@ -1,0 +1,126 @@
+"""Without a scripted situation, the stories tell what the logs show."""
+
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from raftlab.checker.check import check_run
+from raftlab.checker.facts import FaultScenario, Reached
+from raftlab.checker.words import utc
+from raftlab.report.page import render
+from raftlab.report.situations import stories_of
+from raftlab.report.timeline import build_timeline
+from tests.unit.checker.logged import event
+from tests.unit.checker.used_cluster import UsedCluster
+
+NO_FOLDER = Path("no-such-run")
+
+
+@pytest.fixture
+def cluster():
+    return UsedCluster()
+
+
+def told(run):
+    verdict = check_run(run)
+    return {story.title: story for story in stories_of(run, verdict, build_timeline(NO_FOLDER, run, verdict))}
+
+
+def test_deleted_pod_is_one_story_after_the_election_and_the_writes(cluster):
+    cluster.delete_leaders_pod("b")
+
+    stories = told(cluster.collected())
+
+    assert list(stories) == ["The first election", "The client's writes", "a restarts"]
+    assert stories["a restarts"].outcome == (
+        "a handed over to b, which won term 2 at 00:00:20. a stopped at 00:00:20. "
+        "a returned after 6 s with all its 5 entries."
+    )
+    assert [quote.text.split()[0] for quote in stories["a restarts"].quotes] == ["is", "became", "stopped:", "started"]
+
+
+@pytest.mark.parametrize(
+    ("loaded", "words"),
+    [
+        ({"last_log_index": 3}, "with 3 entries."),
+        ({"last_log_index": 0, "incarnation": "new"}, "with a new data directory and an empty log."),
+        ({"version": "2"}, "with all its 4 entries, and now runs version 2."),
+    ],
+)
+def test_story_says_what_a_node_returned_with(cluster, loaded, words):
+    cluster.wait()
+    cluster.stop("c")
+    cluster.start("c", **loaded)
+
+    assert told(cluster.collected())["c restarts"].outcome.endswith(words)
+
+
+def test_election_belongs_to_the_crash_before_it(cluster):
+    cluster.wait()
+    cluster.kill("a")
+    cluster.elect("b")
+    assert "a has logged nothing since. b heard from no leader" in told(cluster.collected())["a disappears"].outcome
+
+    cluster.start("a")
+    assert "crashed or was killed. b heard from no leader" in told(cluster.collected())["a restarts"].outcome
+
+
+def test_nothing_is_inferred_across_a_gap(cluster):
+    cluster.delete_leaders_pod("b")
+    cluster.lose_earlier_pods_log("a")
+
+    stories = told(cluster.collected())
+
+    assert "b recognized a as the leader of term 1" in stories["a leads term 1"].outcome
+    assert stories["a restarts"].outcome.endswith("to a at 00:00:20. a started at 00:00:26 with 5 entries.")
+
+
+def test_nodes_that_are_down_together_share_a_story(cluster):
+    cluster.wait()
+    for step in (cluster.stop, cluster.start):
+        for node in "abc":
+            step(node)
+    cluster.elect("c")
+
+    assert list(told(cluster.collected()))[2:] == ["All nodes restart"]
+
+
+def test_scaling_and_a_transfer_are_not_told_as_crashes_or_writes(cluster):
+    cluster.add("d")
+    cluster.transfer("b")
+    cluster.wait()
+    cluster.configure("abc")
+    cluster.kill("d")  # its peers disconnect
+
+    stories = told(cluster.collected())
+
+    assert list(stories)[2:] == ["From 3 to 4 voters", "Handover to b", "From 4 to 3 voters"]
+    assert "d joined as a learner (entry 5). At 00:00:20, d became a voter" in stories["From 3 to 4 voters"].outcome
+
+
+def test_write_by_hand_is_named_if_the_nodes_logged_it(cluster):
+    cluster.wait()
+    cluster.all_log(event("write_committed", 1, index=5, entry_term=1, command="put color=blue"))
+    cluster.append()
+
+    assert told(cluster.collected())["Writes"].outcome == "At 00:00:20, a committed entry 5: put color=blue."
+
+
+def test_what_follows_the_lab_is_told_after_its_situations(cluster):
+    cluster.delete_leaders_pod("b")
+    scenario = FaultScenario(utc(15), utc(29), [Reached("pod deleted", "proof", (), utc(15), utc(29), "Deleted it.")])
+    cluster.delete_leaders_pod("c")
+
+    assert list(told(replace(cluster.collected(), fault_scenario=scenario))) == ["Pod deleted", "b restarts"]
+
+
+def test_report_keeps_the_latest_stories_and_says_what_it_leaves_out(cluster):
+    for node in "ba" * 21:
+        cluster.transfer(node)
+    run = cluster.collected()
+
+    page = render(NO_FOLDER, run, check_run(run))
+
+    assert "44. Handover to a" in page
+    assert "Situations 21 to 24 are left out" in page
