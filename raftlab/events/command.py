@@ -131,7 +131,8 @@ def _lines(run: Run, events: list[Event], selection: Selection, wanted: str, sin
 
     zero_s = round(to_unix_s(zero_ts(run) or events[0]["ts"]), 3)
     situations = dict(enumerate(situations_of(run), start=1))
-    headings = [_heading(number, found, zero_s) for number, found in situations.items() if run.fault_scenario]
+    has_headings = run.fault_scenario or (wanted and not run.is_scripted)
+    headings = [_heading(number, found, zero_s) for number, found in situations.items() if has_headings]
 
     begin, end = span(since, until, zero_s)
     footer = []
@@ -151,7 +152,8 @@ def _lines(run: Run, events: list[Event], selection: Selection, wanted: str, sin
 
 def _heading(number: int, situation: Situation, zero_s: float) -> Event:
     text = f"Situation {number}: {situation.title} (at {seconds(to_unix_s(situation.begin) - zero_s)})"
-    about = f"{situation.action} {situation.duty}"
+    what = situation.action or " ".join(claim.text for claim in situation.claims)
+    about = f"{what} {situation.duty}"
     return {"ts": situation.begin, "node": "", "event": "situation", "text": text, "about": about}
 
 
