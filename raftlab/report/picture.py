@@ -44,7 +44,7 @@ class Row(NamedTuple):
 
 
 class Picture(NamedTuple):
-    """`served` has a bar for each percent of the time in which a request succeeded; None if the run had no clients."""
+    """`served` has a bar for each percent of the time in which a request succeeded; None if no client ran then."""
 
     ticks: list[Mark]
     rows: list[Row]
@@ -93,7 +93,7 @@ def draw(
         rows=rows,
         faults=faults[:FAULTS_MAX],
         more_faults=len(faults[FAULTS_MAX:]),
-        served=_served(timeline, scale) if timeline.operations else None,
+        served=_served(timeline, scale) if _has_clients(timeline, scale) else None,
         violation=None if violated is None else scale.left(violated),
     )
 
@@ -118,6 +118,12 @@ def _marks(node: str, quotes: Sequence[Quote], scale: _Scale) -> list[Mark]:
         else:
             marks.append(Mark(left, str(number)))
     return marks
+
+
+def _has_clients(timeline: Timeline, scale: _Scale) -> bool:
+    """An empty lane means an outage only between the first request and the last."""
+    calls = [called for called, *_ in timeline.operations]
+    return bool(calls) and min(calls) < scale.end and scale.begin <= max(calls)
 
 
 def _served(timeline: Timeline, scale: _Scale) -> list[Bar]:

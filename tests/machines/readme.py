@@ -106,6 +106,7 @@ TUTORIAL_STEPS = {
     "raftctl local kill --dir build/local raft-0": Step(r"Killed raft-0", local_only=True),
     "raftctl get color": Step(r"\Ablue\n\Z", local_only=True),
     "raftctl local start --dir build/local raft-0": Step(r"Started raft-0", local_only=True),
+    "ansible-playbook playbooks/collect_logs.yml playbooks/validate.yml": Step(r"VERDICT: passed"),
     "sed -i.bak 's/index = quorum.reached_by_majority.*/index = state.log.stable_index/' raft_zmq/core/rules.py": Step(
         r"\A\Z"
     ),
