@@ -5,14 +5,14 @@
   vars:
     raft_release_gets_client: "{{ 'scenario' in lab_selected_steps }}"
 
+- name: Prepare the cluster  # a first one boots during the safety tests and the build
+  ansible.builtin.import_playbook: playbooks/start_cluster.yml
+
 - name: Run the safety tests
   ansible.builtin.import_playbook: playbooks/simulate.yml
   when: lab_server == ""
   vars:
     simulate_fail_now: "{{ 'validate' not in lab_selected_steps or 'collect_logs' not in lab_selected_steps }}"
-
-- name: Prepare the cluster  # it boots while the images are built
-  ansible.builtin.import_playbook: playbooks/start_cluster.yml
 
 - name: Build the images
   ansible.builtin.import_playbook: playbooks/build.yml

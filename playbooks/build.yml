@@ -42,4 +42,4 @@
         tasks_from: check
       vars:
         experiment_build_for: "{{ lab_platform_registry }}"
-      when: lab_server != "" and kind_cluster_is_replaced | default(false) and not ansible_check_mode
+      when: lab_server != "" and kind_cluster_plan | default("") == "replace" and not ansible_check_mode

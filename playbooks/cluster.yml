@@ -28,7 +28,7 @@
       when: registry_state is not defined
 
     - name: Check what the deployment needs, if --tags has omitted the steps that do so
-      when: lab_deploys_next | default(false) and kind_cluster_is_replaced | default(false)
+      when: lab_deploys_next | default(false) and kind_cluster_plan | default("") == "replace"
       block:
         - name: Check the values for the chart
           ansible.builtin.include_role:

@@ -19,12 +19,12 @@
       when: lab_platform_used != "local" and images_tag is not defined
 
     - name: Install the chart
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: ../../roles/raft_release
       when: lab_platform_used != "local"
 
     - name: Start local nodes
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: ../../roles/local_cluster
       when: lab_platform_used == "local"
 

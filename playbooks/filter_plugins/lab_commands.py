@@ -40,6 +40,12 @@ def destroy_command(changed: Settings, uses_make: bool) -> str:
     return _command("make destroy" if uses_make else "ansible-playbook playbooks/destroy.yml", settings, uses_make)
 
 
+def restore_command(changed: Settings) -> str:
+    """The caller adds the file, and the namespace to restore it into."""
+    settings = {name: value for name, value in changed.items() if name in WHERE_THE_LAB_IS and name != "lab_namespace"}
+    return _command("ansible-playbook playbooks/restore.yml", settings, uses_make=False)
+
+
 def _command(program: str, settings: Settings, uses_make: bool) -> str:
     option = _make_variable if uses_make else _extra_variable
     return " ".join([program, *(option(name, _text(value)) for name, value in settings.items())])
@@ -67,4 +73,5 @@ class FilterModule:
             "lab_changed_from": changed_from,
             "lab_repeat_command": repeat_command,
             "lab_destroy_command": destroy_command,
+            "lab_restore_command": restore_command,
         }

@@ -27,12 +27,12 @@ def _how_to_get(program: str) -> str:
     return "Install it."
 
 
-def capture(command: Sequence[str]) -> tuple[str, str]:
+def capture(command: Sequence[str], timeout_s: float = _CAPTURE_S) -> tuple[str, str]:
     """Return a command's output, and its error message if it failed."""
     try:
-        done = run(command, timeout=_CAPTURE_S, encoding="utf-8", errors="replace")
+        done = run(command, timeout=timeout_s, encoding="utf-8", errors="replace")
     except subprocess.TimeoutExpired:
-        return "", f"no response within {_CAPTURE_S:g} s"
+        return "", f"no response within {timeout_s:g} s"
     if done.returncode:
         return done.stdout, done.stderr.strip() or f"exit code {done.returncode}"
     return done.stdout, ""

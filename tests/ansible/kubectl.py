@@ -41,8 +41,8 @@ def change() -> None:
 
 match command:
     case ["get", "statefulset"]:
-        template = {"spec": {"containers": [{"name": "raft"}]}}
-        found = {"metadata": {"name": "raft"}, "spec": {"replicas": release["pods"], "template": template}}
+        metadata = {"name": "raft", "annotations": {"raft-zmq/replicas": "3"}}
+        found = {"metadata": metadata, "spec": {"replicas": release["pods"]}}
         print(json.dumps({"items": [found] if release["pods"] else []}))
     case ["get", "pvc"]:
         print("\n".join(release["volumes"]))

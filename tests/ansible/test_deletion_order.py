@@ -78,14 +78,32 @@ def test_images_of_a_server_must_build(refusal, tmp_path):
     assert "unknown instruction" in said
 
 
-def test_stopped_cluster_is_started_and_must_say_what_needs_a_backup(refusal):
-    cases = '"kubectl get statefulsets"*) echo connection refused >&2; exit 1 ;;'
+def test_volumes_of_a_stopped_cluster_must_be_copied(refusal):
+    cases = '"docker cp"*local-path*) echo input/output error >&2; exit 1 ;;'
 
-    said, calls = refusal("playbooks/cluster.yml", cases=cases, last_backup_timeout_s="3")
+    said, calls = refusal("playbooks/cluster.yml", cases=cases)
 
-    assert "kind-raft-lab does not respond, and it may have data that needs a backup. connection refused" in said
-    assert "Nothing was deleted." in said
-    assert calls.index("docker start raft-lab-control-plane") < calls.index("kubectl get statefulsets")
+    assert "Cannot copy the volumes of raft-lab-control-plane: input/output error Nothing was deleted." in said
+    assert "docker start" not in calls
+
+
+def test_kept_cluster_must_start(refusal):
+    cases = '"docker start"*) echo port is in use >&2; exit 1 ;;'
+
+    said, _ = refusal("playbooks/cluster.yml", cases=cases, lab_converge="true")
+
+    assert "does not start: port is in use. A run without lab_converge saves its volumes" in said
+
+
+def test_users_kind_variables_select_no_other_cluster(refusal):
+    theirs = {"KIND_EXPERIMENTAL_PROVIDER": "podman", "KIND_EXPERIMENTAL_DOCKER_NETWORK": "work"}
+    cases = """"docker ps"*"--filter=label"*) ;;
+      "kind create"*) echo "got <$KIND_EXPERIMENTAL_PROVIDER$KIND_EXPERIMENTAL_DOCKER_NETWORK>"; exit 1 ;;"""
+
+    said, calls = refusal("playbooks/cluster.yml", cases=cases, environment=theirs)
+
+    assert "got <>" in said
+    assert "kind create cluster --name=raft-lab" in calls
 
 
 def test_cluster_must_be_the_labs(refusal):

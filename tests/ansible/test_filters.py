@@ -3,6 +3,7 @@
 import pytest
 
 from roles.images.filter_plugins.images_filters import builds, content_hash
+from roles.kind_cluster.filter_plugins.kind_cluster_filters import decide
 from roles.lab_platform.filter_plugins.lab_platform_filters import abandoned_labs, select_lab
 from roles.operations.filter_plugins.operations_filters import newest_leader, only_nodes, unready_voters
 
@@ -66,11 +67,26 @@ def test_voters_are_those_of_the_newest_leader():
     assert newest_leader([{**new, "role": "candidate"}]) == {}
 
 
+@pytest.mark.parametrize(
+    ("exists", "has_our_label", "has_started", "plain_run", "converging_run"),
+    [
+        pytest.param(False, False, False, "create", "create", id="none"),
+        pytest.param(True, True, True, "replace", "keep", id="the lab's"),
+        pytest.param(True, False, True, "refuse", "refuse", id="of another owner"),
+        pytest.param(True, False, False, "replace", "replace", id="interrupted before the label"),
+        pytest.param(True, True, False, "replace", "replace", id="interrupted before Kubernetes"),
+    ],
+)
+def test_what_happens_to_the_old_cluster(exists, has_our_label, has_started, plain_run, converging_run):
+    found = {"exists": exists, "has_our_label": has_our_label, "has_started": has_started}
+
+    assert decide(**found, converge=False) == plain_run
+    assert decide(**found, converge=True) == converging_run
+
+
 def test_operations_take_no_other_charts_statefulset_and_do_not_guess():
-    vault, raft = (
-        {"metadata": {"name": name}, "spec": {"template": {"spec": {"containers": [{"name": name}]}}}}
-        for name in ("vault", "raft")
-    )
+    vault = {"metadata": {"name": "vault"}, "spec": {"template": {"spec": {"containers": [{"name": "raft"}]}}}}
+    raft = {"metadata": {"name": "raft", "annotations": {"raft-zmq/replicas": "3"}}}
 
     assert only_nodes([vault, raft]) == raft
     with pytest.raises(ValueError, match="Expected one Raft cluster"):

@@ -29,12 +29,11 @@ def raftctl(folder: Path, *arguments: str) -> str:
     return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
 
 
-def restore(folder: Path, artifacts: Path) -> None:
-    """Replace the cluster with one node that starts from the only backup."""
-    (backup,) = artifacts.glob("*.backup")
-    raftctl(folder, "local", "down", f"--dir={folder}")
-    shutil.rmtree(folder)
-    raftctl(folder, "local", "up", "--nodes=1", f"--dir={folder}", f"--restore={backup}")
+def restore(play: Run, lab: dict[str, str]) -> None:
+    """Replace the cluster with one node that starts from the only copy."""
+    (copy,) = Path(lab["lab_artifacts_dir"]).glob("*.volumes.tar.gz")
+    done = play("playbooks/restore.yml", backup=str(copy), lab_nodes="1", **lab)
+    assert done.returncode == 0, done.output
 
 
 @pytest.mark.slow
@@ -74,7 +73,7 @@ def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_pa
     folder = tmp_path / "build" / "local"
 
     def replace(**settings: str) -> Play:
-        return play("playbooks/deploy.yml", lab_nodes="1", last_backup_timeout_s="2", **lab, **settings)
+        return play("playbooks/deploy.yml", lab_nodes="1", **lab, **settings)
 
     try:
         raftctl(folder, "local", "up", "--nodes=2", f"--dir={folder}")
@@ -86,12 +85,13 @@ def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_pa
 
         (tmp_path / "file").touch()  # a file in place of the folder also stops root
         refused = " ".join(replace(last_backup_dir=str(tmp_path / "file")).output.split())
-        assert "No backup of the local nodes could be saved." in refused
+        assert "Cannot save the data in" in refused
         assert "Nothing was deleted. To delete the lab and its data without a backup, run `" in refused
 
-        assert "It has the data of n1 alone" in " ".join(replace().output.split())
-        restore(folder, tmp_path / "artifacts")
+        assert "Saved a copy of the nodes' files" in " ".join(replace().output.split())
+        restore(play, lab)
         assert raftctl(folder, "get", "key") == "kept"
+        assert "Saved a backup in" in replace().output, "restored data is not disposable"
     finally:
         raftctl(folder, "local", "down", f"--dir={folder}")
 
@@ -168,9 +168,9 @@ def test_converging_run_keeps_the_data(play: Run, lab: dict[str, str], tmp_path:
         assert raftctl(folder, "get", "key") == "kept"
 
         raftctl(folder, "local", "down", f"--dir={folder}")
-        assert "Saved a backup in" in play("playbooks/deploy.yml", lab_nodes="1", **lab).output
-        assert "Saved a backup in" not in play("playbooks/deploy.yml", lab_nodes="1", **lab).output
-        restore(folder, tmp_path / "artifacts")
+        assert "Saved a copy" in play("playbooks/deploy.yml", lab_nodes="1", **lab).output
+        assert "Saved a" not in play("playbooks/deploy.yml", lab_nodes="1", **lab).output
+        restore(play, lab)
         assert raftctl(folder, "get", "key") == "kept"
     finally:
         raftctl(folder, "local", "down", f"--dir={folder}")

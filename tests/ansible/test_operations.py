@@ -12,8 +12,8 @@ ELSEWHERE = {"kube_context": "none"}
 KUBECTL = f"""#!/bin/sh
 case "$*" in
   *" get statefulset "*)
-    template='"template": {{"spec": {{"containers": [{{"name": "raft"}}]}}}}'
-    echo '{{"items": [{{"metadata": {{"name": "raft"}}, "spec": {{"replicas": 1, '"$template"'}}}}]}}' ;;
+    metadata='"metadata": {{"name": "raft", "annotations": {{"raft-zmq/replicas": "1"}}}}'
+    echo '{{"items": [{{'"$metadata"', "spec": {{"replicas": 1}}}}]}}' ;;
   *" exec "*" -- raftctl "*)
     while [ "$1" != raftctl ]; do shift; done; shift
     exec {sys.executable} -m raft_zmq.cli.ctl --config="$CLUSTER" "$@" ;;

@@ -144,7 +144,6 @@ case "${{0##*/}} $*" in
   "kubectl"*"--dry-run=server"*) ;;
   "kubectl version"*) echo v1.37.1 ;;
   "kubectl"*"get secrets --all-namespaces"*) echo demo/shop raft/raft raft/raft ;;
-  "kubectl get statefulsets"*"--all-namespaces"*) echo raft/raft ;;
   *) echo "$0 $*" >>"${{0%/*}}/changes" ;;
 esac
 """

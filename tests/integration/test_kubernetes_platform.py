@@ -12,7 +12,10 @@ from tests.verdicts import assert_passes
 
 NODES = ["raft-0", "raft-1", "raft-2"]
 POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1", "securityContext": {}, "resources": {}}]}
-STATEFUL_SET = {"metadata": {"name": "raft", "uid": "1"}, "spec": {"replicas": 3, "template": {"spec": POD}}}
+STATEFUL_SET = {
+    "metadata": {"name": "raft", "uid": "1", "annotations": {"raft-zmq/replicas": "3"}},
+    "spec": {"replicas": 3, "template": {"spec": POD}},
+}
 READY = {"metadata": {"name": "experiment"}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}}
 CLIENTS = "{lab: {role: none}, shop: {role: read-write}, ops: {role: admin}}"
 KUBECTL = """#!{python}

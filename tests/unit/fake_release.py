@@ -73,7 +73,11 @@ class FakeRelease:
                 return CompletedProcess(command, 0, json.dumps({"items": list(self.pods.values())}), "")
             case ["get", "statefulsets", *_]:
                 nodes = {
-                    "metadata": {"name": "raft", "creationTimestamp": INSTALLED},
+                    "metadata": {
+                        "name": "raft",
+                        "creationTimestamp": INSTALLED,
+                        "annotations": {"raft-zmq/replicas": "3"},
+                    },
                     "spec": {"template": self.pods["raft-0"]},
                 }
                 return CompletedProcess(command, 0, json.dumps({"items": [nodes]}), "")

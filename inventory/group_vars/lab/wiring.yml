@@ -18,6 +18,8 @@ lab_environment:
   no_proxy: "{{ lab_no_proxy }}"
   NO_PROXY: "{{ lab_no_proxy }}"
   DOCKER_DEFAULT_PLATFORM: ""  # kind runs on the platform of the engine; see images_platform
+  KIND_EXPERIMENTAL_PROVIDER: ""  # the lab finds its cluster with `docker`
+  KIND_EXPERIMENTAL_DOCKER_NETWORK: ""  # and connects the registry to the default network
   KUBERC: "off"  # the user's kuberc can make `kubectl delete` interactive
   # The user's pip settings decide where packages come from, but not how they are built or installed.
   PIP_USER: "false"
@@ -37,7 +39,7 @@ lab_no_proxy: >-
   {{ [lookup('ansible.builtin.env', 'no_proxy') or lookup('ansible.builtin.env', 'NO_PROXY'),
       'localhost,127.0.0.1,::1', registry_name | default('')] | select | join(',') }}
 
-lab_steps: [preflight, simulate, cluster, build, deploy, scenario, collect_logs, validate, experiment]
+lab_steps: [preflight, cluster, simulate, build, deploy, scenario, collect_logs, validate, experiment]
 lab_selected_steps: >-
   {{ (lab_steps if ansible_run_tags | intersect(['all', 'tagged']) else ansible_run_tags)
      | reject('in', ansible_skip_tags) }}
@@ -112,6 +114,8 @@ kind_cluster_destroy_command: "{{ lab_destroy_command }}"
 
 last_backup_dir: "{{ lab_artifacts_dir }}"
 last_backup_source_dir: "{{ lab_root }}"
+last_backup_kind_cluster: "{{ lab_platform_cluster if lab_platform_used | default('') == 'kind' else '' }}"
+last_backup_restore_command: "{{ lab_changed_settings | lab_restore_command }}"
 last_backup_destroy_command: "{{ lab_destroy_command }}"
 
 simulate_source_dir: "{{ lab_root }}"
@@ -126,7 +130,7 @@ raft_release_checkout: "{{ lab_owner }}"
 raft_release_registry: "{{ lab_platform_registry_inside }}"
 raft_release_tag: "{{ images_tag | default('') }}"
 raft_release_converge: "{{ lab_converge | bool }}"
-raft_release_new_cluster: "{{ kind_cluster_is_new | default(false) }}"
+raft_release_new_cluster: "{{ kind_cluster_plan | default('') == 'create' }}"
 raft_release_dump_dir: "{{ lab_artifacts_dir }}/{{ lab_run_id }}"
 raft_release_values: >-  # `-e name=value` passes a string
   {{ lab_chart_values if lab_chart_values is not string else

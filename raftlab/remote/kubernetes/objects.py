@@ -20,6 +20,11 @@ def labels_of(found: Object) -> dict[str, str]:
     return dict(found.get("metadata", {}).get("labels") or {})
 
 
+def is_chart_statefulset(found: Object) -> bool:
+    """Whether our chart has created it. Other charts may use the same labels and names, and an alias changes ours."""
+    return field_of(found, "metadata", "annotations", "raft-zmq/replicas") is not None
+
+
 def containers_of(pod: Object) -> list[Object]:
     """The regular containers of a pod or a pod template."""
     return list(pod.get("spec", {}).get("containers", ()))

@@ -12,7 +12,15 @@ import yaml
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.remote.kubernetes.diagnosis.missing_pods import rejected
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
-from raftlab.remote.kubernetes.objects import Object, containers_of, is_ready, is_rolled_out, labels_of, name_of
+from raftlab.remote.kubernetes.objects import (
+    Object,
+    containers_of,
+    is_chart_statefulset,
+    is_ready,
+    is_rolled_out,
+    labels_of,
+    name_of,
+)
 from raftlab.remote.kubernetes.pod_states import named, wait_until_ready
 from raftlab.remote.kubernetes.release import Release
 
@@ -44,7 +52,7 @@ def find_nodes(release: Release, selector: str = NODES) -> Object:
 def list_nodes(release: Release, selector: str = NODES) -> list[Object]:
     """Other charts also have the component `server`, even in the same release."""
     found = json.loads(release.kubectl("get", "statefulsets", of_release(release, selector), "--output=json"))["items"]
-    return [nodes for nodes in found if _has_node(nodes["spec"]["template"])]
+    return list(filter(is_chart_statefulset, found))
 
 
 def node_pods(release: Release) -> list[Object]:

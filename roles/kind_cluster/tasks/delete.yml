@@ -4,7 +4,7 @@
     argv:
       - kubectl
       - --context=kind-{{ kind_cluster_name }}
-      - --request-timeout=10s
+      - --request-timeout=2s
       - get
       - secrets
       - --all-namespaces
@@ -14,12 +14,13 @@
   changed_when: false
   failed_when: false
   check_mode: false
+  when: kind_cluster_idle_nodes | length == 0
 
 - name: Report what will be deleted
   ansible.builtin.debug:
     msg: >-
       {{ 'Would delete' if ansible_check_mode else 'Deleting' }} the cluster {{ kind_cluster_name }} and all its data.
-      Helm releases: {{ 'unknown, because the cluster is not responding' if kind_cluster_releases.rc != 0 else
+      Helm releases: {{ 'unknown, because the cluster is not responding' if kind_cluster_releases.rc | default(1) else
       kind_cluster_releases.stdout.split() | unique | join(', ') or 'none' }}.{{ kind_cluster_hint | default('') }}
   changed_when: ansible_check_mode
   vars:

@@ -18,26 +18,32 @@
   changed_when: false
   check_mode: false
 
-- name: Check the owner of the cluster
-  when: kind_cluster_exists
-  block:
-    # Both files are readable on a stopped node too. kind writes the node's labels to the first one. The second exists
-    # once Kubernetes has started, and holds the admin's key.
-    - name: Read the owner of the cluster, and whether it has ever started
-      ansible.builtin.shell:
-        cmd: |
-          docker cp {{ kind_cluster_name | quote }}-control-plane:/kind/kubeadm.conf - 2>/dev/null
-          docker cp {{ kind_cluster_name | quote }}-control-plane:/etc/kubernetes/admin.conf - >/dev/null
-      register: kind_cluster_mark
-      changed_when: false
-      failed_when: false
-      check_mode: false
+# Both files are readable on a stopped node too. kind writes the node's labels to the first one. The second exists once
+# Kubernetes has started, and holds the admin's key.
+- name: Read the owner of the cluster, and whether it has ever started
+  ansible.builtin.shell:
+    cmd: |
+      docker cp {{ kind_cluster_name | quote }}-control-plane:/kind/kubeadm.conf - 2>/dev/null
+      docker cp {{ kind_cluster_name | quote }}-control-plane:/etc/kubernetes/admin.conf - >/dev/null
+  register: kind_cluster_mark
+  changed_when: false
+  failed_when: false
+  check_mode: false
 
-    - name: Check that the cluster belongs to the lab
-      ansible.builtin.assert:
-        that: ('managed-by=' ~ kind_cluster_owner) in kind_cluster_mark.stdout or not kind_cluster_was_used
-        fail_msg: >-
-          kind cluster {{ kind_cluster_name }}: it already exists but does not belong to the lab, so it was left
-          unchanged. Choose another lab_cluster_name, or remove the cluster with `kind delete cluster --name {{
-          kind_cluster_name }}`.
-        quiet: true
+- name: Decide what happens to the cluster
+  ansible.builtin.set_fact:
+    kind_cluster_plan: "{{ kind_cluster_found | kind_cluster_decide }}"
+  vars:
+    kind_cluster_found:
+      exists: "{{ kind_cluster_nodes | length > 0 }}"
+      has_our_label: "{{ ('managed-by=' ~ kind_cluster_owner) in kind_cluster_mark.stdout }}"
+      has_started: "{{ 'Could not find the file' not in kind_cluster_mark.stderr }}"
+      converge: "{{ kind_cluster_converge }}"
+
+- name: Check that the cluster belongs to the lab
+  ansible.builtin.assert:
+    that: kind_cluster_plan != "refuse"
+    fail_msg: >-
+      kind cluster {{ kind_cluster_name }}: it already exists but does not belong to the lab, so it was left unchanged.
+      Choose another lab_cluster_name, or remove the cluster with `kind delete cluster --name {{ kind_cluster_name }}`.
+    quiet: true

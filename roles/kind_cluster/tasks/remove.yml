@@ -9,7 +9,7 @@
   changed_when: false
   failed_when: false
   check_mode: false
-  when: kind_cluster_exists
+  when: kind_cluster_nodes | length > 0
 
 - name: Check that kind is available
   ansible.builtin.assert:
@@ -18,8 +18,8 @@
       kind cluster {{ kind_cluster_name }}: removing it requires kind, which is not installed. Run `make tools`,
       then try again.
     quiet: true
-  when: kind_cluster_exists
+  when: kind_cluster_nodes | length > 0
 
 - name: Delete the cluster
   ansible.builtin.import_tasks: delete.yml
-  when: kind_cluster_exists
+  when: kind_cluster_nodes | length > 0

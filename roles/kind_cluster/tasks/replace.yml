@@ -12,7 +12,7 @@
     name: ../../roles/last_backup
   vars:
     last_backup_context: kind-{{ kind_cluster_name }}
-  when: kind_cluster_was_used
+    last_backup_kind_cluster: "{{ kind_cluster_name }}"
 
 - name: Delete the previous run's cluster
   ansible.builtin.import_tasks: delete.yml
@@ -22,6 +22,6 @@
 - name: Create the new cluster
   ansible.builtin.import_tasks: create.yml
 
-- name: Keep the new cluster if a playbook imports this step again
+- name: Continue as if there had been no cluster
   ansible.builtin.set_fact:
-    kind_cluster_is_replaced: false
+    kind_cluster_plan: create

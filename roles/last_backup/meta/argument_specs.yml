@@ -4,7 +4,7 @@ argument_specs:
     short_description: Back up the data that a run is about to delete. A failure ends the run.
     description:
       - Nodes that a run without C(lab_converge) has started are marked as disposable, until a run converges them.
-        This role backs up all others.
+        This role backs up all others. On kind and locally, it copies the files that no backup covers.
     options:
       last_backup_dir:
         type: path
@@ -24,9 +24,15 @@ argument_specs:
       last_backup_release:
         type: str
         description: Release name. Empty for all releases.
+      last_backup_kind_cluster:
+        type: str
+        description: Name of the kind cluster behind the context. If it is empty, no volume can be copied.
       last_backup_timeout_s:
         type: int
-        description: How long to wait for a cluster that is starting, and then for its nodes, in seconds.
+        description: Timeout in seconds for each request to the API server or the nodes.
+      last_backup_restore_command:
+        type: str
+        description: Command that the role suggests for restoring a file.
       last_backup_destroy_command:
         type: str
         description: Command that an error suggests for removing the lab.

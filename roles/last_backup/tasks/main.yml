@@ -1,47 +1,35 @@
 ---
-- name: Set the time until which a starting cluster may not respond
-  ansible.builtin.set_fact:
-    last_backup_deadline_s: "{{ now().timestamp() + (0 if ansible_check_mode else last_backup_timeout_s | int) }}"
-
-- name: List the releases to back up
+- name: Save a backup of each working cluster, and a copy of the other volumes
   ansible.builtin.command:
     argv:
-      - kubectl
-      - get
-      - statefulsets
+      - "{{ ansible_playbook_python }}"
+      - -m
+      - raftlab.last_backup
+      - --dir={{ last_backup_local_dir }}
+      - --kind={{ last_backup_kind_cluster }}
       - --context={{ last_backup_context }}
-      - "{{ '--namespace=' ~ last_backup_namespace if last_backup_namespace else '--all-namespaces' }}"
-      - --request-timeout=10s
-      - --selector={{ last_backup_labels | select | join(',') }}
-      - --output=jsonpath={{ last_backup_each_release }}
-  register: last_backup_listed
-  until: last_backup_listed.rc == 0 or now().timestamp() > last_backup_deadline_s
-  retries: "{{ last_backup_timeout_s }}"
-  delay: 2
-  changed_when: false
+      - --namespace={{ last_backup_namespace }}
+      - --release={{ last_backup_release }}
+      - --restore-command={{ last_backup_restore_command }}{{ '' if last_backup_local_dir else last_backup_target }}
+      - --timeout-s={{ last_backup_timeout_s }}
+      - "{{ last_backup_dir | realpath }}/{{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}"
+    chdir: "{{ last_backup_source_dir }}"
+  register: last_backup_saved
+  changed_when: last_backup_saved.stdout != ""
   failed_when: false
-  check_mode: false
-  when: last_backup_local_dir == ""
+  vars:
+    last_backup_target: " -e lab_namespace=restored"
 
-- name: Check that the releases are known
-  ansible.builtin.assert:
-    that: last_backup_listed.rc == 0
-    fail_msg: |-
-      {{ last_backup_context }} does not respond, and it may have data that needs a backup.
-      {{ last_backup_listed.stderr_lines | default([]) | reject('search', 'current server API group list') | join(' ')
-         or last_backup_listed.msg }}
-      {{ last_backup_advice }}
-    quiet: true
-  when: last_backup_local_dir == "" and not ansible_check_mode
-
-- name: Describe the change
+- name: Say where the data is
   ansible.builtin.debug:
-    msg: Would wait for {{ last_backup_context }}, and save a backup of each release that needs one.
-  changed_when: true
-  when: last_backup_listed.rc | default(0) != 0
+    msg: "{{ last_backup_saved.stdout or 'Would save data that may be needed in ' ~ last_backup_dir | relpath ~ '.' }}"
+  when: ansible_check_mode or last_backup_saved.stdout != ""
 
-- name: Back up each release, or the local nodes
-  ansible.builtin.include_tasks: save.yml
-  loop: "{{ ['local'] if last_backup_local_dir else last_backup_listed.stdout.split() | unique }}"
-  loop_control:
-    loop_var: last_backup_name
+- name: Check that the data is saved
+  ansible.builtin.assert:
+    that: last_backup_saved.rc == 0
+    fail_msg: |-
+      The previous lab may have data that you need, which could not be saved.
+      {{ last_backup_saved.stderr | default(last_backup_saved.msg, true) }}
+      Nothing was deleted. To delete the lab and its data without a backup, run `{{ last_backup_destroy_command }}`.
+    quiet: true

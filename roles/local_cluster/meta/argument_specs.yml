@@ -15,6 +15,9 @@ argument_specs:
       local_cluster_source_dir:
         type: path
         description: Project directory.
+      local_cluster_backup:
+        type: str
+        description: Backup from which new nodes start. Their data is not disposable.
       local_cluster_converge:
         type: bool
         description: Whether to keep the data, and to leave up-to-date nodes running.

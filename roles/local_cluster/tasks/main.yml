@@ -35,8 +35,8 @@
 - name: Report what will be deleted
   ansible.builtin.debug:
     msg: >-
-      {{ 'Would delete' if ansible_check_mode else 'Deleting' }} the nodes' data in {{ local_cluster_dir }}. To keep it,
-      add `-e lab_converge=true`.
+      {{ 'Would delete' if ansible_check_mode else 'Deleting' }} the nodes' data in {{ local_cluster_dir }}.{{
+      '' if local_cluster_backup else ' To keep it, add `-e lab_converge=true`.' }}
   changed_when: ansible_check_mode
   vars:
     lab_show_at_once: true

@@ -29,6 +29,7 @@
           - --dir={{ local_cluster_dir }}
           - --set=fault_injection=true
           - "{{ '--raft=' ~ (local_cluster_implementation | realpath) if local_cluster_implementation else '' }}"
+          - "{{ '--restore=' ~ local_cluster_backup if local_cluster_backup else '' }}"
   rescue:
     - name: Stop all nodes
       ansible.builtin.import_tasks: stop.yml
@@ -45,7 +46,7 @@
         path: "{{ local_cluster_disposable_file }}"
         state: touch
         mode: "0644"
-      when: not local_cluster_converge and local_cluster_exists
+      when: not local_cluster_converge and local_cluster_exists and local_cluster_backup == ""
 
 - name: Store the hash of your own Raft
   ansible.builtin.copy:

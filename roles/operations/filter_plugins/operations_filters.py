@@ -2,20 +2,18 @@
 
 from typing import Any
 
+from raftlab.remote.kubernetes.objects import is_chart_statefulset
+
 Status = dict[str, Any]
 
 
 def only_nodes(sets: list[dict[str, Any]]) -> dict[str, Any]:
     """The nodes' StatefulSet, or {}. Other charts in the release may also have the component `server`."""
-    found = [each for each in sets if "raft" in _containers(each)]
+    found = list(filter(is_chart_statefulset, sets))
     if len(found) > 1:
         names = ", ".join(each["metadata"]["name"] for each in found)
         raise ValueError(f"Expected one Raft cluster in the release, found {names}. Use helm and raftctl for these.")
     return found[0] if found else {}
-
-
-def _containers(nodes: dict[str, Any]) -> list[str]:
-    return [container["name"] for container in nodes["spec"]["template"]["spec"]["containers"]]
 
 
 def newest_leader(statuses: list[Status]) -> Status:

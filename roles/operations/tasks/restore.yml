@@ -1,9 +1,6 @@
 ---
 - name: Check the backup
-  ansible.builtin.command:
-    argv: "{{ [ansible_playbook_python, '-m', 'raft_zmq.cli.ctl', 'backup', 'check', operations_backup] }}"
-  changed_when: false
-  check_mode: false
+  ansible.builtin.import_tasks: check_backup.yml
 
 - name: Look for a release
   ansible.builtin.import_tasks: find.yml
@@ -37,7 +34,7 @@
       ansible.builtin.shell:
         cmd: >-
           {{ (operations_exec + ['raftctl', '--timeout-s=60', 'restore', '-']) | map('quote') | join(' ') }}
-          < {{ operations_backup | quote }}
+          < {{ operations_restored_file | quote }}
       changed_when: true
 
     - name: Wait until all nodes are ready

@@ -7,13 +7,13 @@
   when: not raft_release_new_cluster
   block:
     - name: Remove the previous run's release
-      ansible.builtin.import_tasks: clear.yml
+      ansible.builtin.include_tasks: clear.yml
       when: not raft_release_converge
       vars:
         raft_release_is_replaced: true
 
     - name: Create the namespace
-      ansible.builtin.import_tasks: namespace.yml
+      ansible.builtin.include_tasks: namespace.yml
 
 - name: Mark the data as needed  # before anything can fail
   ansible.builtin.import_tasks: mark.yml
@@ -34,7 +34,7 @@
          | to_json(sort_keys=true) | hash('sha256') }}
 
 - name: Compare the release with the chart and the values
-  ansible.builtin.import_tasks: compare.yml
+  ansible.builtin.include_tasks: compare.yml
   when: raft_release_converge and not raft_release_new_cluster
 
 - name: Install or upgrade the release

@@ -11,7 +11,7 @@
   when: registry_state.stdout != "true " ~ registry_checkout
   block:
     - name: Create and start the container
-      ansible.builtin.import_tasks: start.yml
+      ansible.builtin.include_tasks: start.yml
       when: not ansible_check_mode
 
     - name: Describe the change

@@ -45,8 +45,8 @@
       ansible.builtin.fail:
         msg: >-
           registry: expected a container running {{ registry_images | join(' or ') }} on port {{ registry_port }},
-          found: {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}. Free the port or
-          choose another lab_registry_port.
+          found: {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}.
+          {{ 'Free the port or choose another lab_registry_port.' if registry_created is succeeded else '' }}
 
 - name: Check that the registry belongs to this checkout
   ansible.builtin.assert:

@@ -1,10 +1,10 @@
 ---
 - name: Check that the local nodes are available
-  ansible.builtin.import_tasks: check_local.yml
+  ansible.builtin.include_tasks: check_local.yml
   when: scenario_platform == "local" and not scenario_new_cluster
 
 - name: Check that the release is available
-  ansible.builtin.import_tasks: check_kubernetes.yml
+  ansible.builtin.include_tasks: check_kubernetes.yml
   when: scenario_platform != "local" and not scenario_new_cluster
 
 - name: Remove the previous run's client  # the chart creates a new pod if neither exists

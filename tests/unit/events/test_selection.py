@@ -166,7 +166,10 @@ def test_terminal_gets_the_pager(monkeypatch):
 
 def test_pods_are_read_without_follow(run, install_kubectl):
     spec = {"containers": [{"name": "raft"}]}
-    write(run / "statefulsets", {"items": [{"spec": {"template": {"spec": spec}}}]})
+    write(
+        run / "statefulsets",
+        {"items": [{"metadata": {"annotations": {"raft-zmq/replicas": "3"}}, "spec": {"template": {"spec": spec}}}]},
+    )
     write(run / "pods", {"items": [{"metadata": {"name": name}, "spec": spec} for name in ("n1", "n2")]})
     install_kubectl(f"""
         case "$*" in

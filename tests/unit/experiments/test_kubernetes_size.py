@@ -12,7 +12,11 @@ from raftlab.experiments.plan import catalog
 
 POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1@sha256:4bc4"}]}
 SPEC = {"replicas": 3, "template": {"spec": POD}}
-NODES = {"kind": "StatefulSet", "metadata": {"name": "raft", "uid": "1"}, "spec": SPEC}
+NODES = {
+    "kind": "StatefulSet",
+    "metadata": {"name": "raft", "uid": "1", "annotations": {"raft-zmq/replicas": "3"}},
+    "spec": SPEC,
+}
 
 
 class Cluster:

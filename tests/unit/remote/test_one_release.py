@@ -90,6 +90,8 @@ def namespace(tmp_path, monkeypatch):
         }
         for each in pods
     ]
+    for ours in sets[1:]:
+        ours["metadata"]["annotations"] = {"token": "s3cret", "raft-zmq/replicas": "1"}
     about = [{"involvedObject": each["metadata"], "metadata": {}} for each in pods]
     events = [each | {"type": "Warning", "reason": name, "message": EVENTS[name]} for each in about for name in EVENTS]
     (tmp_path / "objects.json").write_text(json.dumps({"pods": pods, "statefulsets": sets, "events": events}))

@@ -1,0 +1,4 @@
+"""Save the data that a run is about to delete: as a backup if its cluster works, and otherwise as a copy of the files.
+
+selection.py decides what to save, online.py takes backups, volumes.py copies files, and conversion.py reads a copy.
+"""

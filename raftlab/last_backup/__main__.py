@@ -1,0 +1,148 @@
+"""`python -m raftlab.last_backup`, which the playbooks run before they delete data. It fails if they must not."""
+
+import os
+import shlex
+import sys
+import tarfile
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import click
+
+from raft_zmq.client import command_line
+from raft_zmq.errors import RaftLabError
+from raft_zmq.local import cluster
+from raftlab.last_backup import online, selection, volumes
+from raftlab.remote.kubernetes.objects import Object, name_of
+from raftlab.remote.kubernetes.pods import name_of_release
+from raftlab.remote.kubernetes.release import Release, release_name_option, release_options
+
+
+@dataclass
+class Saver:
+    """Has one method for each platform. Each raises RaftLabError if data that may be needed was not saved."""
+
+    prefix: Path  # of the new files
+    restore_command: str
+    timeout_s: float
+
+    def local(self, directory: Path) -> None:
+        raftctl = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={directory / 'client.yaml'}"]
+        with suppress(RaftLabError):
+            file = Path(f"{self.prefix}-local.backup")
+            self._announce(online.back_up(online.Nodes([raftctl], self.timeout_s), file), file)
+            return
+
+        file = Path(f"{self.prefix}-local{volumes.SUFFIX}")
+        with volumes.new_archive(file) as archive:
+            cluster.down(directory)
+            archive.add(directory.resolve(), directory.name)
+        self._announce(f"Saved a copy of the nodes' files in {os.path.relpath(file)}.", file)
+
+    def kind(self, name: str, scope: Release) -> None:
+        states = volumes.node_states(name)
+        objects = []
+        if scope.namespace:
+            objects = selection.read_objects(scope, self.timeout_s)
+        elif set(states.values()) == {"running"}:
+            with suppress(RaftLabError):  # then no volume is known to be disposable
+                objects = selection.read_objects(scope, self.timeout_s)
+
+        settled = selection.disposable_volumes(objects)
+        for statefulset in selection.needed_releases(objects):
+            with suppress(RaftLabError):
+                file = self._backup_file(statefulset)
+                self._announce(online.back_up(self._pods(scope, statefulset), file), file)
+                settled |= selection.volumes_of(statefulset, objects)
+
+        if not scope.namespace:  # the cluster also takes the volumes that have no claim with it
+            settled |= self._copy(states, lambda volume: volume not in settled)
+        elif claimed := selection.claims_by_volume(objects).keys() - settled:
+            settled |= self._copy(states, lambda volume: volume in claimed)
+        _check_the_rest(objects, settled)
+
+    def kubernetes(self, scope: Release) -> None:
+        objects = selection.read_objects(scope, self.timeout_s)
+        settled = selection.disposable_volumes(objects)
+        for statefulset in selection.needed_releases(objects):
+            nodes, file = self._pods(scope, statefulset), self._backup_file(statefulset)
+            its_volumes = selection.volumes_of(statefulset, objects)
+            try:
+                if not online.are_empty(nodes, len(its_volumes)):
+                    self._announce(online.back_up_any_node(nodes, file), file)
+            except RaftLabError as error:
+                raise RaftLabError(f"No backup of {_full_name(statefulset)} could be saved. {error}") from None
+            settled |= its_volumes
+        _check_the_rest(objects, settled)
+
+    def _pods(self, scope: Release, statefulset: Object) -> online.Nodes:
+        kubectl = Release(scope.context, statefulset["metadata"]["namespace"]).command
+        pods = [f"{name_of(statefulset)}-{number}" for number in range(statefulset["spec"]["replicas"])]
+        commands = [[*kubectl, "exec", pod, "--container=raft", "--", "raftctl"] for pod in pods]
+        return online.Nodes(commands, self.timeout_s)
+
+    def _backup_file(self, statefulset: Object) -> Path:
+        stem = f"{self.prefix}-{statefulset['metadata']['namespace']}.{name_of_release(statefulset)}"
+        file = Path(f"{stem}.backup")  # exists if a parent chart has included ours twice
+        return Path(f"{stem}.{name_of(statefulset)}.backup") if file.exists() else file
+
+    def _copy(self, states: dict[str, str], is_needed: Callable[[str], bool]) -> set[str]:
+        """Returns the volumes that it has copied."""
+        copies = volumes.copy_volumes(states, is_needed, self.prefix)
+        for copy in copies:
+            saved = f"Saved a copy of {', '.join(sorted(copy.claims.values()))} in {os.path.relpath(copy.file)}."
+            if copy.has_node_data:
+                self._announce(saved, copy.file)
+            else:
+                click.echo(f"{saved} `tar -xf` unpacks it.")
+        return {volume for copy in copies for volume in copy.claims}
+
+    def _announce(self, saved: str, file: Path) -> None:
+        setting = f"backup={shlex.quote(os.path.relpath(file))}"  # Ansible splits it again after the shell has
+        click.echo(f"{saved}\n  Restore it  {self.restore_command} -e {shlex.quote(setting)}")
+
+
+def _check_the_rest(objects: list[Object], settled: set[str]) -> None:
+    """Name the volumes whose files are out of reach. Raises RaftLabError if they may have a node's data."""
+    rest = [claim for volume, claim in selection.claims_by_volume(objects).items() if volume not in settled]
+    if of_nodes := [_full_name(claim) for claim in rest if selection.may_be_of_a_node(claim)]:
+        raise RaftLabError(
+            f"The lab cannot copy the volumes {', '.join(of_nodes)}, and no running release provides a backup of them. "
+            "Install their release again, or delete them with `kubectl delete pvc`."
+        )
+    if rest:
+        click.echo(f"Not saved, because the lab cannot copy these volumes: {', '.join(map(_full_name, rest))}.")
+
+
+def _full_name(found: Object) -> str:
+    return f"{found['metadata']['namespace']}/{name_of(found)}"
+
+
+@click.command()
+@click.argument("prefix", type=click.Path(path_type=Path))
+@click.option("--dir", "directory", default="", help="Directory of local nodes.")
+@click.option("--kind", default="", help="Name of the kind cluster behind the context.")
+@release_options
+@release_name_option
+@click.option("--restore-command", required=True, help="Command to suggest, without the file.")
+@click.option("--timeout-s", type=float, required=True, help="Timeout of each request.")
+def last_backup(directory: str, kind: str, context: str, namespace: str, release: str, **options: Any) -> None:
+    """Save data in files whose paths start with PREFIX. An empty namespace or release means all."""
+    saver, scope = Saver(**options), Release(context, namespace, release)
+    try:
+        saver.prefix.parent.mkdir(parents=True, exist_ok=True)
+        if directory:
+            saver.local(Path(directory))
+        elif kind:
+            saver.kind(kind, scope)
+        else:
+            saver.kubernetes(scope)
+    except (OSError, tarfile.TarError) as error:
+        raise RaftLabError(f"Cannot save the data in {saver.prefix.parent}: {error}.") from None
+
+
+if __name__ == "__main__":
+    command_line.run(last_backup, "backup")

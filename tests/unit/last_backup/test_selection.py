@@ -1,0 +1,162 @@
+"""What is saved, for each state in which a person can leave the lab."""
+
+import json
+import tarfile
+
+import pytest
+
+from raft_zmq.errors import RaftLabError
+from raftlab.last_backup import online
+from raftlab.last_backup.__main__ import Saver
+from raftlab.remote.kubernetes.release import Release
+
+TOOL = """#!/bin/sh
+cd "${0%/*}"
+echo "${0##*/} $1" >>calls
+case "${0##*/} $1" in
+  "docker ps") echo "node $(cat state)" ;;
+  "docker cp") [ -d volumes ] || { echo "Error: No such container:path: $2" >&2; exit 1; }
+    tar -cf - volumes
+    [ ! -e broken ] || { echo "input/output error" >&2; exit 1; } ;;
+  kubectl*) cat objects ;;
+esac
+"""
+SERVER = {"app.kubernetes.io/instance": "raft", "app.kubernetes.io/component": "server"}
+BACKUP, COPY = "now-demo.raft.backup", "now-demo.raft.volumes.tar.gz"
+
+
+def statefulset(namespace="demo", *, ours=True, disposable=False):
+    metadata = {"name": "raft", "namespace": namespace}
+    metadata["labels"] = SERVER | ({"raft-zmq/disposable": "true"} if disposable else {})
+    metadata["annotations"] = {"raft-zmq/replicas": "1"} if ours else {}
+    return {"metadata": metadata, "spec": {"replicas": 1, "template": {"spec": {"containers": [{"name": "raft"}]}}}}
+
+
+def claim(name="data-raft-0", *, bound=True):
+    spec = {"volumeName": f"pvc-{name}"} if bound else {}
+    return {"metadata": {"name": name, "namespace": "demo", "labels": SERVER}, "spec": spec}
+
+
+class Lab:
+    """A kind cluster behind stand-ins for Docker and kubectl."""
+
+    def __init__(self, folder):
+        self.folder = folder
+        self.has_leader = True
+        self.saver = Saver(folder / "now", "restore", timeout_s=60)
+        (folder / "state").write_text("running")
+        for name in ("docker", "kubectl"):
+            (folder / name).write_text(TOOL)
+            (folder / name).chmod(0o755)
+
+    def install(self, *objects):
+        (self.folder / "objects").write_text(json.dumps({"items": objects}))
+        for found in objects:
+            if volume := found["spec"].get("volumeName"):
+                data = self.folder / "volumes" / f"{volume}_demo_{found['metadata']['name']}" / "data"
+                data.mkdir(parents=True)
+                (data / "identity.json").write_text(volume)
+
+    def save(self, namespace=""):
+        self.saver.kind("lab", Release("kind-lab", namespace))
+        return self.files()
+
+    def files(self):
+        return sorted(file.name for file in self.folder.glob("now-*"))
+
+    def calls(self):
+        return (self.folder / "calls").read_text().splitlines()
+
+    def statuses(self):
+        return [{"role": "leader" if self.has_leader else "follower", "last_log_index": 1}]
+
+
+@pytest.fixture
+def lab(tmp_path, monkeypatch):
+    lab = Lab(tmp_path)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    monkeypatch.setattr(online.Nodes, "statuses", lab.statuses)
+    monkeypatch.setattr(online.Nodes, "download", lambda _, file: file.touch())
+    return lab
+
+
+@pytest.mark.parametrize("namespace", ["", "demo"])
+@pytest.mark.parametrize(
+    ("objects", "files"),
+    [
+        pytest.param([statefulset(disposable=True), claim()], [], id="a plain run's release"),
+        pytest.param([statefulset(), claim()], [BACKUP], id="installed by hand"),
+        pytest.param([statefulset(), claim(bound=False)], [], id="failed install"),
+        pytest.param([claim()], [COPY], id="uninstalled"),
+        pytest.param([statefulset(ours=False)], [], id="another chart"),
+        pytest.param([statefulset(ours=False), claim()], [COPY], id="another chart with a volume"),
+        pytest.param([statefulset("raft", disposable=True), claim()], [COPY], id="same name in another namespace"),
+        pytest.param(
+            [statefulset(disposable=True), claim("data-raft-2-0"), claim("raft-backups")],
+            ["now-demo.raft-2.volumes.tar.gz", "now-demo.raft-backups.volumes.tar.gz"],
+            id="similar names",
+        ),
+    ],
+)
+def test_everything_is_saved_that_is_not_known_to_be_disposable(lab, objects, files, namespace):
+    lab.install(*objects)
+
+    assert lab.save(namespace) == files
+
+
+def test_cluster_without_a_leader_is_copied_while_it_is_paused(lab, capsys):
+    lab.install(statefulset(), claim(), claim("data-raft-1"))
+    lab.has_leader = False
+
+    assert lab.save() == [COPY]
+    assert lab.calls()[-3:] == ["docker pause", "docker cp", "docker unpause"]
+    assert "restore -e backup=" in capsys.readouterr().out
+    assert (lab.folder / COPY).stat().st_mode & 0o077 == 0
+    with tarfile.open(lab.folder / COPY) as archive:
+        contents = {archive.extractfile(member).read() for member in archive if member.isfile()}
+    assert contents == {b"pvc-data-raft-0", b"pvc-data-raft-1"}
+
+
+@pytest.mark.parametrize("state", ["exited", "paused"])
+def test_idle_cluster_is_copied_as_it_is(lab, state):
+    lab.install(statefulset(), claim())
+    (lab.folder / "state").write_text(state)
+
+    assert lab.save() == [COPY]
+    assert lab.calls() == ["docker ps", "docker cp"]
+
+
+def test_nothing_is_disposable_without_the_api_server(lab):
+    lab.install(statefulset(disposable=True), claim())
+    (lab.folder / "objects").unlink()
+
+    assert lab.save() == [COPY]
+
+
+def test_volume_without_a_claim_is_deleted_only_with_the_cluster(lab):
+    lab.install(claim())
+    lab.install()
+
+    assert lab.save("demo") == []
+    assert lab.save() == [COPY]
+
+
+def test_failed_copy_leaves_no_file_and_a_running_cluster(lab):
+    lab.install(claim())
+    (lab.folder / "broken").touch()
+
+    with pytest.raises(RaftLabError, match="input/output error"):
+        lab.save()
+    assert lab.files() == []
+    assert lab.calls()[-1] == "docker unpause"
+
+
+def test_on_another_cluster_a_nodes_volume_needs_a_backup(lab, capsys):
+    lab.install(statefulset(), claim(), claim("cache"))
+    lab.saver.kubernetes(Release("shared", "demo"))
+    assert lab.files() == [BACKUP]
+    assert "cannot copy these volumes: demo/cache." in capsys.readouterr().out
+
+    lab.install(claim("data-old-0"))
+    with pytest.raises(RaftLabError, match="cannot copy the volumes demo/data-old-0"):
+        lab.saver.kubernetes(Release("shared", "demo"))
