@@ -187,11 +187,19 @@ class NodeStarted(NodeEvent, frozen=True, kw_only=True):
     implementation: str = ""  # built-in, or the file name of a custom Raft
 
 
+class ClusterRecovered(NodeEvent, frozen=True, kw_only=True):
+    """The node starts as the only voter of a cluster that was recovered from its data, or restored from a backup."""
+
+    words = "started a new cluster from recovered data, at entry {index}"
+    index: int  # the first entry of the new cluster
+
+
 class NodeStopped(NodeEvent, frozen=True, kw_only=True):
     """The node stopped. A killed node does not write this line."""
 
     words = "stopped: {reason}"
     reason: str  # the signal or the error
+    last_log_index: int = -1  # index of the last entry on its disk; -1 in older versions
 
 
 class Checkpoint(NodeEvent, frozen=True, kw_only=True):

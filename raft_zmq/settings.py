@@ -59,6 +59,9 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         Literal["debug", "info", "warning", "error"],
         Meta(description="minimum log level; debug adds a sample of writes, with their keys and values"),
     ] = "info"
+    journal_bytes: Annotated[
+        int, Meta(ge=0, description="maximum size in bytes of the recent log lines kept in data_dir; 0 keeps none")
+    ] = 4 << 20
 
     auth: Annotated[
         Literal["curve", "none"],

@@ -45,6 +45,7 @@ class NodeSettings(TypedDict, total=False):
     peer_port: int
     http_port: int
     log_level: str
+    journal_bytes: int
     auth: str
     keys_dir: str | os.PathLike[str]
     election_timeout_s_min: float

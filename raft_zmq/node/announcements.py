@@ -1,4 +1,4 @@
-"""What a node logs about its start, and about not being a member."""
+"""What a node logs about its start and stop, and about not being a member."""
 
 import math
 from pathlib import PurePath
@@ -39,6 +39,8 @@ class Announcements:
             implementation=PurePath(parts.settings.implementation).name or "built-in",
         )
         parts.log.emit(started, core.term)
+        if self._was_just_recovered():
+            parts.log.emit(events.ClusterRecovered(index=log.snapshot_index))
 
         self._started_with_data = bool(core.membership.node_ids())
         if self._started_with_data:
@@ -50,6 +52,16 @@ class Announcements:
             parts.log.message("warning", hint)
         if parts.storage.successor:
             parts.log.message("error", f"This node has {OUTDATED_DATA}.")
+
+    def _was_just_recovered(self) -> bool:
+        """A recovery leaves a sole voter with nothing but a snapshot. Once it has run, it has voted for itself."""
+        core, log = self._parts.raft.status(), self._parts.raft.log
+        is_sole_voter = [voter.node_id for voter in core.membership.voters] == [self._parts.settings.node_id]
+        return is_sole_voter and not core.voted_for and 0 < log.snapshot_index == log.last_index
+
+    def report_stop(self, reason: str) -> None:
+        last_index, _ = self._parts.storage.wal.last
+        self._parts.log.emit(events.NodeStopped(reason=reason, last_log_index=last_index))
 
     def check(self, now_s: float) -> None:
         if now_s >= self._join_hint_at_s:

@@ -8,7 +8,7 @@ running, because it may hold the only copy.
 """
 
 from collections import deque
-from collections.abc import Container
+from collections.abc import Callable, Container
 from typing import Final
 
 from raft_zmq import events
@@ -34,6 +34,7 @@ class DiskWatch:
     def __init__(self, wal: Wal, raft: RaftCore, log: EventLog, faults: Faults, slow_s: float) -> None:
         self.state = "usable"
         self.awaits_space = False  # for the next record, without which the loop cannot continue
+        self.free_space: Callable[[], None] = lambda: None  # deletes the files that Raft does not need
         self._wal = wal
         self._raft = raft
         self._log = log
@@ -71,6 +72,8 @@ class DiskWatch:
         if now_s >= self._retry_at_s:
             self._retry_at_s = now_s + RETRY_S
             self._deleted = self._wal.is_deleted()
+            if self._wal.disk_full:
+                self.free_space()
             if self.full and not self._deleted:
                 self._wal.retry_allocation()
 
@@ -97,6 +100,7 @@ class DiskWatch:
 
     def snapshot_found_no_space(self, now_s: float, *, received: bool = False) -> None:
         """Stop receiving and writing snapshots for a while. The sender of a `received` one learns why."""
+        self.free_space()
         self._snapshot_at_s = now_s + SNAPSHOT_RETRY_S
         if received:
             self._receive_at_s = self._snapshot_at_s

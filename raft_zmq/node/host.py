@@ -4,6 +4,7 @@ import os
 import random
 import socket
 from collections.abc import Callable
+from pathlib import Path
 
 from raft_zmq.host import Host
 from raft_zmq.monotonic import monotonic_s
@@ -12,6 +13,7 @@ from raft_zmq.node.memory_gauge import MemoryGauge
 from raft_zmq.observability.http import HttpServer, MemberReport
 from raft_zmq.observability.log import EventLog
 from raft_zmq.settings import Settings
+from raft_zmq.storage.journal import Journal, JournalFile
 from raft_zmq.transport import sockets
 from raft_zmq.wire.client_messages import InjectFault, NodeStatus
 
@@ -42,6 +44,10 @@ class NodeHost(Host):
 
     def event_log(self, settings: Settings) -> EventLog:
         return EventLog(settings.node_id, settings.log_level)
+
+    def journal(self, settings: Settings) -> Journal | None:
+        file = JournalFile(Path(settings.data_dir), settings.journal_bytes, reserved_bytes=2 * settings.segment_bytes)
+        return Journal(file)
 
     def serve_pages(
         self,

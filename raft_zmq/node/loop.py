@@ -15,7 +15,6 @@ busy for a single client.
 
 import math
 
-from raft_zmq import events
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import RaftFactory, Role
 from raft_zmq.core.raft import Raft
@@ -98,9 +97,9 @@ class Node:
                 self._transfer_leadership()
             except StorageError as error:
                 if not (self._stopping and isinstance(error, DiskFullError)):
-                    parts.log.emit(events.NodeStopped(reason=str(error)))
+                    self._announcements.report_stop(str(error))
                     raise
-            parts.log.emit(events.NodeStopped(reason=self._stopping))
+            self._announcements.report_stop(self._stopping)
 
     def stop(self, reason: str) -> None:
         """Make `run` return soon. Safe to call from any thread or signal handler."""

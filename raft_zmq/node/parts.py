@@ -34,6 +34,7 @@ from raft_zmq.node.saved_addresses import SavedAddressBook
 from raft_zmq.node.trimming_load import TrimmingLoad
 from raft_zmq.node.worker import Worker
 from raft_zmq.node.write_trace import WriteTrace
+from raft_zmq.observability.log import FLUSH_S
 from raft_zmq.requests.requests import Requests
 from raft_zmq.requests.responses import Admission, Responses
 from raft_zmq.settings import Settings
@@ -54,6 +55,7 @@ class Parts:
         self.started_s = self.now_s()
 
         self.log = host.event_log(settings)
+        self._journal = host.journal(settings)
         self.trace = WriteTrace(self.log) if settings.log_level == "debug" else None
         self.closers = contextlib.ExitStack()
         self.closers.callback(self.log.flush)
@@ -63,6 +65,7 @@ class Parts:
         self._open_storage(machine, disk)
         self._start_core(make_raft, disk)
         self._watch_data(disk)
+        self._open_journal()
         self._accept_requests()
         self._manage_snapshots()
         self._serve_backups()
@@ -112,6 +115,13 @@ class Parts:
         self.lag_watch = LagWatch(self.storage, self.kept_log, self.log)
         self.backlog = Backlog(self.replica, host.now_s, self.raft)
         self.digests = DigestLog(self.replica, self.log)
+
+    def _open_journal(self) -> None:
+        if self._journal:
+            self._journal.open()
+            self.closers.callback(self._journal.close, FLUSH_S)
+            self.log.copy_line = self._journal.write
+            self.disk.free_space = self._journal.start_over
 
     def _accept_requests(self) -> None:
         settings, host = self.settings, self.host

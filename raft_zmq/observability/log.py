@@ -3,6 +3,7 @@
 import io
 import threading
 from collections import deque
+from collections.abc import Callable
 from datetime import UTC, datetime
 from typing import IO, Any, Final
 
@@ -23,6 +24,7 @@ class EventLog:
     """Writes each event as one line, from any thread. If the stream is not read, it drops lines instead of blocking."""
 
     def __init__(self, node_id: str, level: Level = "info", stream: IO[bytes] | io.RawIOBase | None = None) -> None:
+        self.copy_line: Callable[[bytes], None] = lambda _line: None  # must not block
         self._node_id = node_id
         self._least = LEVELS.index(level)
         stream = stream or io.FileIO(1, "w", closefd=False)  # no buffer, so that a killed process loses no line
@@ -69,7 +71,10 @@ class EventLog:
             # The page already shows the log position, and must not show keys or values: it has no authentication.
             if not isinstance(event, Applied | WriteEvent):
                 self._recent.append(line)
-            self._writer.write(_encode(line) + b"\n")
+
+            encoded = _encode(line) + b"\n"
+            self._writer.write(encoded)
+            self.copy_line(encoded)
 
     def _gap_line(self, lines: int) -> bytes:
         """Written at every log level: a reader must know that the log is incomplete."""

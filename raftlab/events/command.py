@@ -89,8 +89,9 @@ def _follow(folder: Path | None, pods: Release, selection: Selection) -> None:
     commands = sources.file_commands(folder) if folder else sources.pod_commands(pods)
     check_nodes(selection.nodes, list(commands))
 
+    earlier = {} if folder else {pod: sources.pod_lines(pods, pod) for pod in commands}
     shown = [node for node in commands if node in (selection.nodes or commands)]
-    columns.show(shown, selection.of(chain.from_iterable(sources.follow(commands))))
+    columns.show(shown, selection.of(chain.from_iterable(sources.follow(commands, earlier))))
 
 
 def _read_events(folder: Path) -> list[Event]:

@@ -6,6 +6,7 @@ import subprocess
 import threading
 import time
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
+from itertools import chain, dropwhile
 from pathlib import Path
 from typing import Any
 
@@ -16,7 +17,8 @@ from raftlab.checker.formats.saved_logs import oldest_first, split_into_runs
 from raftlab.checker.formats.timestamps import in_utc
 from raftlab.checker.reading.gather import OUTPUT, node_files, read_faults, read_output
 from raftlab.checker.words import in_order
-from raftlab.remote.kubernetes.pod_logs import read_runs, stream_command
+from raftlab.evidence.node_logs import read_node, text_of
+from raftlab.remote.kubernetes.pod_logs import stream_command
 from raftlab.remote.kubernetes.pods import find_nodes, node_pods
 from raftlab.remote.kubernetes.release import Release
 
@@ -66,13 +68,19 @@ class LogReader:
         yield {**event, "ts": self.latest, "node": self.node}
 
 
-def follow(commands: Mapping[str, Sequence[str]]) -> Generator[list[Event]]:
-    """Yield batches of new events until the generator is closed. `commands` print each node's log."""
+def follow(
+    commands: Mapping[str, Sequence[str]], earlier: Mapping[str, list[str]] | None = None
+) -> Generator[list[Event]]:
+    """Yield batches of new events until the generator is closed.
+
+    `commands` print each node's log, and may begin by repeating some of its `earlier` lines.
+    """
     arrived: queue.SimpleQueue[Event] = queue.SimpleQueue()
     with contextlib.ExitStack() as stack:
         for node, command in commands.items():
             process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
-            thread = threading.Thread(target=_read, args=(node, process.stdout, arrived), daemon=True)
+            lines = _continued((earlier or {}).get(node, []), process.stdout or ())
+            thread = threading.Thread(target=_read, args=(node, lines, arrived), daemon=True)
             thread.start()
             stack.callback(thread.join)
             stack.callback(process.terminate)
@@ -82,10 +90,16 @@ def follow(commands: Mapping[str, Sequence[str]]) -> Generator[list[Event]]:
             yield sorted((arrived.get() for _ in range(arrived.qsize())), key=time_of)
 
 
-def _read(node: str, lines: Iterable[bytes], arrived: queue.SimpleQueue[Event]) -> None:
+def _continued(earlier: list[str], output: Iterable[bytes]) -> Iterator[str]:
+    known = {"", *earlier}
+    printed = (line.decode(errors="replace").rstrip() for line in output)
+    return chain(earlier, dropwhile(lambda line: line in known, printed))
+
+
+def _read(node: str, lines: Iterable[str], arrived: queue.SimpleQueue[Event]) -> None:
     reader = LogReader(node)
     for line in lines:
-        for event in reader.read(line.decode(errors="replace").rstrip()):
+        for event in reader.read(line):
             arrived.put(event)
 
 
@@ -99,14 +113,20 @@ def pod_commands(release: Release) -> dict[str, Sequence[str]]:
     return {name: stream_command(release, name, ["raft"], only_new=False) for name in _pod_names(release)}
 
 
+def pod_lines(release: Release, pod: str) -> list[str]:
+    """What this node has logged so far, including in earlier pods."""
+    stretches, _ = read_node(release, pod)
+    return list(chain(*stretches))
+
+
 def save_pod_logs(release: Release, folder: Path) -> list[str]:
     """Write a file for each pod that runs a node. Returns a sentence for each current log that cannot be read."""
     problems = []
     for name in _pod_names(release):
-        runs = read_runs(release, name, "raft")
-        (folder / f"{name}.log").write_text("\n".join(run.text for run in runs), encoding="utf-8")
-        if runs[-1].error:
-            problems.append(f"Cannot read the log of {name}: {runs[-1].error}")
+        stretches, error = read_node(release, name)
+        (folder / f"{name}.log").write_text(text_of(*stretches), encoding="utf-8")
+        if error:
+            problems.append(f"Cannot read the log of {name}: {error}")
     return problems
 
 

@@ -28,7 +28,7 @@ PATH = click.Path(path_type=Path)
 @click.argument("folder", metavar="DIR", type=PATH)
 @release_options
 @click.option("--release", "name", required=True, help="Name of the Helm release.")
-@click.option("--removed", type=PATH, required=True, help="Directory with the logs of pods that the lab deleted.")
+@click.option("--removed", type=PATH, required=True, help="Directory with the lines that the lab has read.")
 @click.option("--run-client", type=bool, default=False, help="Whether to run a client first, and record its period.")
 @progress_option
 def evidence(

@@ -10,19 +10,14 @@ from pathlib import Path
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.formats.evidence_file import Diagnosis, LogFile, Manifest, Period, write_manifest
-from raftlab.checker.reading.gather import FAULTS_FOLDER
+from raftlab.checker.reading.gather import CLUSTER_FOLDER, FAULTS_FOLDER
 from raftlab.checker.words import utc
 from raftlab.evidence.allowed import allowed_finding
 from raftlab.evidence.cluster_state import state_files
-from raftlab.evidence.container_log import save_log
-from raftlab.evidence.containers import (
-    CLUSTER_FOLDER,
-    NODE_CONTAINER,
-    Container,
-    is_client_hook,
-    list_containers,
-    runs_node,
-)
+from raftlab.evidence.container_log import Output, read_outputs, save_log, without_earlier_cluster
+from raftlab.evidence.containers import NODE_CONTAINER, Container, is_client_hook, list_containers, runs_node
+from raftlab.evidence.node_logs import installed_at
+from raftlab.evidence.stretches import last_recovery
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.objects import Object
 from raftlab.remote.kubernetes.pods import list_nodes, node_pods, own_objects
@@ -44,7 +39,7 @@ def collect(
 ) -> Manifest:
     """Fill `folder`. Raises RaftLabError if the release has no objects.
 
-    `removed` has the logs of pods that the lab deleted. `cause` has ended a wait for the release, or
+    `removed` has the lines that the lab has read earlier. `cause` has ended a wait for the release, or
     explains the problems in `period`.
     """
     release = release.named(name)
@@ -66,8 +61,10 @@ def collect(
     for path in sorted(saved.keys() - {container.path for container in containers}):
         containers.append(Container(saved[path].stem, NODE_CONTAINER, "node", path, "deleted"))
 
-    def save(container: Container) -> LogFile:
-        return save_log(release, container, saved.get(container.path), folder, now)
+    installed = max(map(installed_at, sets), default="")
+
+    def read(container: Container) -> list[Output]:
+        return read_outputs(release, container, saved.get(container.path), installed)
 
     (folder / CLUSTER_FOLDER).mkdir(parents=True, exist_ok=True)
     for source in kept:
@@ -77,7 +74,7 @@ def collect(
     state = state_files(release, selector, [*pods, *sets])
     with ThreadPoolExecutor(PARALLEL_COMMANDS) as pool:
         diagnosis = pool.submit(_diagnose, release, [] if period else sets, cause, folder)
-        files = pool.map(save, containers)
+        outputs = pool.map(read, containers)
         for file_name, text in zip(state, pool.map(operator.call, state.values()), strict=True):
             (folder / CLUSTER_FOLDER / file_name).write_text(text, encoding="utf-8")
 
@@ -86,12 +83,25 @@ def collect(
         namespace=release.namespace,
         release=name,
         collected=now,
-        files=tuple(files),
+        files=_save_logs(dict(zip(containers, outputs, strict=True)), folder, now),
         period=period,
         diagnosis=diagnosis.result(),
     )
     write_manifest(folder, manifest)
     return manifest
+
+
+def _save_logs(logs: dict[Container, list[Output]], folder: Path, now: str) -> tuple[LogFile, ...]:
+    """Lines from before a recovery are not checked, but they may explain why it was needed."""
+    recovered = last_recovery(output.lines for outputs in logs.values() for output in outputs)
+    files = []
+    for container, outputs in logs.items():
+        current = without_earlier_cluster(outputs, recovered)
+        files.append(save_log(container, current, folder, now))
+        if current != outputs:
+            whole = container._replace(role="other", path=f"{CLUSTER_FOLDER}/{container.pod}.whole.log")
+            files.append(save_log(whole, outputs, folder, now))
+    return tuple(files)
 
 
 def _diagnose(release: Release, sets: list[Object], cause: DeploymentError | None, folder: Path) -> Diagnosis | None:

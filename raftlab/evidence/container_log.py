@@ -1,32 +1,52 @@
 """Save all available runs of one container in one file, with each line once."""
 
-from itertools import takewhile
 from pathlib import Path
 from typing import NamedTuple
 
 from raftlab.checker.formats.evidence_file import ContainerRun, LogFile
-from raftlab.checker.formats.lines import event_time, once, read_lines
+from raftlab.checker.formats.lines import event_time
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
 from raftlab.evidence.containers import Container
+from raftlab.evidence.node_logs import read_journal, read_saved
+from raftlab.evidence.stretches import (
+    Stretch,
+    after,
+    begins_with_start,
+    continuing_events,
+    events_in,
+    first_event,
+    merge,
+    since,
+    split_at,
+)
 from raftlab.remote.kubernetes.pod_logs import read_runs
 from raftlab.remote.kubernetes.release import Release
 
 
 class Output(NamedTuple):
-    """The lines of one container run."""
+    """The lines of one container run, or a stretch of earlier lines."""
 
     restart: int | None
     lines: list[str]
     error: str = ""
+    continues: bool = False
 
 
-def save_log(release: Release, container: Container, saved: Path | None, folder: Path, now: str) -> LogFile:
-    """Write the container's file. `saved` holds the logs of earlier pods with the same name."""
-    outputs = _read_runs(release, container)
-    if saved:
-        outputs.insert(0, _read_saved(saved, outputs))
+def read_outputs(release: Release, container: Container, saved: Path | None, installed: str) -> list[Output]:
+    """`saved` holds the lines that the lab has read earlier."""
+    known = read_saved(saved) if saved else []
+    if container.role == "node" and container.state == "running":
+        known = merge(known, read_journal(release, container.pod, installed))
+    return _with_earlier_lines(_read_runs(release, container), known)
 
+
+def without_earlier_cluster(outputs: list[Output], recovered: str) -> list[Output]:
+    remaining = zip(outputs, since(recovered, [output.lines for output in outputs]), strict=True)
+    return [output._replace(lines=lines) for output, lines in remaining if lines or not output.lines]
+
+
+def save_log(container: Container, outputs: list[Output], folder: Path, now: str) -> LogFile:
     lines: list[str] = []
     runs = []
     for output in outputs:
@@ -59,11 +79,23 @@ def _read_runs(release: Release, container: Container) -> list[Output]:
     ]
 
 
-def _read_saved(path: Path, live: list[Output]) -> Output:
-    """A log may have been saved twice, or saved although its pod was not deleted in the end."""
-    lines = (text for _, text in once(read_lines(path)))
-    live_times = {event_time(line) for output in live for line in output.lines} - {""}
-    return Output(None, list(takewhile(lambda line: event_time(line) not in live_times, lines)))
+def _with_earlier_lines(live: list[Output], known: list[Stretch]) -> list[Output]:
+    """Add the known lines that Kubernetes no longer has. Its own lines stay as they are."""
+    continuing = continuing_events(known)
+    outputs = []
+    for position, output in enumerate(live):
+        upcoming = list(events_in(line for later in live[position:] for line in later.lines))
+        earlier, known = split_at(set(upcoming), known)
+        known = after(set(events_in(output.lines)), known)
+
+        parts = [Output(None, stretch, continues=first_event(stretch) in continuing) for stretch in earlier]
+        is_rotated = first_event(output.lines) in continuing and not begins_with_start(output.lines)
+        if parts and is_rotated:
+            parts[-1] = parts[-1]._replace(lines=parts[-1].lines + output.lines, error=output.error)
+        else:
+            parts.append(output._replace(continues=first_event(upcoming) in continuing))
+        outputs += parts
+    return outputs or [Output(None, stretch) for stretch in known]
 
 
 def _describe(output: Output, first_line: int, running_at: str) -> ContainerRun:
@@ -74,6 +106,7 @@ def _describe(output: Output, first_line: int, running_at: str) -> ContainerRun:
         begin=_first_time(output.lines),
         end=max(running_at, _first_time(output.lines[::-1])),
         error=output.error,
+        continues=output.continues,
     )
 
 

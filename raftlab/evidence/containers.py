@@ -4,11 +4,10 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from raftlab.checker.formats.evidence_file import Role
-from raftlab.checker.reading.gather import CLIENT_LOG, HISTORY
+from raftlab.checker.reading.gather import CLIENT_LOG, CLUSTER_FOLDER, HISTORY
 from raftlab.remote.kubernetes.objects import Object
 
 NODE_CONTAINER = "raft"
-CLUSTER_FOLDER = "cluster"  # for files that the checker does not read
 
 
 class Container(NamedTuple):

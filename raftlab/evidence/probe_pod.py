@@ -67,7 +67,7 @@ def run_probe(release: Release, name: str, show: Callable[[str], None] = click.e
 
 
 def _wait_for_rollout(release: Release, nodes: Object, show: Callable[[str], None]) -> None:
-    """A pod that is replaced takes its log with it. If the rollout is stuck, the nodes that run may still serve."""
+    """A rollout would disturb the client. If the rollout is stuck, the nodes that run may still serve."""
     try:
         wait_for_nodes(release, nodes, ROLLOUT_S, show, verifies=False)
     except PodsError:

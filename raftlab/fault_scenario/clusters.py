@@ -26,7 +26,7 @@ class LabCluster(RaftNodes):
 
     @abstractmethod
     def logs_of(self, node_id: str) -> list[str]:
-        """Everything that the node has logged so far, split where a new pod is known to begin."""
+        """Everything that the node has logged so far, split where lines may be missing."""
 
     def add_node(self, node_id: str) -> str:
         return f"cannot add {node_id}: lab_nodes sets the size of the lab"
@@ -77,6 +77,11 @@ class LabRelease(LabCluster, ReleaseNodes):
     @property
     def evidence_folder(self) -> Path:
         return self._removed / FAULTS_FOLDER
+
+    def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
+        super().prepare(experiment, seed, folder)
+        self._logs.read(self.node_ids())
+        self.running.callback(self._logs.read, self.node_ids())  # a node that has crashed will soon restart again
 
     def logs_of(self, node_id: str) -> list[str]:
         return self._logs.recent(node_id)

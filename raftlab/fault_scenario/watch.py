@@ -1,6 +1,5 @@
 """Read the logs while the scenario runs, so that it stops at the first violation instead of waiting for a timeout."""
 
-from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
 from itertools import accumulate
 
@@ -35,7 +34,6 @@ class Watch:
         self.positions: Positions = {}
         self._begin: Positions = {}
         self._known: set[tuple[str | int, ...]] = set()
-        self._pod_starts: set[str] = set()  # remembered, because the logs of deleted pods are joined
 
     def begin(self) -> None:
         """Set aside what the nodes have logged before the scenario. A violation in it is kept, but stops nothing."""
@@ -62,14 +60,10 @@ class Watch:
     def _read(self) -> tuple[list[NodeLog], dict[str, str]]:
         nodes = self._cluster.node_ids()
         with ThreadPoolExecutor(len(nodes)) as pool:
-            of_pods = dict(zip(nodes, pool.map(self._cluster.logs_of, nodes), strict=True))
+            stretches = dict(zip(nodes, pool.map(self._cluster.logs_of, nodes), strict=True))
 
-        for node, pods in of_pods.items():
-            ends = accumulate(text.count("\n") for text in pods[:-1])
-            self._pod_starts.update(_place(node, end + 1) for end in ends)
-
-        texts = {node: "".join(pods) for node, pods in of_pods.items()}
-        logs = [_parse(node, text, self._pod_starts) for node, text in texts.items()]
+        texts = {node: "".join(stretches[node]) for node in nodes}
+        logs = [_parse(node, *stretches[node]) for node in nodes]
         self.positions = {log.node: len(log.events) for log in logs}
         return logs, texts
 
@@ -82,7 +76,7 @@ class Watch:
             raise BrokenError(crash.what)
 
     def _new_violations(self, logs: list[NodeLog]) -> list[SeenViolation]:
-        """Copy their lines too, because Kubernetes deletes the log of a container that restarts twice."""
+        """Copy their lines too, so that the verdict does not depend on which lines are collected."""
         run = Run(logs=logs, fault_scenario=self._scenario)
         new = []
         for rule, check in CHECKS_OF_LOGS.items():
@@ -96,9 +90,10 @@ class Watch:
         return new
 
 
-def _parse(node: str, text: str, pod_starts: Collection[str] = ()) -> NodeLog:
-    lines = ((_place(node, number), line) for number, line in enumerate(text.split("\n"), 1))
-    return read_node_log(node, lines, pod_starts)
+def _parse(node: str, *stretches: str) -> NodeLog:
+    ends = accumulate(text.count("\n") for text in stretches[:-1])
+    lines = ((_place(node, number), line) for number, line in enumerate("".join(stretches).split("\n"), 1))
+    return read_node_log(node, lines, {_place(node, end + 1) for end in ends})
 
 
 def _place(node: str, line_number: int) -> str:

@@ -105,6 +105,9 @@ class SimulatedHost(NodeHost):
     def event_log(self, settings: Settings) -> EventLog:
         return _EventList(settings, self.on_event)
 
+    def journal(self, settings: Settings) -> None:
+        """A simulated node writes no log lines."""
+
     def serve_pages(self, *_: Any, **__: Any) -> Callable[[], None]:
         """A simulated node has no HTTP port."""
         return lambda: None

@@ -16,7 +16,7 @@ def test_read_only_directory_is_rejected_at_the_start(tmp_path, small_disk, star
     disk = small_disk(tmp_path / "cluster0" / "n1", 16 << 20)
     cluster = start_cluster(1, segment_bytes=1 << 20)
     local.down(cluster.directory)
-    before = {path.name: path.read_bytes() for path in disk.place.iterdir()}
+    before = {path.name: path.read_bytes() for path in disk.place.rglob("*") if path.is_file()}
     disk.make_read_only()
     result = run_node("--config", str(cluster.directory / "n1.yaml"))
     assert result.returncode == 2, result
@@ -24,7 +24,7 @@ def test_read_only_directory_is_rejected_at_the_start(tmp_path, small_disk, star
     (line,) = result.stderr.splitlines()
     assert "Cannot use the data directory" in line
     assert "Read-only file system" in line
-    assert {path.name: path.read_bytes() for path in disk.place.iterdir()} == before
+    assert {path.name: path.read_bytes() for path in disk.place.rglob("*") if path.is_file()} == before
     assert run_node("--check-data", str(disk.place)).returncode == 0
 
 

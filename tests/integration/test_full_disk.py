@@ -6,6 +6,7 @@ import pytest
 
 from raft_zmq.errors import OutcomeUnknownError, RejectedError
 from raft_zmq.local import cluster as local
+from raft_zmq.storage.journal import JOURNAL_FILE
 from raft_zmq.wire.commands import Put
 from tests.waiting import wait_until
 
@@ -26,6 +27,21 @@ def put_when_there_is_space(client, key: bytes) -> None:
         return False
 
     wait_until(succeeds, "space on the disks")
+
+
+def test_journal_has_every_line_until_the_disk_is_full(tmp_path, small_disk, start_cluster):
+    disk = small_disk(tmp_path / "cluster0" / "n1", DISK_BYTES)
+    journal = disk.place / JOURNAL_FILE
+    cluster = start_cluster(1, **SETTINGS)
+    local.down(cluster.directory)
+    assert journal.read_text() == (cluster.directory / "n1.log").read_text()
+
+    cluster.start("n1")
+    with cluster.client() as client:
+        client.put(b"key", b"before")
+        disk.fill()
+        client.put(b"key", b"full")
+        wait_until(lambda: not journal.exists(), "the journal to free its space")
 
 
 def test_record_waits_for_space(tmp_path, small_disk, start_cluster):

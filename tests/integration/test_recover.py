@@ -22,3 +22,4 @@ def test_one_node_continues_the_cluster(start_cluster, program):
     cluster.wait_for_voters("n1", "n2")
     with cluster.client() as client:
         assert client.get(b"key") == b"acknowledged"
+    assert [len(cluster.events(node, "cluster_recovered")) for node in ("n1", "n2")] == [1, 0]

@@ -1,6 +1,7 @@
 """A Helm release as kubectl shows it, with the logs of the correct run in verify_samples.py."""
 
 import json
+import re
 from pathlib import Path
 from subprocess import CompletedProcess
 
@@ -39,6 +40,8 @@ class FakeRelease:
         self.sample = Sample()
         self.pods = {}
         self.logs = {}
+        self.journals = {}
+        self.installed = INSTALLED
         for node, lines in self.sample.logs.items():
             self.add_pod(node, "server", raft=text_of(lines))
 
@@ -75,15 +78,18 @@ class FakeRelease:
                 nodes = {
                     "metadata": {
                         "name": "raft",
-                        "creationTimestamp": INSTALLED,
+                        "creationTimestamp": self.installed,
                         "annotations": {"raft-zmq/replicas": "3"},
                     },
                     "spec": {"template": self.pods["raft-0"]},
                 }
                 return CompletedProcess(command, 0, json.dumps({"items": [nodes]}), "")
+            case ["exec", pod, *_] if pod in self.journals:
+                return CompletedProcess(command, 0, self.journals[pod], "")
             case ["logs", pod, container, *options]:
                 text = self.logs.get((pod, container.removeprefix("--container="), *options))
                 if text is not None:
+                    text = text if "--timestamps" in command else re.sub(r"(?m)^2\S+Z ", "", text)
                     return CompletedProcess(command, 0, text, "")
         return CompletedProcess(command, 1, "", "Error from server: no route to host")
 

@@ -20,12 +20,13 @@ Role = Literal["node", "client", "history", "other"]
 class ContainerRun(msgspec.Struct, frozen=True, kw_only=True):
     """The part of a file that one run of a container wrote."""
 
-    restart: int | None  # the container's restart count; None for earlier pods, whose logs the lab saved
+    restart: int | None  # the container's restart count; None for lines that Kubernetes no longer has
     first_line: int
     lines: int
     begin: str = ""
     end: str = ""  # the time of collection if the container was still running
     error: str = ""  # why kubectl could not read the log
+    continues: bool = False  # whether it is known that no line is missing between the previous run and this one
 
 
 class LogFile(msgspec.Struct, frozen=True, kw_only=True):

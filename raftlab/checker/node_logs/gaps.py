@@ -6,7 +6,7 @@ A node that is down logs nothing, so silence alone is not a gap. Each gap needs 
 from collections.abc import Iterator
 from itertools import groupby, pairwise
 
-from raft_zmq.events import Event, NodeStarted, PeerConnected
+from raft_zmq.events import Event, NodeStarted, NodeStopped, PeerConnected
 from raftlab.checker.facts import NodeLog, Run
 from raftlab.checker.formats.evidence_file import ContainerRun, LogFile
 from raftlab.checker.formats.node_events import Line
@@ -104,12 +104,16 @@ def _lost_between(before: ContainerRun, after: ContainerRun, events: list[Line[E
     first = next(_events_in(after, events), None)
     if first and not first.process:
         return ROTATED
-    if before.restart is not None:
+    if after.continues or before.restart is not None:
         return ""
+
+    earlier = list(_events_in(before, events))
+    if not earlier or not isinstance(earlier[-1].event, NodeStopped):
+        return REPLACED
 
     # Kubernetes does not count pods, so another one may have served the clients in between.
     misses_clients = before.end < clients_end < after.begin
-    last_term = max((line.term for line in _events_in(before, events)), default=0)
+    last_term = max(line.term for line in earlier)
     misses_terms = first is not None and first.term > last_term
     return REPLACED if after.restart or misses_clients or misses_terms else ""
 

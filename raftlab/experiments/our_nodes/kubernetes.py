@@ -1,7 +1,6 @@
 """The `kubernetes` platform: a Helm release on kind or any other cluster, accessed through kubectl."""
 
 import contextlib
-import shutil
 from collections.abc import Callable
 from pathlib import Path
 from typing import Self
@@ -54,14 +53,10 @@ class Kubernetes(ReleaseNodes):
         return f"{node_id} did not become a voter {problem}" if problem else ""
 
     def save_logs(self) -> None:
-        """Copy the pod logs. They are complete, because a container keeps running when its node restarts.
-
-        The checks need every member's log, including members that earlier experiments removed.
-        """
-        for path in self._removed.glob("*.log"):
-            shutil.copy(path, self.folder)
-        for node_id in self.node_ids():
-            (self.folder / f"{node_id}.log").write_text(self._logs.whole(node_id), encoding="utf-8")
+        """The checks need every member's log, including members that earlier experiments removed."""
+        self._logs.read(self.node_ids())
+        for node_id, text in self._logs.texts().items():
+            (self.folder / f"{node_id}.log").write_text(text, encoding="utf-8")
         history = self._release.kubectl("exec", self.control_pod, "--", "cat", f"{POD_FOLDER}/{HISTORY}")
         (self.folder / HISTORY).write_text(history, encoding="utf-8")
 
@@ -69,15 +64,16 @@ class Kubernetes(ReleaseNodes):
         """Make the first `nodes` pods the members of the cluster."""
         members = self._members()
         for node_id in set(self.node_ids()[:nodes]) - members:  # removed by an experiment; it rejoins with a new disk
-            self._logs.keep(node_id)
+            self._logs.read([node_id])
             self._release.kubectl("delete", "--wait=false", f"pod/{node_id}", f"pvc/data-{node_id}")
+            self._logs.read_until_stopped([node_id])
 
         if surplus := self.node_ids()[nodes:]:
             if removed := [node_id for node_id in surplus if node_id in members]:
                 self.control.remove_members(removed, CHANGE_S)
-            for node_id in surplus:
-                self._logs.keep(node_id)
+            self._logs.read(surplus)
             self._scale(nodes)
+            self._logs.read_until_stopped(surplus)
             claims = (f"data-{node_id}" for node_id in surplus)
             self._release.kubectl("delete", "pvc", "--wait=false", "--ignore-not-found", *claims)
         elif nodes > self._replicas:

@@ -7,9 +7,9 @@ from typing import ClassVar
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
 from raftlab.checker.words import listed
+from raftlab.evidence.node_logs import NodeLogs
 from raftlab.experiments.plan.targets import Effect, Fault
 from raftlab.remote.kubernetes.objects import Object, name_of
-from raftlab.remote.kubernetes.pod_logs import NodeLogs
 from raftlab.remote.kubernetes.pod_states import POLL_S
 from raftlab.remote.kubernetes.pods import node_pods
 from raftlab.remote.kubernetes.release import TIMEOUT_S, Release
@@ -29,9 +29,9 @@ class PodDeletion:
         began_s = time.monotonic()
         try:
             uids = {pod["metadata"]["uid"] for pod in node_pods(self._release) if name_of(pod) in fault.nodes}
-            with self._logs.keeping(fault.nodes):
-                fault.at_s += time.monotonic() - began_s  # until now, the pods were undisturbed
-                self._delete(fault.nodes, uids)
+            self._logs.read(fault.nodes)
+            fault.at_s += time.monotonic() - began_s  # until now, the pods were undisturbed
+            self._delete(fault.nodes, uids)
         except RaftLabError as error:
             return str(error)
         return ""
@@ -47,6 +47,7 @@ class PodDeletion:
             return [pod for pod in node_pods(self._release) if pod["metadata"]["uid"] in uids]
 
         said = self._release.kubectl("delete", "pod", *names, "--wait=false")
+        self._logs.read_until_stopped(names)
         if untouched := [name_of(pod) for pod in remaining() if "deletionTimestamp" not in pod["metadata"]]:
             raise RaftLabError(f"kubectl did not delete {listed(untouched)}: {said.strip() or 'no output'}")
         if not wait(lambda: not remaining(), TIMEOUT_S, POLL_S):

@@ -12,12 +12,12 @@ from typing import Self
 import yaml
 
 from raft_zmq.errors import RaftLabError
+from raftlab.evidence.node_logs import NodeLogs, installed_at
 from raftlab.experiments.our_nodes.pod_deletion import PodDeletion
 from raftlab.experiments.our_nodes.raft_nodes import CONTROL, NodeFaults, RaftNodes
 from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.experiments.plan.targets import Fault
 from raftlab.experiments.run_folder import RUNS
-from raftlab.remote.kubernetes.pod_logs import NodeLogs
 from raftlab.remote.kubernetes.pods import find_nodes, name_of_release, start_beside
 from raftlab.remote.kubernetes.release import NAMESPACE, Release, explain
 
@@ -45,7 +45,7 @@ class ReleaseNodes(RaftNodes):
 
         self._removed: Path = RUNS / "removed-pods" / self._set["metadata"]["uid"]
         self._removed.mkdir(parents=True, exist_ok=True)
-        self._logs = NodeLogs(self._release, self._removed)
+        self._logs = NodeLogs(self._release, self._removed, installed_at(self._set))
         return self
 
     @cached_property
@@ -56,7 +56,6 @@ class ReleaseNodes(RaftNodes):
         """Start the client pod."""
         super().prepare(experiment, seed, folder)
         self.running.close()
-        self.running.callback(self._logs.close)
         self.running.callback(self._delete_pod, wait=self._awaits_cleanup)
         with ThreadPoolExecutor(1) as pool:
             config = pool.submit(lambda: self._config)

@@ -1,26 +1,18 @@
-"""Every call of `kubectl logs`: read a log, stream it, or keep it, because Kubernetes deletes a log with its pod."""
+"""Every call of `kubectl logs`: read a log, or stream it."""
 
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager, suppress
-from pathlib import Path
 from threading import Lock, Thread
 from typing import NamedTuple
 
 from raft_zmq.errors import RaftLabError
-from raft_zmq.waiting import wait
-from raftlab.remote.kubernetes.release import TIMEOUT_S, Release
+from raftlab.remote.kubernetes.release import Release
 
 # The kubelet sends these errors in place of the log, so kubectl exits with 0.
 KUBELET_ERRORS = ("unable to retrieve container logs", "failed to try resolving symlinks")
-LAST_LINES_S = 5.0  # time for kubectl to print the rest of a deleted pod's log
-SILENCE_S = 1.5  # `kubectl logs --follow` can stall, for example after a rotation
-EARLY_END_S = 0.3  # a kubelet that cannot follow a log gives up right after its last line
 RETRY_S = 1.0
 
 
@@ -57,135 +49,6 @@ def _distinct(previous: Log, current: Log) -> list[Log]:
     """From a container's exit until its restart, both logs are those of its last run."""
     shorter, longer = sorted((current, previous), key=lambda log: len(log.text))
     return [longer] if shorter.text and longer.text.startswith(shorter.text) else [previous, current]
-
-
-class NodeLogs:
-    """The logs of a release's nodes. POD.log in `folder` has those of earlier pods with that name."""
-
-    def __init__(self, release: Release, folder: Path) -> None:
-        self._release = release
-        self._folder = folder
-        self._followers: dict[str, _Follower] = {}
-
-    def close(self) -> None:
-        while self._followers:
-            self._followers.popitem()[1].close()
-
-    def recent(self, pod: str) -> list[str]:
-        """The log of the earlier pods and that of this one, which may lack the lines of the last moment."""
-        return [self._kept(pod), self._follow(pod).live_text()]
-
-    def whole(self, pod: str) -> str:
-        return self._kept(pod) + _joined(read_runs(self._release, pod, "raft"))
-
-    def keep(self, pod: str) -> None:
-        """Save the log of a pod whose node no longer takes part in the cluster."""
-        self._append(pod, _joined(read_runs(self._release, pod, "raft")))
-
-    @contextmanager
-    def keeping(self, pods: Sequence[str]) -> Iterator[None]:
-        """Follow the logs while the body deletes the pods, because nodes still vote while they shut down.
-
-        Raises RaftLabError before the body if a log would be lost.
-        """
-        with ThreadPoolExecutor(2 * len(pods)) as pool:
-            before_crash = pool.map(lambda pod: read_log(self._release, pod, "raft", "--previous"), pods)
-            list(pool.map(lambda pod: self._follow(pod).verify(), pods))
-
-        is_deleted = False
-        try:
-            yield
-            is_deleted = True
-        finally:
-            for pod, previous in zip(pods, before_crash, strict=True):
-                with closing(self._followers.pop(pod)) as follower:
-                    follower.wait(LAST_LINES_S if is_deleted else 0.0)
-                    if is_deleted or not follower.is_running():  # a deletion with an error may still take effect
-                        self._append(pod, _joined(_distinct(previous, Log(follower.text()))))
-
-    def _follow(self, pod: str) -> "_Follower":
-        if pod in self._followers and not self._followers[pod].is_running():
-            self._followers.pop(pod).close()
-        if pod not in self._followers:
-            self._followers[pod] = _Follower(self._release, pod)
-        return self._followers[pod]
-
-    def _kept(self, pod: str) -> str:
-        file = self._folder / f"{pod}.log"
-        return file.read_text(encoding="utf-8", errors="replace") if file.exists() else ""
-
-    def _append(self, pod: str, text: str) -> None:
-        with (self._folder / f"{pod}.log").open("a", encoding="utf-8") as file:
-            file.write(text)
-
-
-class _Follower:
-    """`kubectl logs --follow` for one container of a node, as evidence.
-
-    `follow` continues with the next container and ignores errors. This ends with its container, and reports a loss.
-    """
-
-    def __init__(self, release: Release, pod: str) -> None:
-        self._pod = pod
-        self._folder = tempfile.TemporaryDirectory()
-        self._file = Path(self._folder.name, "log")
-
-        command = [*release.command, "logs", pod, "--container=raft", "--follow"]
-        with self._file.open("wb") as output:
-            self._kubectl = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.PIPE)
-        self._release = release
-        self._known = ""
-        self._read_directly()
-
-    def is_running(self) -> bool:
-        return self._kubectl.poll() is None
-
-    def text(self) -> str:
-        if len(printed := self._printed()) > len(self._known):
-            self._known, self._known_s = printed, time.monotonic()
-        return _whole_lines(self._known)
-
-    def live_text(self) -> str:
-        self.text()
-        if time.monotonic() - self._known_s > SILENCE_S:
-            self._read_directly()
-        return _whole_lines(self._known)
-
-    def _read_directly(self) -> None:
-        self._known = max(self._known, read_log(self._release, self._pod, "raft").text, key=len)
-        self._known_s = time.monotonic()
-
-    def verify(self) -> None:
-        """Raises RaftLabError if kubectl has given up, which it may do with exit code 0."""
-        wait(lambda: self._printed() or not self.is_running(), TIMEOUT_S)
-        self.wait(EARLY_END_S)
-        if self.is_running():
-            return
-
-        errors = self._kubectl.communicate()[1].decode(errors="replace").strip() if self._kubectl.returncode else ""
-        if error := errors or self._printed().rpartition("\n")[2]:
-            cure = " Raise fs.inotify.max_user_instances on its machine." if "fsnotify" in error else ""
-            raise RaftLabError(f"Cannot save the log of {self._pod}: {error.rstrip('.')}.{cure}")
-
-    def wait(self, timeout_s: float) -> None:
-        with suppress(subprocess.TimeoutExpired):
-            self._kubectl.wait(timeout_s)
-
-    def close(self) -> None:
-        with self._kubectl, self._folder:
-            self._kubectl.kill()
-
-    def _printed(self) -> str:
-        return self._file.read_text(encoding="utf-8", errors="replace")
-
-
-def _joined(runs: Sequence[Log]) -> str:
-    """Errors are left out, because a container that never ran or never restarted has no such log."""
-    return "".join(_whole_lines(run.text) for run in runs)
-
-
-def _whole_lines(text: str) -> str:
-    return text[: text.rfind("\n") + 1]
 
 
 def stream_command(release: Release, pod: str, containers: Sequence[str], *, only_new: bool) -> tuple[str, ...]:

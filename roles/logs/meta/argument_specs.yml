@@ -26,7 +26,7 @@ argument_specs:
         description: Directory with one subdirectory per run, and a C(latest) link to the most recent.
       logs_removed_dir:
         type: path
-        description: Directory where C(raftlab experiment run) saves the logs of the pods that it removes.
+        description: Directory where the fault scenario and C(raftlab experiment run) save the lines that they read.
       logs_run_id:
         type: str
         description: Name of the directory for this run. The default is the current time in UTC.

@@ -108,8 +108,6 @@ def test_new_pod_whose_start_was_rotated_away_accuses_nobody():
     earlier_pod, logs = list(COMMITS), {"a": [applies(1, 2)]}
     watch, scenario = watching(logs, earlier_pod)
 
-    earlier_pod += logs["a"]  # this pod is deleted too
-    logs["a"] = []
     watch.checked_logs()
 
     assert scenario.seen_in_logs == []

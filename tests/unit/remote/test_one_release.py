@@ -7,23 +7,22 @@ import pytest
 
 from raft_zmq.errors import SettingsError
 from raftlab.evidence.collect import collect
+from raftlab.evidence.node_logs import NodeLogs
 from raftlab.experiments.our_nodes.pod_deletion import PodDeletion
 from raftlab.experiments.plan.experiment_format import Step
 from raftlab.experiments.plan.targets import Fault
-from raftlab.remote.kubernetes import pod_logs
 from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.diagnosis.objects import Event
 from raftlab.remote.kubernetes.diagnosis.reading import read_objects
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
-from raftlab.remote.kubernetes.pod_logs import NodeLogs
 from raftlab.remote.kubernetes.pods import find_nodes
 from raftlab.remote.kubernetes.release import Release
 from tests.unit.remote.fake_cluster import FakeCluster
 
 # Like the real one, it honors selectors. Files in its folder hold the objects, and switch on known quirks.
 KUBECTL = r"""
-import json, os, pathlib, sys, time
+import json, os, pathlib, sys
 here = pathlib.Path(sys.argv[0]).parent
 words = [word for word in sys.argv[1:] if not word.startswith("-")]
 wanted = [word.partition("=")[2].split(",") for word in sys.argv if word.startswith("--selector=")]
@@ -46,13 +45,9 @@ match words:
         (here / "deleted").touch()
     case ["logs", pod] if "--previous" not in sys.argv:
         print(f"log of {pod}", flush=True)
-        if "--follow" not in sys.argv and (here / "stalls").exists():
-            print("later line")
         if "--follow" in sys.argv and (here / "inotify").exists():
             print("failed to create fsnotify watcher: too many open files", end="")
         elif "--follow" in sys.argv:
-            while not (here / "deleted").exists():
-                time.sleep(0.02)
             print("last vote")
 """
 CONTAINER = {
@@ -159,10 +154,7 @@ def delete(folder, quirk):
     release = Release(name="demo")
     logs = NodeLogs(release, folder)
     fault = Fault(Step(at="0s", action="delete_pod"), ("raft-0",), frozenset(), True, True, 0)
-    try:
-        problem = PodDeletion(release, logs).begin(fault)
-    finally:
-        logs.close()
+    problem = PodDeletion(release, logs).begin(fault)
     return problem, "".join(path.read_text() for path in folder.glob("*.log"))
 
 
@@ -170,33 +162,9 @@ def test_deleted_pod_leaves_its_last_lines_despite_a_kuberc(namespace):
     assert delete(namespace, "kuberc") == ("", "log of raft-0\nlast vote\n")
 
 
-def test_second_deletion_keeps_the_log_of_the_first_pod(namespace):
-    delete(namespace, "kuberc")
-    (namespace / "deleted").unlink()
-
-    _, saved = delete(namespace, "kuberc")
-
-    assert saved == "log of raft-0\nlast vote\n" * 2
-
-
 def test_deletion_without_an_effect_is_reported(namespace):
-    assert delete(namespace, "ignores") == ("kubectl did not delete raft-0: deletion is cancelled", "")
+    assert delete(namespace, "ignores")[0] == "kubectl did not delete raft-0: deletion is cancelled"
 
 
-def test_pod_stays_if_its_log_cannot_be_followed(namespace):
-    problem, _ = delete(namespace, "inotify")
-
-    assert "fsnotify watcher: too many open files. Raise fs.inotify.max_user_instances" in problem
-    assert not (namespace / "deleted").exists()
-
-
-def test_log_is_read_directly_if_following_it_stalls(namespace, monkeypatch):
-    logs = NodeLogs(Release(name="demo"), namespace)
-    try:
-        assert logs.recent("raft-0") == ["", "log of raft-0\n"]
-
-        (namespace / "stalls").touch()
-        monkeypatch.setattr(pod_logs, "SILENCE_S", -1.0)
-        assert logs.recent("raft-0") == ["", "log of raft-0\nlater line\n"]
-    finally:
-        logs.close()
+def test_log_is_saved_although_it_cannot_be_followed(namespace):
+    assert delete(namespace, "inotify") == ("", "log of raft-0\n")

@@ -1,0 +1,152 @@
+"""Join the overlapping copies of a node's log: from Kubernetes, from its journal, and from the lab's earlier readings.
+
+A stretch is a list of lines between which none is missing. Copies are aligned by the events that they share, and not by
+time, because a clock may step.
+"""
+
+from collections.abc import Container, Iterable, Iterator
+from contextlib import suppress
+from itertools import chain
+
+import msgspec
+
+from raft_zmq.events import Checkpoint, ClusterRecovered, Event, NodeStarted, StorageRepaired, name_of
+from raftlab.checker.formats.node_events import Line, decode_line
+
+Stretch = list[str]
+
+_EVENT_BEGIN = '{"ts":'
+
+
+def event_in(line: str) -> str:
+    """The line without kubectl's timestamp or a torn line before it; "" if it has no event."""
+    _, begin, rest = line.rpartition(_EVENT_BEGIN)
+    return begin + rest if begin else ""
+
+
+def events_in(lines: Iterable[str]) -> Iterator[str]:
+    return filter(None, map(event_in, lines))
+
+
+def first_event(lines: Iterable[str]) -> str:
+    return next(events_in(lines), "")
+
+
+def continuing_events(stretches: list[Stretch]) -> set[str]:
+    """The events before which no line is missing."""
+    return {event for stretch in stretches for event in list(events_in(stretch))[1:]}
+
+
+def begins_with_start(lines: Stretch) -> bool:
+    return _is_start(_decode(first_event(lines)))
+
+
+def split_journal(text: str) -> list[Stretch]:
+    """A crash may cost the last lines. Its signs are a torn line, and a start in a term that no line had reached."""
+    stretches: list[Stretch] = [[]]
+    term = 0
+    for written in text.split("\n")[:-1]:
+        line = _decode(written)
+        is_torn = event_in(written) != written
+        if line is None or is_torn or (_is_start(line) and line.term > term):
+            stretches.append([])
+        if line:
+            stretches[-1].append(event_in(written))
+            term = line.term if _is_start(line) else max(term, line.term)
+    return list(filter(None, stretches))
+
+
+def merge(older: list[Stretch], newer: list[Stretch]) -> list[Stretch]:
+    """Each line once. A stretch begins only at an event whose predecessor neither copy has."""
+    continuing = continuing_events([*older, *newer])
+
+    stretches: list[Stretch] = [[]]
+    has_event = False
+    for line in _interleave(list(chain(*older)), list(chain(*newer))):
+        if event := event_in(line):
+            if has_event and event not in continuing:
+                stretches.append([])
+            has_event = True
+        stretches[-1].append(line)
+    return list(filter(None, stretches))
+
+
+def _interleave(older: list[str], newer: list[str]) -> Iterator[str]:
+    """Between two shared events, the lines of the older copy come first."""
+    positions = {event: position for position, line in enumerate(older) if (event := event_in(line))}
+    taken = 0
+    unshared: list[str] = []
+    for line in newer:
+        position = positions.get(event_in(line))
+        if position is None:
+            unshared.append(line)
+        elif position >= taken:
+            yield from _union(older[taken:position], unshared)
+            yield older[position]
+            taken, unshared = position + 1, []
+    yield from _union(older[taken:], unshared)
+
+
+def _union(older: list[str], newer: list[str]) -> list[str]:
+    known = set(older)
+    return older + [line for line in newer if line not in known]
+
+
+def split_at(events: Container[str], stretches: list[Stretch]) -> tuple[list[Stretch], list[Stretch]]:
+    """The lines before the first of these events, and the rest. Stretches without any event are left out."""
+    lines = list(chain(*stretches))
+    count = next((position for position, line in enumerate(lines) if event_in(line) in events), len(lines))
+    before, rest = _split(stretches, count)
+    return list(filter(first_event, before)), rest
+
+
+def after(events: Container[str], stretches: list[Stretch]) -> list[Stretch]:
+    """The lines after the last of these events."""
+    numbers = (number for number, line in enumerate(chain(*stretches), 1) if event_in(line) in events)
+    return _split(stretches, max(numbers, default=0))[1]
+
+
+def _split(stretches: list[Stretch], count: int) -> tuple[list[Stretch], list[Stretch]]:
+    """The first `count` lines, and the rest. Both have one item for each stretch."""
+    before, rest = [], []
+    for stretch in stretches:
+        before.append(stretch[:count])
+        rest.append(stretch[count:])
+        count = max(0, count - len(stretch))
+    return before, rest
+
+
+def last_recovery(stretches: Iterable[Stretch]) -> str:
+    """When the cluster was last recovered or restored, according to the lines of all its nodes; "" if never."""
+    candidates = (_decode(line) for line in chain(*stretches) if name_of(ClusterRecovered) in line)
+    return max((line.ts for line in candidates if line and isinstance(line.event, ClusterRecovered)), default="")
+
+
+def since(begin: str, stretches: list[Stretch]) -> list[Stretch]:
+    """Leave out the finished processes that held entries before this time. A stretch may become empty.
+
+    They served an earlier cluster, whose terms and entries may contradict those of the current one.
+    """
+    count = _count_earlier(begin, chain(*stretches)) if begin else 0
+    return _split(stretches, count)[1]
+
+
+def _count_earlier(begin: str, lines: Iterable[str]) -> int:
+    count = 0
+    is_earlier = False
+    for position, line in enumerate(map(_decode, lines)):
+        if is_earlier and _is_start(line):
+            count, is_earlier = position, False
+        elif line and line.ts < begin and isinstance(line.event, Checkpoint) and line.event.index:
+            is_earlier = True
+    return count
+
+
+def _decode(line: str) -> Line[Event] | None:
+    with suppress(msgspec.ValidationError):
+        return decode_line(event_in(line))
+    return None
+
+
+def _is_start(line: Line[Event] | None) -> bool:
+    return line is not None and isinstance(line.event, StorageRepaired | NodeStarted)
