@@ -12,6 +12,8 @@ from tests.chart.conftest import CHART
 
 RELEASE = Release("lab", "raft", "raft")
 SLOW_HEARTBEAT = {"raft": {"heartbeat_interval_s": 0.15}}
+FROM_A_MAP = {"extraEnvFrom": [{"configMapRef": {"name": "timeouts"}}]}
+TIMEOUT = {"configMapKeyRef": {"name": "timeouts", "key": "min"}}
 
 
 @pytest.fixture
@@ -30,6 +32,7 @@ def check(helm, monkeypatch):
     [
         ({"replicaCount": 5}, "replicaCount"),
         ({"raft": {"log_levl": "info"}}, r"'log_levl' \(under `raft`\)"),
+        ({"raft": {"log_levl": "info"}} | FROM_A_MAP, "log_levl"),
         (SLOW_HEARTBEAT, "expected at least 3 x heartbeat_interval_s"),
     ],
 )
@@ -45,20 +48,45 @@ def test_values_that_cannot_work_are_rejected(check, values, problem):
         {"raft": {"state_machine": "/only/in/the/pod.py:Bank"}, "client": {"enabled": False}},
         {"raft": {"setting_of_a_later_version": 1}, "image": {"tag": "9.0.0"}},
         SLOW_HEARTBEAT | {"extraEnv": [{"name": "RAFT_ELECTION_TIMEOUT_S_MIN", "value": "0.45"}]},
+        SLOW_HEARTBEAT | {"extraEnv": [{"name": "RAFT_ELECTION_TIMEOUT_S_MIN", "valueFrom": TIMEOUT}]},
+        SLOW_HEARTBEAT | FROM_A_MAP,
+        {"extraEnv": [{"name": "RAFT_ADDRESS", "value": "$(POD_NAME).raft-headless"}]},
     ],
-    ids=["old names", "state machine", "other image", "environment"],
+    ids=["old names", "state machine", "other image", "environment", "valueFrom", "envFrom", "expansion"],
 )
 def test_unusual_values_are_accepted(check, values):
     check(values)
 
 
-def test_only_an_invalid_object_counts_in_the_dry_run(tmp_path, monkeypatch):
-    (tmp_path / "kubectl").write_text("#!/bin/sh\ncat >&2; exit 1\n")
-    (tmp_path / "kubectl").chmod(0o755)
+@pytest.fixture
+def kubectl(tmp_path, monkeypatch):
+    """A stand-in that prints its input as its error."""
+    program = tmp_path / "kubectl"
+    program.write_text("#!/bin/sh\ncat >&2; exit 1\n")
+    program.chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
-    exists = 'Error from server (AlreadyExists): services "service-raft" already exists\n'
-    invalid = 'Error from server (Invalid): StatefulSet.apps "raft" is invalid: requests: must be less than the limit'
+    return program
 
-    check_objects(RELEASE, exists)
-    with pytest.raises(SettingsError, match=r"^Error from server \(Invalid\)"):
-        check_objects(RELEASE, exists + invalid)
+
+@pytest.mark.usefixtures("kubectl")
+def test_dry_run_reports_each_invalid_field_and_nothing_about_the_old_release():
+    old_release = (
+        'Error from server (AlreadyExists): services "raft-headless" already exists\n'
+        'Error from server (Invalid): error when creating "STDIN": Service "service-raft" is invalid: '
+        "spec.ports[0].nodePort: Invalid value: 30600: provided port is already allocated\n"
+    )
+    invalid = 'The StatefulSet "raft" is invalid: \n* requests: above the cpu limit\n* requests: above the memory limit'
+
+    check_objects(RELEASE, old_release)
+    with pytest.raises(SettingsError) as raised:
+        check_objects(RELEASE, old_release + invalid)
+
+    assert str(raised.value) == invalid
+
+
+@pytest.mark.timeout(30)
+def test_dry_run_gives_up_on_a_paused_cluster(kubectl, monkeypatch):
+    kubectl.write_text("#!/bin/sh\nexec sleep 60\n")
+    monkeypatch.setattr("raftlab.check_values.DRY_RUN_TIMEOUT_S", 0.05)
+
+    check_objects(RELEASE, "")
