@@ -406,6 +406,13 @@ NODE_LOGS = Rule(
     "Every member's log is complete, and all of its events are valid.",
     failure="a node's log is incomplete",
 )
+AS_REQUESTED = Rule(
+    "as_requested",
+    "Deployed as requested",
+    "inputs",
+    "The cluster has the Raft and the number of nodes that the lab was asked to test.",
+    failure="the lab did not test what it was asked to test",
+)
 CLIENT_SCENARIO = Rule(
     "client_scenario",
     "Client scenario",

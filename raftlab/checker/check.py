@@ -7,7 +7,7 @@ import msgspec
 
 from raftlab import rules
 from raftlab.checker import safety_tests
-from raftlab.checker.checks import clients, elections, fault_scenario, inputs, logs
+from raftlab.checker.checks import clients, elections, fault_scenario, inputs, logs, requested
 from raftlab.checker.checks.check_playbook import judge_period
 from raftlab.checker.checks.seen_earlier import with_seen_violations
 from raftlab.checker.explaining.fault_words import faults_before
@@ -55,6 +55,7 @@ CHECKS: dict[Rule, Check] = {
     rules.LINEARIZABILITY: clients.linearizability,
     rules.CLIENT_SCENARIO: clients.scenario,
     rules.FAULT_SCENARIO: fault_scenario.completed,
+    rules.AS_REQUESTED: requested.as_requested,
     rules.SIMULATOR: inputs.simulator,
     rules.EXPECTATION: inputs.expectations,
 }

@@ -272,6 +272,18 @@ class Promises(msgspec.Struct, frozen=True):
     lost_writes: bool = False
 
 
+class Request(msgspec.Struct, frozen=True):
+    """The contents of request.json: what the lab was asked to do. An empty field is unknown.
+
+    `raft` is a name as in the event node_started. `command` has the run's own settings, so unlike `Run.repeat`, it
+    keeps the data if the run did.
+    """
+
+    command: str = ""
+    raft: str = ""
+    nodes: int = 0
+
+
 class Run(msgspec.Struct):
     """All files of a run. `client` holds the client's log lines, and `repeat` is the command that reruns it.
 
@@ -299,6 +311,7 @@ class Run(msgspec.Struct):
     def is_scripted(self) -> bool:
         """Whether the lab's fault scenario or an experiment recorded what it did."""
         return bool(self.fault_scenario or self.faults or self.zero_ts or self.simulated)
+    request: Request = Request()
 
     @property
     def period(self) -> Period | None:

@@ -17,11 +17,12 @@ def check_command(context: str, namespace: str, release: str) -> str:
 
 
 def remedies(run: Run) -> tuple[Remedy, ...]:
+    repeat = run.request.command or run.repeat  # without a violation, the data is not damaged
     misses_situations = run.fault_scenario and run.fault_scenario.missed  # check.yml would not test them
-    if run.manifest and not (misses_situations and run.repeat):
-        return _for_release(run.manifest, run.repeat)
-    if run.repeat:
-        return (Remedy("Repeat the run", run.repeat),)
+    if run.manifest and not (misses_situations and repeat):
+        return _for_release(run.manifest, repeat)
+    if repeat:
+        return (Remedy("Repeat the run", repeat),)
 
     again = Remedy("Add the missing evidence to the directory, and check it again", "raftlab verify DIR")
     if not run.logs:

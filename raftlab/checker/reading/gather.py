@@ -12,7 +12,7 @@ from raft_zmq.events import Message, NodeStarted, StorageRepaired, name_of
 from raft_zmq.text_file import read_text
 from raftlab.checker.explaining.fault_words import between_responses
 from raftlab.checker.facts import SITUATIONS_FILE as SITUATIONS_FILE
-from raftlab.checker.facts import Expectation, Fault, FaultScenario, NodeLog, Primary, Promises, Run, Simulated
+from raftlab.checker.facts import Expectation, Fault, FaultScenario, NodeLog, Primary, Promises, Request, Run, Simulated
 from raftlab.checker.formats.evidence_file import Manifest, read_manifest
 from raftlab.checker.formats.lines import TextLine, event_time, json_object, matching, read_lines, text_problem
 from raftlab.checker.formats.node_events import decode_line
@@ -37,6 +37,7 @@ EXPECTATIONS_FILE = "expectations.jsonl"
 FAULTS_FOLDER = "faults"  # holds the files of the fault scenario until the logs are collected
 CLUSTER_FOLDER = "cluster"  # settings and versions, written by the collector
 REPEAT_FILE = "repeat.txt"  # the command that produced the run and can repeat it
+REQUEST_FILE = "request.json"  # written by the playbooks
 SIMULATOR_FILE = "simulator.json"  # only simulated runs have this file and the next one
 MESSAGES_FILE = "messages.jsonl"
 REPORT_FILE = "report.html"
@@ -77,6 +78,7 @@ def _read_folder(folder: Path, run: Run) -> None:
         run.allows_lost_writes |= promises.lost_writes
     run.simulated = next(iter(_decode_lines(folder / SIMULATOR_FILE, Simulated)), None)
     run.safety_tests = next(iter(_decode_lines(folder / SAFETY_TESTS_FILE, SafetyTests)), None)
+    run.request = next(iter(_decode_lines(folder / REQUEST_FILE, Request)), Request())
 
     if (folder / EXPERIMENT_FILE).exists():
         experiment = json_object(read_text(folder / EXPERIMENT_FILE)) or {}
