@@ -60,8 +60,8 @@ UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || e
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z.-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-lab: $(VENV) ## run the lab; options: LAB_NAME= for any setting, V=1
-	@ansible-playbook site.yml $(SETTINGS) $(if $(V),-v)
+lab: $(VENV) ## run the lab; takes LAB_NAME= (any setting), SKIP_TAGS=, V=1
+	@ansible-playbook site.yml $(SETTINGS) $(if $(SKIP_TAGS),--skip-tags '$(SKIP_TAGS)') $(if $(V),-v)
 
 destroy: $(VENV) ## remove the lab and nothing else; artifacts/ keeps the logs
 	@ansible-playbook playbooks/destroy.yml $(SETTINGS) $(if $(V),-v)

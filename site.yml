@@ -4,6 +4,7 @@
   ansible.builtin.import_playbook: playbooks/preflight.yml
   vars:
     raft_release_gets_client: "{{ 'scenario' in lab_selected_steps }}"
+    lab_later_steps: "{{ lab_selected_steps }}"
 
 - name: Prepare the cluster  # a first one boots during the safety tests and the build
   ansible.builtin.import_playbook: playbooks/start_cluster.yml
@@ -35,6 +36,8 @@
 - name: Collect the logs
   ansible.builtin.import_playbook: playbooks/collect_logs.yml
   when: lab_tests_nodes
+  vars:
+    lab_has_deployed: "{{ 'deploy' in lab_selected_steps }}"
 
 - name: Check the logs
   ansible.builtin.import_playbook: playbooks/validate.yml

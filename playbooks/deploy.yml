@@ -9,6 +9,11 @@
     - name: Check the settings
       ansible.builtin.import_tasks: tasks/settings.yml
 
+    - name: Hide the previous run's result
+      ansible.builtin.import_role:
+        name: ../../roles/logs
+        tasks_from: hide_latest
+
     - name: Select the platform
       ansible.builtin.import_tasks: tasks/platform.yml
 
@@ -33,6 +38,12 @@
         name: ../../roles/validate
         tasks_from: forget
       when: not lab_is_up_to_date
+
+    - name: Keep the previous run's result
+      ansible.builtin.import_role:
+        name: ../../roles/logs
+        tasks_from: restore_latest
+      when: lab_has_passed
 
     - name: Explain why the client is skipped
       ansible.builtin.debug:

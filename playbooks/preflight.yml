@@ -6,6 +6,14 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: preflight
+  pre_tasks:
+    - name: Hide the previous run's result
+      ansible.builtin.import_role:
+        name: ../../roles/logs
+        tasks_from: hide_latest
+      when: lab_later_steps | default([]) | intersect(['deploy', 'scenario', 'collect_logs']) | length > 0
+      tags: always
+
   tasks:
     - name: Check the settings
       ansible.builtin.import_tasks: tasks/settings.yml
@@ -53,6 +61,21 @@
       ansible.builtin.import_role:
         name: ../../roles/tools
       when: lab_tools_needed | bool
+
+    - name: Check that the kind cluster runs, if no step starts it
+      ansible.builtin.include_role:
+        name: ../../roles/lab_platform
+        tasks_from: check_running
+      when:
+        - lab_platform_used == "kind"
+        - "'deploy' in lab_later_steps | default([]) and 'cluster' not in lab_later_steps"
+
+    - name: Name the values that local nodes ignore
+      ansible.builtin.debug:
+        msg: "Local nodes have no chart, so they ignore these lab_chart_values: {{ lab_ignored_values | join(', ') }}."
+      when: lab_platform_used == "local" and lab_ignored_values | length > 0
+      vars:
+        lab_ignored_values: "{{ raft_release_values | lab_ignored_locally }}"
 
     - name: Check the values for the chart
       ansible.builtin.import_role:

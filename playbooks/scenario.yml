@@ -13,6 +13,11 @@
     - name: Check the settings
       ansible.builtin.import_tasks: tasks/settings.yml
 
+    - name: Hide the previous run's result
+      ansible.builtin.import_role:
+        name: ../../roles/logs
+        tasks_from: hide_latest
+
     - name: Select the platform
       ansible.builtin.import_tasks: tasks/platform.yml
 

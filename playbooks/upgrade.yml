@@ -24,3 +24,5 @@
       ansible.builtin.import_role:
         name: ../../roles/operations
         tasks_from: upgrade
+      vars:
+        lab_applied_values: "{{ lab_given_values }}"  # the release keeps its values, so a default can be a change

@@ -45,6 +45,20 @@ COMMAND_ROW = re.compile(r" {4}\w+( \w+)+ {2,}\S")  # an indented label and a co
 INTERRUPTED = "Interrupted. To try again, run the same command with the same options."
 DEBUG_ACTIONS = ("debug", "ansible.builtin.debug", "ansible.legacy.debug")
 EVIDENCE_LINES = 20  # lines shown from the end of a failed command's output
+LOOKUP_FAILED = "The lookup plugin 'lab_values' failed: "
+FAILED_PULL = re.compile(
+    r"""command\ "docker\ pull                      # kind
+      | Unable\ to\ find\ image .* \n .* Error      # docker create
+      | >\ \[internal\]\ load\ metadata\ for        # BuildKit, in its summary of the failed step
+      | Step\ \S+\ :\ FROM\ .* \s* \Z               # the classic builder, whose output ends with that step
+    """,
+    re.VERBOSE,
+)
+PULL_ADVICE = (
+    "Docker could not pull an image. If the registry limits the pulls from your network, run `docker login`. "
+    "Otherwise, check the image's name, the connection, and the proxy in Docker's own settings. Then try again.\n"
+    "To run the lab without images: `make lab LAB_PLATFORM=local`."
+)
 
 
 class CallbackModule(AnsibleOutput):
@@ -274,9 +288,18 @@ class Follower:
 
 
 def describe_failure(task: Task, result: dict[str, Any]) -> str:
-    """Return a self-explanatory task's message, or the output of a failed module."""
+    """Return the error of a task or of its first failed item. Several steps pull images, so that advice is here."""
     failed = next((item for item in result.get("results", []) if item.get("failed")), result)
+    error = _error_of(task, failed)
+    is_pull = any(FAILED_PULL.search(str(failed.get(part))) for part in ("msg", "stderr", "stdout"))
+    return f"{error}\n\n{PULL_ADVICE}" if is_pull else error
+
+
+def _error_of(task: Task, failed: dict[str, Any]) -> str:
+    """Return a self-explanatory task's message, or the output of a failed module."""
     message = str(failed.get("msg", "")).strip()
+    if LOOKUP_FAILED in message:  # the task is merely the first that needs the setting
+        return message.partition(LOOKUP_FAILED)[2]
     if task.action in ("ansible.builtin.assert", "ansible.builtin.fail"):
         return message
     if message == "Error executing command.":  # Ansible does not say why

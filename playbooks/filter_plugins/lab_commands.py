@@ -35,6 +35,15 @@ def repeat_command(changed: Settings, uses_make: bool, values_file: str) -> str:
     return _command("make lab" if uses_make else "ansible-playbook site.yml", settings, uses_make)
 
 
+def start_over_command(changed: Settings, uses_make: bool, values_file: str, platform: str, converges: bool) -> str:
+    """The fastest run with new data. A correct Raft cannot repair what a broken one has stored."""
+    new_data = {"lab_converge": False} if converges else {}  # omitting it would not override lab.yml or the environment
+    command = repeat_command({**changed, **new_data}, uses_make, values_file)
+    if platform != "kind":
+        return command
+    return f"{command} SKIP_TAGS=cluster" if uses_make else f"{command} --skip-tags cluster"
+
+
 def destroy_command(changed: Settings, uses_make: bool) -> str:
     settings = {name: value for name, value in changed.items() if name in WHERE_THE_LAB_IS}
     return _command("make destroy" if uses_make else "ansible-playbook playbooks/destroy.yml", settings, uses_make)
@@ -72,6 +81,7 @@ class FilterModule:
         return {
             "lab_changed_from": changed_from,
             "lab_repeat_command": repeat_command,
+            "lab_start_over_command": start_over_command,
             "lab_destroy_command": destroy_command,
             "lab_restore_command": restore_command,
         }

@@ -306,12 +306,12 @@ class Run(msgspec.Struct):
     safety_tests: SafetyTests | None = None
     allows_lost_writes: bool = False
     had_no_client: bool = False  # the lab collected all that there was, so nobody has forgotten a history
+    request: Request = Request()
 
     @property
     def is_scripted(self) -> bool:
         """Whether the lab's fault scenario or an experiment recorded what it did."""
         return bool(self.fault_scenario or self.faults or self.zero_ts or self.simulated)
-    request: Request = Request()
 
     @property
     def period(self) -> Period | None:

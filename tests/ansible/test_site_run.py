@@ -50,6 +50,12 @@ def check_safety_tests(host, folder):
     assert len(tests["not_tested"]) == 1, "every scenario ran to its end, and one line names the command for more"
 
 
+def check_request(host, folder):
+    request = json.loads(host.file(f"{folder}/request.json").content_string)
+
+    assert (request["raft"], request["nodes"]) == ("built-in", len(NODES))
+
+
 def check_stopped_cluster(host, folder):
     for node in NODES:
         assert any(name.startswith("wal-") for name in host.file(f"{folder}/{node}").listdir()), node
@@ -68,9 +74,25 @@ def test_lab_passes_and_is_removed(host, run_playbook, tmp_path):
         assert len(shown.splitlines()) <= 40
         check_artifacts(host, artifacts)
         check_safety_tests(host, artifacts)
+        check_request(host, artifacts)
         check_stopped_cluster(host, cluster)
     finally:
         run_playbook("playbooks/destroy.yml")
 
     assert not host.file(cluster).exists
     assert host.file(f"{artifacts}/verdict.json").is_file
+
+
+@pytest.mark.parametrize(
+    ("command", "stays"),
+    [("site.yml", False), ("playbooks/deploy.yml", False), ("site.yml --check", True), ("site.yml -t preflight", True)],
+)
+def test_failed_run_does_not_show_the_previous_result(play, tmp_path, command, stays):
+    (tmp_path / "earlier").mkdir()
+    (tmp_path / "latest").symlink_to("earlier")
+
+    done = play(*command.split(), lab_platform="local", lab_nodes="three", lab_artifacts_dir=str(tmp_path))
+
+    assert done.returncode == 2
+    assert (tmp_path / "latest").exists() == stays
+    assert (tmp_path / "earlier").exists()

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 import yaml
 
-from playbooks.filter_plugins.lab_commands import changed_from, destroy_command, repeat_command
+from playbooks.filter_plugins.lab_commands import changed_from, destroy_command, repeat_command, start_over_command
 from tests.ansible.conftest import ROOT
 
 pytestmark = pytest.mark.smoke
@@ -39,6 +39,18 @@ def test_values_for_the_chart_stay_out_of_the_command():
     changed = {"lab_chart_values": {"auth": {"secret": "hunter2"}}}
 
     assert repeat_command(changed, True, "run.values.json") == "make lab lab_chart_values=run.values.json"
+
+
+@pytest.mark.parametrize(
+    ("changed", "uses_make", "platform", "converges", "command"),
+    [
+        ({"lab_converge": True}, True, "kind", True, "make lab lab_converge=false SKIP_TAGS=cluster"),
+        ({}, True, "local", True, "make lab lab_converge=false"),
+        ({"lab_nodes": 5}, False, "kind", False, "ansible-playbook site.yml -e lab_nodes=5 --skip-tags cluster"),
+    ],
+)
+def test_run_after_a_violation_has_new_data_in_the_same_cluster(changed, uses_make, platform, converges, command):
+    assert start_over_command(changed, uses_make, "", platform, converges) == command
 
 
 def test_lab_is_removed_where_it_is():

@@ -43,10 +43,10 @@ def values(play: Callable[..., Play], tmp_path: Path) -> Values:
 
 
 def test_text_values_override_the_labs_values_but_not_its_client(values: Values) -> None:
-    given = {"replicas": 5, "image": {"pullPolicy": "Always"}, "client": {"enabled": True, "port": 8082}}
+    given = {"replicas": 5, "image": {"pullPolicy": "Never"}, "client": {"enabled": True, "port": 8082}}
     assert values(lab_chart_values=json.dumps(given, separators=(",", ":"))) == {
         "replicas": 5,
-        "image": {"registry": "registry:5000", "tag": "src-1", "pullPolicy": "Always"},
+        "image": {"registry": "registry:5000", "tag": "src-1", "pullPolicy": "Never"},
         "raft": {"fault_injection": True, "log_level": "debug"},
         "client": {"enabled": False, "name": "client", "args": ARGUMENTS, "port": 8082},
     }
@@ -55,3 +55,7 @@ def test_text_values_override_the_labs_values_but_not_its_client(values: Values)
 def test_values_can_be_in_a_file(values: Values, tmp_path: Path) -> None:
     (tmp_path / "my values.yaml").write_text("replicas: 5\n")
     assert values(lab_chart_values=str(tmp_path / "my values.yaml"))["replicas"] == 5
+
+
+def test_copy_of_the_charts_values_changes_nothing(values: Values) -> None:
+    assert values(lab_chart_values="chart/values.yaml", lab_nodes="5") == values(lab_nodes="5")

@@ -112,10 +112,11 @@ TUTORIAL_STEPS = {
     ),
     "make lab LAB_CONVERGE=true": Step(
         r"nodes are n1.*✗ Inject faults(?!.*Run the client).*FAILED +A write was acknowledged before a majority"
-        r".*Also in the simulator:.*VERDICT: failed",
+        r".*Repeat +make lab .*lab_converge=false.*Also in the simulator:.*VERDICT: failed",
         exit_code=2,
     ),
     "mv raft_zmq/core/rules.py.bak raft_zmq/core/rules.py": Step(r"\A\Z"),
+    "make lab lab_converge=false SKIP_TAGS=cluster": Step(r"Saved a .*VERDICT: passed"),
     "make destroy": Step(r"✓ Remove the lab"),
 }
 STEPS = README_STEPS | TUTORIAL_STEPS

@@ -67,6 +67,14 @@ lab_changed_settings: >-
   {{ dict(lab_file_settings | zip(query('ansible.builtin.vars', *lab_file_settings)))
      | lab_changed_from(lab_file_settings) }}
 
+lab_given_values: "{{ lookup('lab_values', lab_chart_values) if lab_chart_values is string else lab_chart_values }}"
+lab_default_values: "{{ lookup('ansible.builtin.file', raft_release_chart ~ '/values.yaml') | from_yaml }}"
+lab_applied_values: "{{ raft_release_values }}"
+# For the verdict. Local nodes have no chart, and log the target of a link to the user's Raft.
+lab_requested: >-
+  {{ {} | lab_requested(lab_raft and lab_raft | realpath, lab_nodes) if lab_platform_used == 'local'
+     else raft_release_values | lab_requested(lab_raft, lab_nodes) }}
+
 lab_platform_asked: "{{ lab_platform }}"
 lab_platform_kube_context: "{{ lab_kube_context }}"
 lab_platform_kube_registry: "{{ lab_registry }}"
@@ -76,7 +84,7 @@ lab_platform_registry_port: "{{ lab_registry_port }}"
 lab_platform_nodes: "{{ lab_nodes }}"
 lab_platform_workers: "{{ lab_cluster_workers }}"
 lab_platform_run_id: "{{ lab_run_id }}"
-lab_platform_chart_values: "{{ raft_release_values }}"
+lab_platform_chart_values: "{{ lab_given_values }}"
 lab_platform_raft: "{{ lab_raft }}"
 lab_platform_server: "{{ lab_server }}"
 lab_platform_converge: "{{ lab_converge }}"
@@ -132,13 +140,11 @@ raft_release_tag: "{{ images_tag | default('') }}"
 raft_release_converge: "{{ lab_converge | bool }}"
 raft_release_new_cluster: "{{ kind_cluster_plan | default('') == 'create' }}"
 raft_release_dump_dir: "{{ lab_artifacts_dir }}/{{ lab_run_id }}"
-raft_release_values: >-  # `-e name=value` passes a string
-  {{ lab_chart_values if lab_chart_values is not string else
-     lab_chart_values | from_yaml if lab_chart_values is match('{.*}$') else
-     lookup('ansible.builtin.file', lab_chart_values | realpath) | from_yaml if lab_chart_values is file else
-     lab_chart_values }}
+raft_release_values: "{{ lab_given_values | lab_changed_values(lab_default_values) }}"
+raft_release_conflicts: "{{ raft_release_values | lab_conflicts(lab_default_values, lab_raft, lab_nodes | int) }}"
 
 local_cluster_implementation: "{{ lab_raft }}"
+local_cluster_log_level: "{{ raft_release_values | lab_local_log_level }}"
 local_cluster_dir: "{{ lab_local_dir }}"
 local_cluster_nodes: "{{ lab_nodes | int }}"
 local_cluster_source_dir: "{{ lab_root }}"
@@ -174,7 +180,8 @@ operations_namespace: "{{ lab_namespace }}"
 operations_release: "{{ lab_release }}"
 operations_chart: "{{ lab_root }}/chart"
 operations_values: >-
-  {{ ({'image': {'tag': images_tag}} if images_tag is defined else {}) | combine(raft_release_values, recursive=true) }}
+  {{ lab_applied_values if images_tag is not defined or lab_applied_values.image.tag | default('')
+     else lab_applied_values | combine({'image': {'tag': images_tag}}, recursive=true) }}
 operations_nodes: "{{ lab_nodes }}"
 operations_backup: "{{ backup | default(undef('Choose the file with -e backup=FILE')) | realpath }}"
 
@@ -188,8 +195,13 @@ logs_removed_dir: "{{ lab_root }}/artifacts/experiments/removed-pods"
 logs_run_id: "{{ lab_run_id }}"
 logs_safety_tests: "{{ simulate_result | default({}) }}"  # a fact, so it cannot be from an earlier run
 logs_repeat: >-
-  {{ lab_changed_settings | lab_repeat_command(lab_uses_make, logs_values_file | relpath)
+  {{ lab_changed_settings
+     | lab_start_over_command(lab_uses_make, logs_values_file | relpath, lab_platform_used, lab_converge | bool)
      if scenario_failure is defined else '' }}
+logs_request: >-  # unless this run has deployed the nodes, the user may have changed them on purpose
+  {{ (lab_requested if lab_has_deployed | default(false) else {})
+     | combine({'command': lab_changed_settings | lab_repeat_command(lab_uses_make, logs_values_file | relpath)}
+               if logs_repeat else {}) }}
 logs_chart_values: "{{ raft_release_values if logs_repeat and 'lab_chart_values' in lab_changed_settings else none }}"
 
 validate_source_dir: "{{ lab_root }}"

@@ -50,7 +50,7 @@
       install the chart with helm.
     quiet: true
   vars:
-    lab_platform_client: "{{ (lab_platform_chart_values.client | default({}, true)).name | default('client') }}"
+    lab_platform_client: "{{ lab_platform_chart_values.client.name | default('client', true) }}"
 
 - name: Check that the cluster and the registry are set
   ansible.builtin.assert:

@@ -12,6 +12,10 @@ argument_specs:
       local_cluster_implementation:
         type: str
         description: Python file with your own Raft implementation, which the nodes run.
+      local_cluster_log_level:
+        type: str
+        choices: [debug, info, warning, error]
+        description: Log level of the nodes. At debug, they log keys and values.
       local_cluster_source_dir:
         type: path
         description: Project directory.

@@ -15,7 +15,8 @@
   ansible.builtin.set_fact:
     local_cluster_is_current: >-
       {{ local_cluster_running == [local_cluster_version.split() | last] * local_cluster_nodes
-         and local_cluster_started_with == local_cluster_raft_hash }}
+         and local_cluster_started_with == local_cluster_raft_hash
+         and local_cluster_saved.settings.log_level | default('') == local_cluster_log_level }}
     local_cluster_digest: >-
       {{ [local_cluster_dir, local_cluster_nodes, local_cluster_version, local_cluster_raft_hash]
          | to_json | hash('sha256') }}
@@ -23,5 +24,6 @@
     local_cluster_version: "{{ local_cluster_read.results[0].stdout }}"
     local_cluster_survey: "{{ local_cluster_read.results[1].stdout | default('[]', true) | from_json }}"
     local_cluster_running: "{{ local_cluster_survey | map(attribute='status') | select | map(attribute='version') }}"
+    local_cluster_saved: "{{ lookup('ansible.builtin.file', local_cluster_dir ~ '/cluster.yaml') | from_yaml }}"
     local_cluster_started_with: >-
       {{ lookup('ansible.builtin.file', local_cluster_raft_file) if local_cluster_raft_file is exists else '' }}

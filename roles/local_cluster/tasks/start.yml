@@ -23,7 +23,8 @@
         local_cluster_arguments:
           - local
           - up
-          - --set=log_level=debug  # so that students can follow a write in the logs
+          - --set=log_level={{ local_cluster_log_level }}
+          - --set=implementation=""  # kept nodes would run the previous Raft; --raft overrides this
           - --nodes={{ local_cluster_nodes }}
           - --names={{ range(local_cluster_nodes) | map('regex_replace', '^', 'raft-') | join(',') }}
           - --dir={{ local_cluster_dir }}

@@ -10,5 +10,6 @@ logs_run_id: "{{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}"
 logs_removed_dir: artifacts/experiments/removed-pods
 logs_repeat: ""
 logs_chart_values: null
+logs_request: {}
 logs_safety_tests: {}
 logs_run_client: false

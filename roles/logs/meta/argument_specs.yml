@@ -32,10 +32,13 @@ argument_specs:
         description: Name of the directory for this run. The default is the current time in UTC.
       logs_repeat:
         type: str
-        description: Command that reproduces the whole run. Empty if only the logs are collected.
+        description: Command that repeats the whole run with new data. Empty if only the logs are collected.
       logs_chart_values:
         type: raw
         description: Values that this command needs. They are saved beside the run's directory, which users hand in.
+      logs_request:
+        type: dict
+        description: The run's own C(command), and the C(raft) and the number of C(nodes) that the logs must show.
       logs_safety_tests:
         type: dict
         description: Result of this run's safety tests. Empty if they did not run.

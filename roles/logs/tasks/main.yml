@@ -3,6 +3,9 @@
   ansible.builtin.set_fact:
     logs_dir: "{{ logs_artifacts_dir }}/{{ logs_run_id }}"
 
+- name: Hide the previous run's result
+  ansible.builtin.import_tasks: hide_latest.yml
+
 - name: Check that the directory is unused
   ansible.builtin.import_tasks: check.yml
 
@@ -14,19 +17,20 @@
   ansible.builtin.import_tasks: kubernetes.yml
   when: logs_platform != "local"
 
-- name: Record the command that repeats the run, and the result of the safety tests  # `copy` takes a second per file
+- name: Record what was asked, how to repeat it, and the result of the safety tests  # `copy` takes a second per file
   ansible.builtin.command:
     argv: [tee, "{{ logs_dir }}/{{ item.file }}"]
     stdin: "{{ item.text }}"
   loop:
     - {file: repeat.txt, text: "{{ logs_repeat }}"}
+    - {file: request.json, text: "{{ logs_request | to_json if logs_request else '' }}"}
     - {file: safety-tests.json, text: "{{ logs_safety_tests | to_json if logs_safety_tests else '' }}"}
   loop_control:
     label: "{{ item.file }}"
   changed_when: true
   when: item.text != ""
 
-- name: Save the chart's values for that command
+- name: Save the chart's values for repeating the run
   ansible.builtin.copy:
     content: "{{ logs_chart_values | to_json }}"
     dest: "{{ logs_values_file }}"

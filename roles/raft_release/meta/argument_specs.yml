@@ -36,6 +36,10 @@ argument_specs:
       raft_release_values:
         type: dict
         description: Additional chart values. The scenario role sets client.enabled.
+      raft_release_conflicts:
+        type: list
+        elements: str
+        description: One error for each of these values that contradicts a setting of the lab.
       raft_release_ready_timeout_s:
         type: int
         description: Timeout in seconds for the nodes to become ready.

@@ -1,4 +1,15 @@
 ---
+- name: Check that the values agree with the lab's settings
+  ansible.builtin.assert:
+    that: raft_release_conflicts | length == 0
+    fail_msg: "{{ raft_release_conflicts | join(' ') }}"
+    quiet: true
+
+- name: Say that the values set the number of nodes
+  ansible.builtin.debug:
+    msg: "lab_chart_values sets replicas to {{ raft_release_values.replicas }}, which overrides lab_nodes."
+  when: raft_release_chart_values.replicas != raft_release_nodes
+
 - name: Check the values with the chart, the nodes' own parser and the cluster
   ansible.builtin.command:
     argv:

@@ -1,4 +1,12 @@
 ---
+- name: Check that there are logs
+  ansible.builtin.assert:
+    that: ([validate_source_dir, validate_dir] | path_join) is exists
+    fail_msg: >-
+      There is no {{ validate_dir | relpath }}, because no logs were collected since the last run began. Collect them
+      with `ansible-playbook playbooks/collect_logs.yml`.
+    quiet: true
+
 - name: Check the logs and write the report
   ansible.builtin.import_tasks: judge.yml
   vars:

@@ -1,0 +1,80 @@
+"""What the user's chart values mean for the lab, which has settings for some of the same things."""
+
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import PurePath
+from typing import Any
+
+Values = Mapping[str, Any]
+
+_SELECT_A_RAFT = ("image.tag", "image.server.digest", "raft.implementation")
+_MAY_SELECT_A_RAFT = (*_SELECT_A_RAFT, "image.server.repository", "extraEnv", "extraEnvFrom")
+_LOG_LEVELS = ("raft.log_level", "raft.logLevel")  # the second is the earlier name
+
+
+def changed_values(values: Values, defaults: Values) -> Values:
+    """Omit the chart's defaults, which would override the lab's values if the file is a copy of values.yaml."""
+    changed = _difference(values, defaults)
+    if _by_path(changed).get("image.tag"):  # not the lab's image, so `pullPolicy: Always` is meant
+        changed["image"] = values["image"]
+    return changed
+
+
+def _difference(values: Values, defaults: Values) -> dict[str, Any]:
+    changed: dict[str, Any] = {}
+    for name, value in values.items():
+        if isinstance(value, Mapping) and isinstance(defaults.get(name), Mapping):
+            if inner := _difference(value, defaults[name]):
+                changed[name] = inner
+        elif name not in defaults or value != defaults[name]:
+            changed[name] = value
+    return changed
+
+
+def conflicts(changed: Values, defaults: Values, raft: str, nodes: int) -> Iterator[str]:
+    """A setting of the lab yields to a value only while it has its default."""
+    replicas = changed.get("replicas", nodes)
+    if nodes not in (replicas, defaults["replicas"]):
+        yield f"lab_nodes is {nodes}, but lab_chart_values sets replicas to {replicas}. Remove one of them."
+
+    for path in _SELECT_A_RAFT:
+        if raft and (value := _by_path(changed).get(path)):
+            yield f"RAFT is {raft}, but lab_chart_values selects other code with {path}: {value}. Remove one of them."
+
+
+def requested(changed: Values, raft: str, nodes: int) -> dict[str, object]:
+    """What the verdict expects in the nodes' logs. An empty `raft` accepts any."""
+    is_up_to_the_values = any(map(_by_path(changed).get, _MAY_SELECT_A_RAFT))
+    usual_raft = "" if is_up_to_the_values else "built-in"
+    return {"raft": PurePath(raft).name or usual_raft, "nodes": int(changed.get("replicas") or nodes)}
+
+
+def local_log_level(changed: Values) -> str:
+    """At the level debug, students can follow a write in the logs."""
+    levels = filter(None, map(_by_path(changed).get, _LOG_LEVELS))
+    return str(next(levels, "debug"))
+
+
+def ignored_locally(changed: Values) -> list[str]:
+    return [path for path in _by_path(changed) if path not in _LOG_LEVELS]
+
+
+def _by_path(values: Values, prefix: str = "") -> dict[str, Any]:
+    """Flatten {"image": {"tag": 1}} to {"image.tag": 1}."""
+    found: dict[str, Any] = {}
+    for name, value in values.items():
+        path = f"{prefix}{name}"
+        found |= _by_path(value, f"{path}.") if isinstance(value, Mapping) else {path: value}
+    return found
+
+
+class FilterModule:
+    """Ansible loads these filters with the playbooks."""
+
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        return {
+            "lab_changed_values": changed_values,
+            "lab_conflicts": conflicts,
+            "lab_requested": requested,
+            "lab_local_log_level": local_log_level,
+            "lab_ignored_locally": ignored_locally,
+        }
