@@ -110,12 +110,24 @@ def _lost_between(before: ContainerRun, after: ContainerRun, events: list[Line[E
     earlier = list(_events_in(before, events))
     if not earlier or not isinstance(earlier[-1].event, NodeStopped):
         return REPLACED
+    if first and _is_crash_loop(earlier[-1], first):
+        return ""
 
     # Kubernetes does not count pods, so another one may have served the clients in between.
     misses_clients = before.end < clients_end < after.begin
     last_term = max(line.term for line in earlier)
     misses_terms = first is not None and first.term > last_term
     return REPLACED if after.restart or misses_clients or misses_terms else ""
+
+
+def _is_crash_loop(stop: Line[Event], start: Line[Event]) -> bool:
+    """Whether a node that had failed starts with the same term and log, so no attempt in between got any further."""
+    if not isinstance(stop.event, NodeStopped) or not isinstance(start.event, NodeStarted):
+        return False
+
+    left = stop.incarnation, stop.term, stop.event.last_log_index
+    found = start.incarnation, start.term, start.event.last_log_index
+    return left == found and not stop.event.reason.startswith("SIG")
 
 
 def _events_in(part: ContainerRun, events: list[Line[Event]]) -> Iterator[Line[Event]]:

@@ -1,5 +1,5 @@
 ---
-- name: Run the fault scenario  # first, because deleting the pods also deletes the log lines of the client's writes
+- name: Run the fault scenario  # first, so that `kubectl logs` still shows the client's writes afterward
   ansible.builtin.import_tasks: faults.yml
 
 - name: Run the client

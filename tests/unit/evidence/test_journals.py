@@ -133,6 +133,15 @@ def test_lines_that_the_lab_has_read_survive_a_crash_loop(release, lab):
     assert collected(release) == [FIRST + SECOND]
 
 
+@pytest.mark.parametrize(("stop", "gaps"), [({}, 0), ({"last_log_index": 599}, 1), ({"reason": "SIGTERM"}, 1)])
+def test_failed_restarts_that_changed_nothing_are_no_gap(release, stop, gaps):
+    failure = FIRST[-1] | {"reason": "a conflict", "last_log_index": 600} | stop
+    release.save_removed(NODE, [*FIRST[:-1], failure])
+    release.set_node(NODE, SECOND, restartCount=3, state=CRASH_LOOP)
+
+    assert len(release.verdict().coverage.nodes[-1].gaps) == gaps
+
+
 def test_journal_continues_what_the_lab_has_read(release, lab):
     release.set_node(NODE, FIRST[:9])
     lab.recent(NODE)
