@@ -44,7 +44,9 @@ def node_logs(run: Run) -> Checked:
 
 def lost_lines(run: Run) -> list[str]:
     """Describe each part of a node's log that the checks need and cannot read."""
-    lost = [problem for log in run.logs if _is_needed(run, log.node) for problem in _problems(log)]
+    with_gaps = {covered.node for covered in cover(run).nodes if covered.gaps}  # a gap says why a log is empty
+    logs = [log for log in run.logs if _is_needed(run, log.node) and (log.lines or log.node not in with_gaps)]
+    lost = [problem for log in logs for problem in _problems(log)]
     return lost + [part.text for part in _missing_parts(run) if not part.is_excused]
 
 

@@ -7,13 +7,14 @@ from raftlab.checker.formats.evidence_file import Manifest
 from raftlab.checker.verdict import Remedy
 
 CHECK = "ansible-playbook playbooks/check.yml"
+COLLECT = "ansible-playbook playbooks/collect_logs.yml playbooks/validate.yml"
 
 
-def check_command(context: str, namespace: str, release: str) -> str:
+def check_command(context: str, namespace: str, release: str, playbooks: str = CHECK) -> str:
     settings = {"kube_context": context, "lab_namespace": namespace, "lab_release": release}
     # Ansible splits each setting again after the shell has, so a value with spaces needs two levels of quotes.
     options = [shlex.quote(f"{name}={shlex.quote(value)}") for name, value in settings.items()]
-    return " -e ".join([CHECK, *options])
+    return " -e ".join([playbooks, *options])
 
 
 def remedies(run: Run) -> tuple[Remedy, ...]:
@@ -45,8 +46,10 @@ def _for_release(manifest: Manifest, repeat: str) -> tuple[Remedy, ...]:
         status = shlex.join([*kubectl, "exec", running[0], "--", "raftctl", "status"])
         found.append(Remedy("Find out which nodes need repair, and how", status))
 
-    check = check_command(manifest.context, manifest.namespace, manifest.release)
-    found.append(Remedy("Check the release with new evidence", check))
+    release = manifest.context, manifest.namespace, manifest.release
+    if down and not manifest.period:  # only a running pod can read the lines on its volume
+        found.append(Remedy("Once they run, collect the logs again", check_command(*release, COLLECT)))
+    found.append(Remedy("Check the release with new evidence", check_command(*release)))
     if repeat and not manifest.period:
         found.append(Remedy("Or repeat the whole run, which deletes the lab's data unless it converges", repeat))
     return tuple(found)

@@ -66,6 +66,16 @@ def test_election_belongs_to_the_crash_before_it(cluster):
     assert "crashed or was killed. b heard from no leader" in told(cluster.collected())["a restarts"].outcome
 
 
+def test_election_ends_the_story_of_a_leader_without_a_majority(cluster):
+    cluster.wait()
+    cluster.logs("a", event("stepped_down", 1, reason="no_quorum", last_log_index=4))
+    assert list(told(cluster.collected()))[2:] == ["a loses its majority"]
+
+    cluster.wait()
+    cluster.elect("b")
+    assert told(cluster.collected())["b becomes the leader"].outcome.startswith("a could not reach a majority")
+
+
 def test_nothing_is_inferred_across_a_gap(cluster):
     cluster.delete_leaders_pod("b")
     cluster.lose_earlier_pods_log("a")

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from raftlab.checker.explaining.episodes import disturbances
-from raftlab.checker.explaining.episodes.episode import Episode
+from raftlab.checker.explaining.episodes.episode import Episode, joined
 from raftlab.checker.explaining.episodes.leaders import leader_changes
 from raftlab.checker.explaining.episodes.members import member_changes
 from raftlab.checker.explaining.episodes.restarts import restarts
@@ -12,7 +12,7 @@ from raftlab.checker.facts import Run
 from raftlab.checker.times import to_unix_s
 
 REACTION_S = 2.0  # nodes react to a fault, or to its end, within this time
-HANDOVER_S = 0.1  # a leader that shuts down stops this soon after its successor has won
+STOPPING_S = 0.1  # a node stops this soon after its last act, such as a handover
 
 
 def chronicle(run: Run, since: str = "", recorded: tuple[str, str] | None = None) -> list[Episode]:
@@ -31,13 +31,13 @@ def chronicle(run: Run, since: str = "", recorded: tuple[str, str] | None = None
 
 
 def _without_overlaps(episodes: Sequence[Episode]) -> list[Episode]:
-    joined: list[Episode] = []
+    result: list[Episode] = []
     for found in sorted(episodes, key=lambda found: found.begin):
-        if joined and found.begin <= joined[-1].end:
-            joined[-1] = _joined(joined[-1], found)
+        if result and found.begin <= result[-1].end:
+            result[-1] = joined(result[-1], found)
         else:
-            joined.append(found)
-    return joined
+            result.append(found)
+    return result
 
 
 def _attached(parts: Sequence[Episode], wholes: Sequence[Episode], late_s: float) -> list[Episode]:
@@ -48,21 +48,13 @@ def _attached(parts: Sequence[Episode], wholes: Sequence[Episode], late_s: float
         if number is None:
             result.append(part)
         else:
-            result[number] = _joined(result[number], part)
+            result[number] = joined(result[number], part)
     return result
 
 
 def _matches(part: Episode, wholes: Sequence[Episode], late_s: float) -> Iterator[int]:
     begin_s = to_unix_s(part.begin) - (0.0 if part.is_requested else late_s)
-    end_s = to_unix_s(part.end) + (HANDOVER_S if part.is_requested else 0.0)
+    end_s = to_unix_s(part.end) + STOPPING_S
     for number, whole in enumerate(wholes):
         if to_unix_s(whole.begin) <= end_s and begin_s <= to_unix_s(whole.end):
             yield number
-
-
-def _joined(whole: Episode, part: Episode) -> Episode:
-    return whole._replace(
-        begin=min(whole.begin, part.begin),
-        end=max(whole.end, part.end),
-        claims=tuple(sorted((*whole.claims, *part.claims), key=lambda claim: claim.ts)),
-    )

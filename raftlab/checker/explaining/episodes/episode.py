@@ -45,3 +45,11 @@ def episode(title: str, duty: str, claims: Iterable[Claim]) -> Episode:
     told = tuple(claims)
     times = [line.ts for each in told for line in each.lines]
     return Episode(title, duty, min(times), max(times), told)
+
+
+def joined(whole: Episode, part: Episode) -> Episode:
+    return whole._replace(
+        begin=min(whole.begin, part.begin),
+        end=max(whole.end, part.end),
+        claims=tuple(sorted((*whole.claims, *part.claims), key=lambda claim: claim.ts)),
+    )

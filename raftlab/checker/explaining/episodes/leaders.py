@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from itertools import takewhile
 from typing import TypeVar
 
 from raft_zmq.events import (
@@ -14,7 +15,7 @@ from raft_zmq.events import (
     SteppedDown,
     TransferStarted,
 )
-from raftlab.checker.explaining.episodes.episode import Claim, Episode, claim, episode
+from raftlab.checker.explaining.episodes.episode import Claim, Episode, claim, episode, joined
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.words import clock, listed
@@ -33,16 +34,22 @@ def leader_changes(run: Run) -> Iterator[Episode]:
         by_term[line.term].append(line)
 
     earlier_terms = {line.term for log in run.logs for line in log.earlier_events}
+    leaderless: Episode | None = None
     for term, lines in sorted(by_term.items()):
-        before = by_term.get(term - 1, [])
-        if wins := _of(lines, BecameLeader):
-            yield from (_election(won, lines, before) for won in wins)
-        elif term not in earlier_terms:
-            yield from map(_known_from_a_follower, _of(lines, LeaderElected)[:1])
+        elections = [_election(won, lines, by_term.get(term - 1, [])) for won in _of(lines, BecameLeader)]
+        if not elections and term not in earlier_terms:
+            elections = [_known_from_a_follower(line) for line in _of(lines, LeaderElected)[:1]]
+
+        for election in elections:
+            yield joined(election, leaderless) if leaderless else election
+            leaderless = None
 
         for resigned in _of(lines, SteppedDown):
             if resigned.event.reason == "no_quorum":
-                yield _lost_quorum(resigned)
+                leaderless = _lost_quorum(resigned)
+
+    if leaderless:
+        yield leaderless
 
 
 def _election(won: Line[BecameLeader], in_term: Lines, before: Lines) -> Episode:
@@ -51,13 +58,20 @@ def _election(won: Line[BecameLeader], in_term: Lines, before: Lines) -> Episode
     if candidacy and candidacy.event.transfer:
         return episode(f"Handover to {won.node}", DUTY, [_handover(won, before)])._replace(is_requested=True)
 
-    timeout = _last(before, BecamePreCandidate, won.node) or candidacy
+    timeout = _first_timeout(before, won.node) or candidacy
     cause = "heard from no leader, and " if timeout else ""
     votes = f" with the votes of {listed(won.event.votes)}" if won.event.votes[1:] else ""
     told = claim(f"{won.node} {cause}won term {won.term} at {clock(won.ts)}{votes}.", won, timeout)
     if not won.event.last_log_index and not _of(before, LeaderElected):
         return episode(FIRST_ELECTION, FIRST_DUTY, [told])
     return episode(f"{won.node} becomes the leader", DUTY, [told])
+
+
+def _first_timeout(lines: Lines, node: str) -> Line[Event] | None:
+    """The beginning of the node's last series of pre-votes."""
+    latest_first = (line for line in reversed(lines) if line.node == node)
+    series = list(takewhile(lambda line: isinstance(line.event, BecamePreCandidate), latest_first))
+    return series[-1] if series else None
 
 
 def _handover(won: Line[BecameLeader], before: Lines) -> Claim:

@@ -10,11 +10,12 @@ from raftlab.checker.explaining.episodes.episode import Claim, Episode, claim, e
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.node_logs.configurations import configurations
-from raftlab.checker.times import to_unix_s, to_utc, unix_s
+from raftlab.checker.times import FIRST_ENTRIES, to_unix_s, to_utc, unix_s
 from raftlab.checker.words import clock, counted, in_order, listed, utc
 
 NAMED_MAX = 3  # writes in an episode
 LOGGED_S = 0.5  # nodes log their position this long after the last write, at most
+SESSION_S = 2.0  # a client opens and closes its session with entries that its history does not record
 DUTY = "A write is committed once a majority has stored it, and all nodes apply the same entries (§5.3)."
 
 Progress = Line[Applied] | Line[WriteCommitted]
@@ -59,12 +60,16 @@ def other_writes(run: Run, borders: Sequence[str], recorded: tuple[str, str] | N
     """One episode for the writes between each two `borders`, except during the period that is `recorded`."""
     lines = list(_progress(run))
     if recorded:
-        begin_s, end_s = map(to_unix_s, recorded)
-        lines = [line for line in lines if not begin_s - LOGGED_S <= unix_s(line) <= end_s + LOGGED_S]
+        lines = [line for line in lines if not _is_of_the_client(line, *recorded)]
 
     ordered = sorted([*borders, *(recorded or ())])
     for _, between in groupby(lines, lambda line: bisect_left(ordered, line.ts)):
         yield _of_progress(list(between))
+
+
+def _is_of_the_client(line: Progress, begin: str, end: str) -> bool:
+    margin_s = SESSION_S if isinstance(line.event, Applied) else LOGGED_S
+    return to_unix_s(begin) - margin_s <= unix_s(line) <= to_unix_s(end) + margin_s
 
 
 def _of_progress(lines: Sequence[Progress]) -> Episode:
@@ -75,7 +80,7 @@ def _of_progress(lines: Sequence[Progress]) -> Episode:
     ]
     if writes[NAMED_MAX:] or not writes:
         last = lines[-1]
-        unnamed = "" if writes else " Nodes name a write only at the log level debug."
+        unnamed = "" if writes else " Only the log level debug shows which of them are writes."
         text = f"By {clock(last.ts)}, {last.node} had committed more entries, up to {last.event.index}.{unnamed}"
         claims.append(claim(text, last))
     return episode("Writes" if writes else "New entries", DUTY, claims)._replace(begin=lines[0].ts)
@@ -86,7 +91,7 @@ def _progress(run: Run) -> Iterator[Progress]:
     own_entries = sorted({*_first_of_each_term(run), *(line.event.index for line in configurations(run))})
     at_debug = {(line.node, line.process) for line in run.of(WriteCommitted)}
 
-    highest = 0
+    highest = FIRST_ENTRIES
     for line in sorted(run.of(Event), key=lambda line: line.ts):
         if has(line, NodeStarted):  # it replays entries, which may be from before these logs
             highest = max(highest, line.event.last_log_index)
