@@ -129,9 +129,9 @@ def test_check_passes_after_each_random_change(demo: Demo, seed: int) -> None:
     assert demo.get("pod", CLIENT)["metadata"]["uid"] == client_uid
     assert "-check-" not in demo.kubectl("get", "pods")
 
-    stale = demo.collect()  # the pods that served the installation's client are gone
-    assert stale.result == "inconclusive"
-    assert "playbooks/check.yml" in stale.remedies[-1].command
+    whole = demo.collect()  # the pods that served the installation's client are gone, but their journals are not
+    assert whole.ok
+    assert not any(node.gaps for node in whole.coverage.nodes)
 
 
 def test_check_is_inconclusive_while_members_are_missing(demo: Demo) -> None:
