@@ -31,12 +31,3 @@
         {{ kind_cluster_select_namespace | map('quote') | join(' ') }}
   register: kind_cluster_exported
   changed_when: kind_cluster_exported.stderr is search('Set kubectl context')
-
-- name: Wait until the cluster is ready
-  ansible.builtin.command:
-    argv: "{{ kind_cluster_kubectl + ['wait', 'nodes', '--all', '--for=condition=Ready', '--timeout=1s'] }}"
-  register: kind_cluster_ready
-  until: kind_cluster_ready.rc == 0
-  retries: "{{ kind_cluster_ready_timeout_s // 3 }}"
-  delay: 2
-  changed_when: false

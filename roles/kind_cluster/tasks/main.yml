@@ -3,9 +3,19 @@
   ansible.builtin.include_tasks: start.yml
   when: kind_cluster_plan is not defined
 
-- name: Keep or replace it
-  ansible.builtin.include_tasks: "{{ kind_cluster_plan }}.yml"
-  when: kind_cluster_plan != "create"
+- name: Replace the previous run's cluster
+  ansible.builtin.include_tasks: replace.yml
+  when: kind_cluster_plan == "replace"
+
+- name: Wait until the existing cluster is ready
+  ansible.builtin.command:
+    argv: "{{ kind_cluster_kubectl + ['wait', 'nodes', '--all', '--for=condition=Ready', '--timeout=1s'] }}"
+  register: kind_cluster_ready
+  until: kind_cluster_ready.rc == 0
+  retries: "{{ kind_cluster_ready_timeout_s // 3 }}"
+  delay: 2
+  changed_when: false
+  when: kind_cluster_plan == "keep"
 
 - name: Finish the new cluster
   when: kind_cluster_plan == "create"

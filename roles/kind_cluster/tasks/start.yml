@@ -27,6 +27,6 @@
     dest: "{{ kind_cluster_config_file }}"
     mode: "0644"
 
-- name: Start creating the cluster
-  ansible.builtin.import_tasks: create.yml
-  when: kind_cluster_plan == "create"
+- name: Start creating the cluster, or resume the one that is kept
+  ansible.builtin.include_tasks: "{{ kind_cluster_plan }}.yml"
+  when: kind_cluster_plan in ["create", "keep"]

@@ -13,7 +13,7 @@
   when: local_cluster_converge and local_cluster_disposable_file is exists
 
 - name: Compare the running nodes with this checkout
-  ansible.builtin.import_tasks: compare.yml
+  ansible.builtin.include_tasks: compare.yml
   when: local_cluster_converge
 
 - name: Check your own Raft  # `raftctl local up` does too, but then the old data is gone

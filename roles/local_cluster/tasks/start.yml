@@ -32,10 +32,7 @@
           - "{{ '--raft=' ~ (local_cluster_implementation | realpath) if local_cluster_implementation else '' }}"
           - "{{ '--restore=' ~ local_cluster_backup if local_cluster_backup else '' }}"
   rescue:
-    - name: Stop all nodes
-      ansible.builtin.import_tasks: stop.yml
-
-    - name: Report the error
+    - name: Report the error  # `raftctl local up` has stopped the nodes
       ansible.builtin.fail:
         msg: >-
           local nodes: expected {{ local_cluster_nodes }} processes and a leader, found:
