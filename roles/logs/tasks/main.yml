@@ -10,11 +10,11 @@
   ansible.builtin.import_tasks: check.yml
 
 - name: Collect the logs of local nodes
-  ansible.builtin.import_tasks: local.yml
+  ansible.builtin.include_tasks: local.yml
   when: logs_platform == "local"
 
 - name: Collect the logs of the release
-  ansible.builtin.import_tasks: kubernetes.yml
+  ansible.builtin.include_tasks: kubernetes.yml
   when: logs_platform != "local"
 
 - name: Record what was asked, how to repeat it, and the result of the safety tests  # `copy` takes a second per file
