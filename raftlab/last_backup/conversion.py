@@ -20,7 +20,7 @@ from raft_zmq.storage.snapshots import SnapshotStore
 from raft_zmq.storage.storage import Storage
 from raftlab.remote import programs
 
-_BY_HAND = "Unpack it with `tar -xf`, and follow the last steps of docs/operate/recovery.md."
+_BY_HAND = "Unpack it with `tar -xf`, and see --recover in `raft-node --help`."
 
 
 class NodeData(NamedTuple):
