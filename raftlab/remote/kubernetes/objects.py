@@ -22,7 +22,17 @@ def labels_of(found: Object) -> dict[str, str]:
 
 def is_chart_statefulset(found: Object) -> bool:
     """Whether our chart has created it. Other charts may use the same labels and names, and an alias changes ours."""
-    return field_of(found, "metadata", "annotations", "raft-zmq/replicas") is not None
+    return field_of(found, "metadata", "annotations", "raft-zmq/replicas") is not None or _is_of_first_build(found)
+
+
+def _is_of_first_build(found: Object) -> bool:
+    """It has no annotation. `helm create raft` gives a chart the same name and version, but not the other labels."""
+    labels = {
+        "helm.sh/chart": "raft-0.1.0",
+        "app.kubernetes.io/part-of": "raft",
+        "app.kubernetes.io/component": "server",
+    }
+    return labels.items() <= labels_of(found).items()
 
 
 def containers_of(pod: Object) -> list[Object]:

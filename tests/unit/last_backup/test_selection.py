@@ -8,6 +8,7 @@ import pytest
 from raft_zmq.errors import RaftLabError
 from raftlab.last_backup import online
 from raftlab.last_backup.__main__ import Saver
+from raftlab.remote.kubernetes.objects import is_chart_statefulset
 from raftlab.remote.kubernetes.release import Release
 
 TOOL = """#!/bin/sh
@@ -160,3 +161,12 @@ def test_on_another_cluster_a_nodes_volume_needs_a_backup(lab, capsys):
     lab.install(claim("data-old-0"))
     with pytest.raises(RaftLabError, match="cannot copy the volumes demo/data-old-0"):
         lab.saver.kubernetes(Release("shared", "demo"))
+
+
+def test_first_build_is_recognized_but_not_a_new_chart_of_its_name():
+    nodes = statefulset(ours=False)
+    nodes["metadata"]["labels"]["helm.sh/chart"] = "raft-0.1.0"
+    assert not is_chart_statefulset(nodes)
+
+    nodes["metadata"]["labels"]["app.kubernetes.io/part-of"] = "raft"
+    assert is_chart_statefulset(nodes)
