@@ -93,10 +93,11 @@ test-kind: $(DEV) ## run and test the lab on kind; only CI insists on Docker
 	@if [ "$${CI-}" = true ] || docker version >/dev/null; then $(MAKE) test-on-kind; \
 	  else echo 'test-kind: skipped, because Docker fails.'; fi
 
-# The README's first command creates the lab that the tests share.
+# The afternoon starts in an empty cluster. Its `make lab` creates the lab that the other tests share.
 test-on-kind:
-	LAB_PLATFORM=kind $(MAKE) lab
-	pytest -q -n 3 -m "kind and not slow" $(addprefix tests/infra/,test_failed_install.py test_pods.py test_images.py)
+	ansible-playbook site.yml --tags preflight,cluster,build -e lab_platform=kind
+	pytest -q -s -m kind tests/infra/test_afternoon.py
+	pytest -q -n 3 -m "kind and not slow" tests/infra/test_pods.py tests/infra/test_images.py
 	pytest -q -m "kind and not slow" tests/infra/test_experiments.py
 
 test-kind-more: $(DEV) ## run every test for kind in the running lab (hours)

@@ -14,7 +14,6 @@ from pathlib import Path
 
 import pytest
 
-from raft_zmq.waiting import wait
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
 from raftlab.remote.kubernetes.pods import NODES as NODE_PODS
 from tests.infra.conftest import NODES, QUOTA, Lab
@@ -89,23 +88,3 @@ def test_interrupted_runner_leaves_no_fault(
     wait_until(lambda: not clients(), "the clients to end", WAIT_S)
     wait_until(lambda: "3 of 3 voters respond" in raftctl(lab, "status"), "all voters to respond", WAIT_S)
     lab.kubectl("rollout", "status", "statefulset/raft", f"--timeout={WAIT_S:g}s")
-
-
-def test_deleted_pod_returns_with_its_disk(lab):
-    """Experiments kill nodes under load; none of them deletes a pod."""
-
-    def status():
-        nodes = json.loads(raftctl(lab, "status", "--json"))
-        return next((node["status"] for node in nodes if node["node_id"] == "raft-1"), None)
-
-    before = wait(status, WAIT_S)
-    lab.kubectl("delete", "pod", "raft-1")  # waits until it has ended
-    wait_until(status, "the new pod to respond", WAIT_S)  # the StatefulSet may still count the old one as ready
-    lab.kubectl("rollout", "status", "statefulset/raft", "--timeout=120s")
-    started = next(
-        line
-        for line in map(json.loads, lab.kubectl("logs", "raft-1", "--container=raft").splitlines())
-        if line["event"] == "node_started"
-    )
-    assert started["incarnation"] == before["incarnation"]
-    assert started["last_log_index"] >= before["commit_index"]

@@ -15,14 +15,6 @@ def home():
     yield from empty_namespace()
 
 
-def test_missing_image_stops_the_install_before_helms_timeout(home):
-    with pytest.raises(AssertionError, match=r"raft-pull-images (failed|not ready\. status: Failed)"):  # Helm 3 or 4
-        home.helm("install", "raft", CHART, CORRECT, MISTAKE)
-
-    assert 'Failed to pull image "localhost:5001/raft-zmq-server:missing"' in home.kubectl("events")
-    assert home.kubectl("get", "statefulsets,pvc", "--output=name") == ""
-
-
 @pytest.mark.slow
 def test_upgrade_replaces_a_client_that_never_ran(home):
     """With an account that the chart does not create, the images are not checked, so the client's pod exists."""

@@ -193,21 +193,6 @@ def test_upgrade_repairs_a_cluster_that_lost_its_majority(releases: Releases) ->
     assert releases.in_pod("raftctl", "get", "kept").stdout == "value\n"
 
 
-def test_upgrade_with_an_invalid_setting_replaces_one_pod_only(releases: Releases) -> None:
-    """The log of that pod names the setting. The next upgrade replaces the pod again."""
-    releases.wait_until_ready()
-    before = releases.pods("raft")
-    releases.upgrade("raft", "--set=raft.log_level=loud")
-    nodes = "--selector=app.kubernetes.io/instance=raft,app.kubernetes.io/component=server"
-    logs = ("logs", nodes, "--container=raft", "--ignore-errors")
-    wait_for(lambda: "log_level" in releases.kubectl(*logs), 60, "the name of the setting")
-    after = releases.pods("raft")
-    assert [name for name in before if after.get(name) != before[name]] == ["raft-2"]
-    assert releases.in_pod("raftctl", "put", "key", "value").returncode == 0
-    releases.upgrade("raft", "--set=raft.log_level=info")
-    releases.wait_until_ready()
-
-
 def test_null_restores_the_default_of_a_setting(releases: Releases) -> None:
     """With --reuse-values, Helm would show the change and keep the old value."""
     releases.wait_until_ready()

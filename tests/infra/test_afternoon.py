@@ -1,0 +1,120 @@
+"""One lab on kind, used as a person uses it in an afternoon. Each step starts from what the earlier ones left.
+
+The test replaces the lab's cluster, and leaves a lab that has passed.
+"""
+
+import json
+import re
+import shlex
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from tests.conftest import LAB_CONTEXT
+from tests.infra.named_tests import ROOT
+from tests.infra.releases import CHART, SMALL, Releases, wait_for
+
+pytestmark = [pytest.mark.kind, pytest.mark.timeout(1200)]
+
+LATEST = ROOT / "artifacts" / "latest"
+
+
+@pytest.fixture(autouse=True)
+def select_the_lab(monkeypatch):
+    monkeypatch.setenv("LAB_PLATFORM", "kind")
+    monkeypatch.setenv("LAB_CLUSTER_NAME", LAB_CONTEXT.removeprefix("kind-"))
+    monkeypatch.setenv("COLUMNS", "400")
+
+
+def test_data_and_verdicts_survive_an_afternoon():
+    mine = Releases(LAB_CONTEXT, "afternoon")
+
+    with ThreadPoolExecutor() as second_terminal:  # Helm waits there for most of the time
+        failed_install = second_terminal.submit(install_a_missing_image, Releases(LAB_CONTEXT, "abandoned"))
+
+        mine.helm("install", "raft", CHART, "--create-namespace", "--wait", f"--set={SMALL}")
+        raftctl(mine, "put", "color", "blue")
+        delete_the_leaders_pod(mine)
+        collect_and_validate(mine)
+
+        upgrade_with_a_typo(mine)
+        mine.upgrade("raft", "--set=raft.log_level=debug")
+        mine.wait_until_ready()
+        collect_and_validate(mine)
+
+        failed_install.result()
+
+    raftctl(mine, "append", "color", "berry")
+    mine.helm("uninstall", "raft")
+
+    printed = enter("make lab")
+    assert "VERDICT: passed" in printed
+    assert mine.kubectl("get", "pvc", "--output=name") == ""
+
+    restored = restore_as_suggested(printed, mine)
+    assert raftctl(restored, "get", "color") == "blueberry\n"
+    restored.kubectl("delete", "namespace", restored.namespace, "--wait=false")
+
+
+def enter(command):
+    """The output of a command that has to work."""
+    done = subprocess.run(shlex.split(command), cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    print(f"$ {command}\n{done.stdout}{done.stderr}")
+
+    assert done.returncode == 0, command
+    return done.stdout
+
+
+def raftctl(home, *arguments):
+    return home.kubectl("exec", "raft-0", "--", "raftctl", *arguments)
+
+
+def install_a_missing_image(home):
+    """It fails before Helm's timeout, and leaves a failed release."""
+    with pytest.raises(AssertionError, match=r"raft-pull-images (failed|not ready\. status: Failed)"):  # Helm 3 or 4
+        home.helm("install", "raft", CHART, "--create-namespace", f"--set={SMALL},replicas=1,image.tag=missing")
+
+    assert 'Failed to pull image "localhost:5001/raft-zmq-server:missing"' in home.kubectl("events")
+    assert home.kubectl("get", "statefulsets,pvc", "--output=name") == ""
+
+
+def delete_the_leaders_pod(home):
+    raftctl(home, "transfer", "raft-1")
+    home.kubectl("delete", "pod", "raft-1")
+
+    home.wait_for_status("3 of 3 voters respond")  # the StatefulSet may still count the old pod as ready
+    home.wait_until_ready()
+
+
+def collect_and_validate(home):
+    """The collected log also covers the deleted pods, which all had the same disk."""
+    enter(f"ansible-playbook site.yml --tags collect_logs,validate -e lab_namespace={home.namespace}")
+
+    lines = (LATEST / "raft-1.log").read_text().splitlines()
+    starts = [json.loads(line[line.index("{") :]) for line in lines if '"event":"node_started"' in line]
+    assert json.loads((LATEST / "verdict.json").read_text())["ok"]
+    assert starts[0]["incarnation"] == starts[-1]["incarnation"]
+    assert starts[0]["last_log_index"] == 0 < starts[-1]["last_log_index"]
+
+
+def upgrade_with_a_typo(home):
+    """The rollout stops at its first pod, whose log names the setting. The other two go on serving."""
+    before = home.pods()
+    logs = ("logs", "--selector=app.kubernetes.io/component=server", "--container=raft", "--ignore-errors")
+
+    home.upgrade("raft", "--set=raft.log_level=debgu")
+    wait_for(lambda: "log_level" in home.kubectl(*logs), 60, "the name of the setting")
+
+    after = home.pods()
+    assert [name for name in before if after.get(name) != before[name]] == ["raft-2"]
+    raftctl(home, "put", "shape", "round")
+
+
+def restore_as_suggested(printed, old_home):
+    suggested = re.findall(r"Restore it +(.+)", printed)
+    (command,) = [command for command in suggested if f"-{old_home.namespace}.raft." in command]
+    (namespace,) = re.findall(r"lab_namespace=(\S+)", command)
+
+    enter(command)
+    return Releases(LAB_CONTEXT, namespace)
