@@ -105,7 +105,7 @@ def test_removed_pod_waits_to_be_added_again(releases: Releases) -> None:
     """A pod joins by itself with an empty volume only."""
     releases.in_pod("raftctl", "members", "remove", "raft-2")
     releases.kubectl("delete", "pod", "raft-2")
-    waits = "waiting for `raftctl init` or `raftctl members add`"
+    waits = "not a member of its cluster"
     page = "import http.client as h; c = h.HTTPConnection('localhost', 8080); c.request('GET', '/readyz')"
     read = ("python", "-c", f"{page}; print(c.getresponse().read())")
     wait_for(lambda: waits in releases.in_pod(*read, pod="raft-2").stdout, 60, waits)

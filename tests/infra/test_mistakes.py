@@ -31,9 +31,10 @@ EDITS = {  # the template, its text, the replacement, and what the last screen m
     "probe": ("_node.tpl", '"/readyz"', '"/healthz"', "statuscode: 404"),
 }
 VALUES = {
-    "image": ({"image": {"tag": "missing"}}, "raft-zmq-server:missing: not found"),
+    # Without an account of its own, the chart does not check the images before it creates the pods.
+    "image": ({"image": {"tag": "missing"}, "serviceAccount": {"create": False}}, "raft-zmq-server:missing: not found"),
     "memory": ({"resources": {"requests": {"memory": "16Mi"}, "limits": {"memory": "16Mi"}}}, "OOMKilled"),
-    "setting": ({"raft": {"log_level": "loud"}}, "log_level"),
+    "setting": ({"extraEnv": [{"name": "RAFT_LOG_LEVEL", "value": "$(POD_NAME)"}]}, "log_level"),
     "Secret": ({"auth": {"existingSecret": "late"}}, 'secret "late" not found'),
     "key": ({"auth": {"existingSecret": "other-keys"}}, "cluster.secret"),
     "half a byte": ({"resources": {"requests": {"memory": "512m"}, "limits": {"memory": "512m"}}}, "no space left"),
