@@ -6,6 +6,7 @@
       There is no {{ validate_dir | relpath }}, because no logs were collected since the last run began. Collect them
       with `ansible-playbook playbooks/collect_logs.yml`.
     quiet: true
+  when: validate_dir | basename == "latest"
 
 - name: Check the logs and write the report
   ansible.builtin.import_tasks: judge.yml
