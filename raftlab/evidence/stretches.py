@@ -12,6 +12,7 @@ import msgspec
 
 from raft_zmq.events import Checkpoint, ClusterRecovered, Event, NodeStarted, StorageRepaired, name_of
 from raftlab.checker.formats.node_events import Line, decode_line
+from raftlab.checker.node_logs.gaps import has_run_between
 
 Stretch = list[str]
 
@@ -42,17 +43,23 @@ def begins_with_start(lines: Stretch) -> bool:
 
 
 def split_journal(text: str) -> list[Stretch]:
-    """A crash may cost the last lines. Its signs are a torn line, and a start in a term that no line had reached."""
+    """A crash may cost the last lines. Its signs are a torn line, and a start in a term that no line had reached.
+
+    New entries after a clean shutdown are the sign of a process that kept no journal.
+    """
     stretches: list[Stretch] = [[]]
     term = 0
+    previous = None
     for written in text.split("\n")[:-1]:
         line = _decode(written)
         is_torn = event_in(written) != written
-        if line is None or is_torn or (_is_start(line) and line.term > term):
+        skips_process = previous and line and has_run_between(previous, line)
+        if line is None or is_torn or skips_process or (_is_start(line) and line.term > term):
             stretches.append([])
         if line:
             stretches[-1].append(event_in(written))
             term = line.term if _is_start(line) else max(term, line.term)
+            previous = line
     return list(filter(None, stretches))
 
 

@@ -5,7 +5,7 @@ from itertools import pairwise
 
 import msgspec
 
-from raft_zmq.events import BecameLeader, Event, NodeStopped, SteppedDown
+from raft_zmq.events import BecameLeader, Event, LeaderElected, NodeStopped, SteppedDown
 from raft_zmq.sentences import sentence
 from raftlab.actions import action_named
 from raftlab.checker.explaining.fault_words import describe, faults_of
@@ -65,10 +65,13 @@ def failovers_of(run: Run, faults: Sequence[Fault]) -> Iterator[Failover]:
     earlier = [line for log in run.logs for line in log.earlier_events if has(line, BecameLeader)]
     earlier.sort(key=lambda line: line.ts)
     leaders = sorted([*earlier[-1:], *run.of(BecameLeader)], key=lambda line: line.ts)
+    led_terms = {line.term for line in run.of(LeaderElected)}
 
     for old, new in pairwise(leaders):
         own = [line for line in resignations if line.node == old.node and old.ts <= line.ts <= new.ts]
-        if own:
+        if any(old.term < term < new.term for term in led_terms):  # the log of a leader in between is missing
+            yield Failover(new, None, None)
+        elif own:
             stopped = any(isinstance(line.event, NodeStopped) for line in own[1:])
             yield Failover(new, _cause(faults, old, own[0]), own[0], stopped)
         else:

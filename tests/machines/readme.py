@@ -52,7 +52,7 @@ README_STEPS = {
     "make .venv && source .venv/bin/activate": Step(r"Nothing to be done|is up to date"),
     "ansible-playbook site.yml --tags preflight,cluster,build": Step(r"✓ Build the images.*Done: "),
     "helm install raft ./chart --wait": Step(r"NAMESPACE: raft\nSTATUS: deployed", needs_docker=True),
-    "ansible-playbook playbooks/collect_logs.yml": Step(r"✓ Collect the logs.*artifacts/\d+T\d+Z"),
+    "ansible-playbook playbooks/collect_logs.yml playbooks/validate.yml": Step(r"\d+T\d+Z.*VERDICT: passed"),
     "raftlab new my_raft.py": Step(r"Wrote my_raft\.py"),
     "raftlab course new course/ --package git+URL --lesson 1-2 --maximum 10": Step(r"Start with course/README\.md"),
     "raftlab server new my-server/server.yaml": Step(r"Wrote my-server/server\.yaml"),
@@ -106,7 +106,6 @@ TUTORIAL_STEPS = {
     "raftctl local kill --dir build/local raft-0": Step(r"Killed raft-0", local_only=True),
     "raftctl get color": Step(r"\Ablue\n\Z", local_only=True),
     "raftctl local start --dir build/local raft-0": Step(r"Started raft-0", local_only=True),
-    "ansible-playbook playbooks/collect_logs.yml playbooks/validate.yml": Step(r"VERDICT: passed"),
     "sed -i.bak 's/index = quorum.reached_by_majority.*/index = state.log.stable_index/' raft_zmq/core/rules.py": Step(
         r"\A\Z"
     ),

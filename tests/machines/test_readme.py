@@ -115,7 +115,7 @@ def test_readme_and_tutorial_without_docker(home: Path, odd_checkout: Path, offl
     check_passed_run(odd_checkout)
 
     odd_checkout.chmod(0o755)  # outside of make, Ansible would ignore ansible.cfg
-    handover = COMMANDS.index("ansible-playbook playbooks/collect_logs.yml") + 1
+    handover = COMMANDS.index("ansible-playbook playbooks/collect_logs.yml playbooks/validate.yml") + 1
     for command in [*COMMANDS[1:handover], *TUTORIAL_COMMANDS[1:], *COMMANDS[handover:]]:
         if not STEPS[command].needs_docker:
             offline_terminal.follow(command)

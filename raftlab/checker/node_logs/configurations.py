@@ -1,16 +1,28 @@
 """The cluster's members over time."""
 
-from raft_zmq.events import MembershipChanged
-from raftlab.checker.facts import Run
-from raftlab.checker.formats.node_events import Line
+from raft_zmq.events import LogTruncated, MembershipChanged
+from raftlab.checker.facts import NodeLog, Run
+from raftlab.checker.formats.node_events import Line, has
 
 
 def configurations(run: Run) -> list[Line[MembershipChanged]]:
     """The first line about each configuration, in the order of the Raft log. A node that catches up repeats them."""
     first: dict[int, Line[MembershipChanged]] = {}
-    for line in sorted(run.of(MembershipChanged), key=lambda line: line.ts):
+    kept = [line for log in run.logs for line in _not_deleted(log)]
+    for line in sorted(kept, key=lambda line: line.ts):
         first.setdefault(line.event.index, line)
     return [first[index] for index in sorted(first)]
+
+
+def _not_deleted(log: NodeLog) -> list[Line[MembershipChanged]]:
+    """A configuration counts once it is appended, and is rolled back with its entry (§6)."""
+    kept = []
+    for line in log.events:
+        if has(line, MembershipChanged):
+            kept.append(line)
+        elif has(line, LogTruncated):
+            kept = [earlier for earlier in kept if earlier.event.index < line.event.first_index]
+    return kept
 
 
 def members_of(configuration: MembershipChanged) -> set[str]:

@@ -1,5 +1,6 @@
 """The times between a node's processes, and after its last one."""
 
+from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from itertools import groupby, zip_longest
 from typing import NamedTuple
@@ -41,6 +42,7 @@ def downtimes(run: Run) -> Iterator[Downtime]:
 
 
 def _of_node(run: Run, log: NodeLog, gaps: Sequence[Gap]) -> Iterator[Downtime]:
+    of_peers = sorted((line for line in run.of(PeerEvent) if line.event.peer == log.node), key=lambda line: line.ts)
     processes = [list(lines) for _, lines in groupby(log.events, lambda line: line.process)]
     if log.earlier_events or any(not gap.begin for gap in gaps):
         processes.insert(0, [])
@@ -51,7 +53,7 @@ def _of_node(run: Run, log: NodeLog, gaps: Sequence[Gap]) -> Iterator[Downtime]:
         end_ts = after[0].ts if after else ""
         has_gap = any(_is_between(gap, begin_ts, end_ts) for gap in gaps)
 
-        downtime = Downtime(log.node, before, after, _connection_lost(run, log.node, begin_ts, end_ts), has_gap)
+        downtime = Downtime(log.node, before, after, _connection_lost(of_peers, begin_ts, end_ts), has_gap)
         has_vanished = downtime.lost and not after and not removal(run, log.node)  # peers disconnect from a removed one
         if downtime.exit or downtime.start or has_vanished:
             yield downtime
@@ -67,12 +69,11 @@ def _announces_exit(event: Event) -> bool:
     return isinstance(event, NodeStopped)
 
 
-def _connection_lost(run: Run, node: str, begin_ts: str, end_ts: str) -> Line[Event] | None:
+def _connection_lost(of_peers: Sequence[Line[PeerEvent]], begin_ts: str, end_ts: str) -> Line[Event] | None:
     """The first peer that lost its connection to the node, and did not reconnect within this period."""
-    latest = {
-        line.node: line
-        for line in run.of(PeerEvent)
-        if line.event.peer == node and begin_ts <= line.ts and (not end_ts or line.ts < end_ts)
-    }
+    first = bisect_left(of_peers, begin_ts, key=lambda line: line.ts)
+    last = bisect_left(of_peers, end_ts, key=lambda line: line.ts) if end_ts else None
+
+    latest = {line.node: line for line in of_peers[first:last]}
     losses = (line for line in latest.values() if isinstance(line.event, PeerLost))
     return min(losses, key=lambda line: line.ts, default=None)

@@ -6,7 +6,7 @@ A node that is down logs nothing, so silence alone is not a gap. Each gap needs 
 from collections.abc import Iterator
 from itertools import groupby, pairwise
 
-from raft_zmq.events import Event, NodeStarted, NodeStopped, PeerConnected
+from raft_zmq.events import BecameCandidate, BecameLeader, Event, LeaderElected, NodeStarted, NodeStopped, PeerConnected
 from raftlab.checker.facts import NodeLog, Run
 from raftlab.checker.formats.evidence_file import ContainerRun, LogFile
 from raftlab.checker.formats.node_events import Line
@@ -16,7 +16,8 @@ from raftlab.checker.verdict import Gap, NodeCoverage
 from raftlab.checker.words import clock
 
 ROTATED = "the log was rotated"
-REPLACED = "the log of an earlier pod or container is gone"
+REPLACED = "the log of an earlier pod, container or installation is missing"
+_LAST_LINES = "its last lines, with an election that it won, are lost"
 _LOG_LEVEL = "the checks need log_level=info or debug"
 
 
@@ -39,6 +40,8 @@ def cover_node(run: Run, log: NodeLog, clients_end: str) -> NodeCoverage:
     for before, after in pairwise(readable):
         if reason := _lost_between(before, after, events, clients_end):
             gaps.append(_with_log_level(Gap(before.end, after.begin, reason), events))
+
+    gaps += [gap for gap in _hidden_elections(run, log) if all(gap.end != known.end for known in gaps)]
 
     end = readable[-1].end if readable else ""
     gaps += _after_last_line(file, end)
@@ -117,7 +120,28 @@ def _lost_between(before: ContainerRun, after: ContainerRun, events: list[Line[E
     misses_clients = before.end < clients_end < after.begin
     last_term = max(line.term for line in earlier)
     misses_terms = first is not None and first.term > last_term
-    return REPLACED if after.restart or misses_clients or misses_terms else ""
+    misses_entries = first is not None and has_run_between(earlier[-1], first)
+    return REPLACED if after.restart or misses_clients or misses_terms or misses_entries else ""
+
+
+def has_run_between(stop: Line[Event], start: Line[Event]) -> bool:
+    """Whether a node starts with more entries than it had at its clean shutdown."""
+    if not isinstance(stop.event, NodeStopped) or not isinstance(start.event, NodeStarted):
+        return False
+    return stop.event.reason.startswith("SIG") and 0 <= stop.event.last_log_index < start.event.last_log_index
+
+
+def _hidden_elections(run: Run, log: NodeLog) -> Iterator[Gap]:
+    """A crash can cost a process its last lines without a trace, except in the logs of its followers."""
+    led = {line.term for line in run.of(LeaderElected) if line.event.leader_id == log.node}
+    unlogged = led - {line.term for line in log.events if isinstance(line.event, BecameLeader)}
+
+    candidacies = {(line.process, line.term) for line in log.events if isinstance(line.event, BecameCandidate)}
+    cut_short = {process for process, term in candidacies if term in unlogged}
+
+    for last, following in pairwise(log.events):
+        if last.process != following.process and last.process in cut_short:
+            yield Gap(last.ts, following.ts, _LAST_LINES)
 
 
 def _is_crash_loop(stop: Line[Event], start: Line[Event]) -> bool:

@@ -84,6 +84,27 @@ def test_gap_is_one_finding_and_not_a_pass(cluster, capsys):
     assert "Election Safety" not in printed
 
 
+@pytest.mark.parametrize(("lost_lines", "result"), [(0, "passed"), (3, "inconclusive")])
+def test_election_that_a_crash_cut_from_the_journal_is_a_gap(cluster, tmp_path, lost_lines, result):
+    cluster.transfer("b")
+    cluster.kill("b")
+    for _ in range(lost_lines):
+        cluster.events["b"].pop()
+    cluster.start("b")
+
+    assert check_run(cluster.collected_from_journals(tmp_path)).result == result
+
+
+@pytest.mark.parametrize(("new_entries", "result"), [(0, "passed"), (500, "inconclusive")])
+def test_process_that_kept_no_journal_is_a_gap(cluster, tmp_path, new_entries, result):
+    cluster.wait()
+    cluster.stop("c")
+    cluster.append(new_entries)
+    cluster.start("c")
+
+    assert check_run(cluster.collected_from_journals(tmp_path)).result == result
+
+
 def test_log_of_a_removed_follower_is_not_needed(cluster):
     cluster.add("d")
     cluster.scale_down("d")

@@ -1,9 +1,16 @@
 """The logs of a correct cluster that somebody uses by hand. Each step begins ten seconds after the one before."""
 
+import json
 from collections import defaultdict
+
+from msgspec.structs import replace
 
 from raftlab.checker.facts import Histories, Run
 from raftlab.checker.formats.evidence_file import Manifest
+from raftlab.checker.words import utc
+from raftlab.evidence.container_log import Output, save_log
+from raftlab.evidence.containers import Container
+from raftlab.evidence.stretches import split_journal
 from raftlab.history import Operation
 from tests.unit.checker.logged import applies, campaigns, event, leads, log, started, votes
 
@@ -107,6 +114,17 @@ class UsedCluster:
     def lose_earlier_pods_log(self, node):
         starts = [number for number, fields in enumerate(self.events[node]) if fields["event"] == "node_started"]
         del self.events[node][: starts[-1]]
+
+    def collected_from_journals(self, folder):
+        """As the collector describes the logs, if only the journals have them."""
+        run = self.collected()
+        files = []
+        for node in run.logs:
+            journal = "".join(f"{json.dumps(line.raw)}\n" for line in node.events)
+            outputs = [Output(None, stretch) for stretch in split_journal(journal)]
+            container = Container(node.node, "raft", "node", f"{node.node}.log", "running")
+            files.append(save_log(container, outputs, folder, utc(self.now_s)))
+        return replace(run, manifest=replace(run.manifest, files=tuple(files)))
 
     def collected(self):
         return Run(

@@ -67,7 +67,7 @@ def test_unreadable_pod_does_not_stop_the_collection(release):
 def test_logs_that_begin_after_the_client_are_inconclusive(release, capsys):
     release.set_node("raft-2", restarted("raft-2", 30))
     verdict = release.verdict()
-    gap = "raft-2 has no log before 12:00:30.000 (the log of an earlier pod or container is gone)."
+    gap = "raft-2 has no log before 12:00:30.000 (the log of an earlier pod, container or installation is missing)."
     assert missing(verdict) == [gap]
     printed_verdict.show(verdict)
     assert CHECK in capsys.readouterr().out.replace("\\\n  ", "")

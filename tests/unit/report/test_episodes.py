@@ -11,7 +11,7 @@ from raftlab.checker.words import utc
 from raftlab.report.page import render
 from raftlab.report.situations import stories_of
 from raftlab.report.timeline import build_timeline
-from tests.unit.checker.logged import event
+from tests.unit.checker.logged import event, truncates
 from tests.unit.checker.used_cluster import UsedCluster
 
 NO_FOLDER = Path("no-such-run")
@@ -43,7 +43,7 @@ def test_deleted_pod_is_one_story_after_the_election_and_the_writes(cluster):
 @pytest.mark.parametrize(
     ("loaded", "words"),
     [
-        ({"last_log_index": 3}, "with 3 entries."),
+        ({"last_log_index": 3}, "with only 3 of its 4 entries."),
         ({"last_log_index": 0, "incarnation": "new"}, "with a new data directory and an empty log."),
         ({"version": "2"}, "with all its 4 entries, and now runs version 2."),
     ],
@@ -83,7 +83,7 @@ def test_nothing_is_inferred_across_a_gap(cluster):
     stories = told(cluster.collected())
 
     assert "b recognized a as the leader of term 1" in stories["a leads term 1"].outcome
-    assert stories["a restarts"].outcome.endswith("to a at 00:00:20. a started at 00:00:26 with 5 entries.")
+    assert stories["a restarts"].outcome.endswith("20. a started at 00:00:26 with 5 entries from before these logs.")
 
 
 def test_nodes_that_are_down_together_share_a_story(cluster):
@@ -107,6 +107,28 @@ def test_scaling_and_a_transfer_are_not_told_as_crashes_or_writes(cluster):
 
     assert list(stories)[2:] == ["From 3 to 4 voters", "Handover to b", "From 4 to 3 voters"]
     assert "d joined as a learner (entry 5). At 00:00:20, d became a voter" in stories["From 3 to 4 voters"].outcome
+
+
+def test_majority_is_that_of_the_voters_at_the_time(cluster):
+    for node in "de":
+        cluster.add(node)
+    for step in (cluster.stop, cluster.start):
+        cluster.wait()
+        for node in "abc":
+            step(node)
+    for node in "de":
+        cluster.scale_down(node)
+
+    assert "For 10 s, no majority was running" in told(cluster.collected())["a, b and c restart"].outcome
+
+
+def test_configuration_that_was_rolled_back_changes_no_member(cluster):
+    cluster.wait()
+    cluster.logs("a", event("membership_changed", 1, index=5, voters=[*"abc"], outgoing=[], learners=["d"]))
+    assert "Change of members" in told(cluster.collected())
+
+    cluster.logs("a", truncates(2, 5, 5, 4))
+    assert "Change of members" not in told(cluster.collected())
 
 
 def test_write_by_hand_is_named_if_the_nodes_logged_it(cluster):

@@ -1,6 +1,7 @@
 """All episodes of a run, in the order in which they happened."""
 
-from collections.abc import Iterator, Sequence
+from bisect import bisect_right
+from collections.abc import Sequence
 
 from raftlab.checker.explaining.episodes import disturbances
 from raftlab.checker.explaining.episodes.episode import Episode, joined
@@ -41,20 +42,16 @@ def _without_overlaps(episodes: Sequence[Episode]) -> list[Episode]:
 
 
 def _attached(parts: Sequence[Episode], wholes: Sequence[Episode], late_s: float) -> list[Episode]:
-    """Join each part to the latest whole that it overlaps, or follows by `late_s` at most."""
+    """Join each part to the latest whole that has begun, unless that has ended more than `late_s` earlier."""
+    wholes = sorted(wholes, key=lambda whole: whole.begin)
+    begins_s = [to_unix_s(whole.begin) for whole in wholes]
+
     result = list(wholes)
     for part in parts:
-        number = max(_matches(part, wholes, late_s), default=None)
-        if number is None:
-            result.append(part)
-        else:
+        number = bisect_right(begins_s, to_unix_s(part.end) + STOPPING_S) - 1
+        allowed_s = 0.0 if part.is_requested else late_s
+        if number >= 0 and to_unix_s(part.begin) <= to_unix_s(wholes[number].end) + allowed_s:
             result[number] = joined(result[number], part)
+        else:
+            result.append(part)
     return result
-
-
-def _matches(part: Episode, wholes: Sequence[Episode], late_s: float) -> Iterator[int]:
-    begin_s = to_unix_s(part.begin) - (0.0 if part.is_requested else late_s)
-    end_s = to_unix_s(part.end) + STOPPING_S
-    for number, whole in enumerate(wholes):
-        if to_unix_s(whole.begin) <= end_s and begin_s <= to_unix_s(whole.end):
-            yield number

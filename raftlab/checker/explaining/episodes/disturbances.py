@@ -1,5 +1,6 @@
 """What happened to nodes that kept running: injected faults, lost connections, and repairs of their logs and disks."""
 
+from bisect import bisect
 from collections.abc import Iterator
 
 from raft_zmq import events
@@ -21,6 +22,8 @@ TITLES: dict[type[events.Event], str] = {
     events.SnapshotInstalled: "installs a snapshot",
     events.CommittedEntryConflict: "finds a conflict",
     events.SyncedEntriesLost: "has lost entries",
+    events.PeerReincarnated: "finds a replaced disk",
+    events.ClusterRecovered: "recovers the cluster",
     events.DataDeleted: "loses its data",
     events.FileDamaged: "has a damaged file",
     events.DiskFull: "has a full disk",
@@ -46,20 +49,19 @@ def repairs(run: Run) -> Iterator[Episode]:
 
 def lost_connections(run: Run) -> Iterator[Episode]:
     """The connections that broke and returned, although the peer neither restarted nor was removed."""
-    starts = list(run.of(events.NodeStarted))
-    changes = configurations(run)
-    logged = {log.node for log in run.logs}
-
+    explained_s = {log.node: _restarts_and_removals_s(run, log) for log in run.logs}
     for log in run.logs:
         for lost, back in _interruptions(log):
             peer = lost.event.peer
-            causes: list[Line[events.Event]] = [line for line in starts if line.node == peer]
-            causes += [line for line in changes if peer not in members_of(line.event)]
-            if peer not in logged or any(_is_around(line, lost, back) for line in causes):
-                continue
+            if peer in explained_s and not _has_time_between(explained_s[peer], lost, back):
+                text = f"{log.node} had no connection to {peer} from {clock(lost.ts)} to {clock(back.ts)}."
+                yield episode("Lost connections", "", [claim(text, lost, back)])
 
-            text = f"{log.node} had no connection to {peer} from {clock(lost.ts)} to {clock(back.ts)}."
-            yield episode("Lost connections", "", [claim(text, lost, back)])
+
+def _restarts_and_removals_s(run: Run, log: NodeLog) -> list[float]:
+    starts_s = [unix_s(line) for line in log.events if has(line, events.NodeStarted)]
+    removals_s = [unix_s(line) for line in configurations(run) if log.node not in members_of(line.event)]
+    return sorted(starts_s + removals_s)
 
 
 def _interruptions(log: NodeLog) -> Iterator[tuple[Line[events.PeerLost], Line[events.PeerConnected]]]:
@@ -71,5 +73,5 @@ def _interruptions(log: NodeLog) -> Iterator[tuple[Line[events.PeerLost], Line[e
             yield lost.pop((line.process, line.event.peer)), line
 
 
-def _is_around(line: Line[events.Event], first: Line[events.Event], last: Line[events.Event]) -> bool:
-    return unix_s(first) - NOTICE_S < unix_s(line) < unix_s(last) + NOTICE_S
+def _has_time_between(times_s: list[float], first: Line[events.Event], last: Line[events.Event]) -> bool:
+    return bisect(times_s, unix_s(first) - NOTICE_S) < bisect(times_s, unix_s(last) + NOTICE_S)

@@ -42,7 +42,7 @@ def as_logged(line: Line[Event]) -> Claim:
 
 def episode(title: str, duty: str, claims: Iterable[Claim]) -> Episode:
     """An episode that lasts from the first line of its claims to the last."""
-    told = tuple(claims)
+    told = tuple(sorted(claims, key=lambda each: each.ts))
     times = [line.ts for each in told for line in each.lines]
     return Episode(title, duty, min(times), max(times), told)
 

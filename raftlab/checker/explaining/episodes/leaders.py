@@ -36,9 +36,10 @@ def leader_changes(run: Run) -> Iterator[Episode]:
     earlier_terms = {line.term for log in run.logs for line in log.earlier_events}
     leaderless: Episode | None = None
     for term, lines in sorted(by_term.items()):
-        elections = [_election(won, lines, by_term.get(term - 1, [])) for won in _of(lines, BecameLeader)]
+        before = by_term.get(term - 1, [])
+        elections = [_election(won, lines, before) for won in _of(lines, BecameLeader)]
         if not elections and term not in earlier_terms:
-            elections = [_known_from_a_follower(line) for line in _of(lines, LeaderElected)[:1]]
+            elections = [_known_from_a_follower(line, before) for line in _of(lines, LeaderElected)[:1]]
 
         for election in elections:
             yield joined(election, leaderless) if leaderless else election
@@ -82,13 +83,15 @@ def _handover(won: Line[BecameLeader], before: Lines) -> Claim:
     return claim(f"{transfers[-1].node} {result}", transfers[-1], won)
 
 
-def _known_from_a_follower(line: Line[LeaderElected]) -> Episode:
+def _known_from_a_follower(line: Line[LeaderElected], before: Lines) -> Episode:
     leader = line.event.leader_id
     text = (
         f"{line.node} recognized {leader} as the leader of term {line.term} at {clock(line.ts)}. "
         f"{leader}'s own lines about that election are missing."
     )
-    return episode(f"{leader} leads term {line.term}", DUTY, [claim(text, line)])
+    transfers = [request for request in _of(before, TransferStarted) if request.event.target == leader]
+    handover = [claim(f"{request.node} began a handover to {leader}.", request) for request in transfers[-1:]]
+    return episode(f"{leader} leads term {line.term}", DUTY, [*handover, claim(text, line)])
 
 
 def _lost_quorum(line: Line[SteppedDown]) -> Episode:

@@ -1,5 +1,6 @@
 """Nodes that stopped, and what they had when they returned."""
 
+import math
 from collections.abc import Iterator, Sequence
 
 from raft_zmq.events import Event, FaultInjected, NodeStarted, NodeStopped
@@ -7,41 +8,66 @@ from raftlab.actions import action_named
 from raftlab.checker.explaining.episodes.episode import Claim, Episode, claim, episode
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import Line, has
+from raftlab.checker.node_logs.configurations import configurations
 from raftlab.checker.node_logs.downtimes import Downtime, downtimes
-from raftlab.checker.times import to_unix_s
+from raftlab.checker.times import to_unix_s, unix_s
 from raftlab.checker.words import clock, in_order, listed
 
 TOGETHER_S = 1.0  # a leader that stops with the others first tries to hand over
-DUTY = "A majority keeps working without the others, and each node restarts with its term and its log (Figure 2)."
+DUTY = "Writes continue only while a majority runs, and each node restarts with its term and its log (Figure 2)."
 ALL_NODES_STOP = "All nodes stop"
 
 
 def restarts(run: Run) -> Iterator[Episode]:
     """One episode for the nodes that were down at the same time."""
-    group: list[Downtime] = []
+    changes = configurations(run)
+    for group in _groups(run):
+        claims = [told for downtime in group for told in _claims(downtime)]
+        earlier = [line.event.voters for line in changes if line.ts <= claims[0].ts]
+        voters = set(earlier[-1]) if earlier else {log.node for log in run.logs}
+        yield episode(_title(group, voters), DUTY, [*claims, *_without_majority(group, voters)])
+
+
+def _groups(run: Run) -> list[list[Downtime]]:
+    groups: list[list[Downtime]] = []
+    until_s = -math.inf
     for downtime in sorted(downtimes(run), key=lambda downtime: _claims(downtime)[0].ts):
-        if group and not any(_are_together(earlier, downtime) for earlier in group):
-            yield _of_group(run, group)
-            group = []
-        group.append(downtime)
-
-    if group:
-        yield _of_group(run, group)
-
-
-def _are_together(earlier: Downtime, later: Downtime) -> bool:
-    until_s = to_unix_s(_claims(earlier)[-1].ts) + (0.0 if earlier.start else TOGETHER_S)
-    return to_unix_s(_claims(later)[0].ts) <= until_s
+        first, *later = _claims(downtime)
+        if to_unix_s(first.ts) > until_s:
+            groups.append([])
+        groups[-1].append(downtime)
+        until_s = max(until_s, to_unix_s(later[0].ts) if later else to_unix_s(first.ts) + TOGETHER_S)
+    return groups
 
 
-def _of_group(run: Run, group: Sequence[Downtime]) -> Episode:
+def _title(group: Sequence[Downtime], voters: set[str]) -> str:
     returned = {downtime.node for downtime in group if downtime.start}
     nodes = in_order(returned or {downtime.node for downtime in group})
     verb = "restart" if returned else "stop" if any(downtime.exit for downtime in group) else "disappear"
 
-    subject = "All nodes" if len(nodes) == len(run.logs) else listed(nodes)
-    title = f"{nodes[0]} {verb}s" if len(nodes) == 1 else f"{subject} {verb}"
-    return episode(title, DUTY, (told for downtime in group for told in _claims(downtime)))
+    if len(nodes) == 1:
+        return f"{nodes[0]} {verb}s"
+    return f"{'All nodes' if voters.issubset(nodes) else listed(nodes)} {verb}"
+
+
+def _without_majority(group: Sequence[Downtime], voters: set[str]) -> Iterator[Claim]:
+    """The times in which the logs prove that at least half of the voters were down."""
+    changes: list[tuple[Line[Event], int]] = []
+    for downtime in group:
+        ended = downtime.exit or downtime.lost
+        if ended and downtime.node in voters and not downtime.has_gap:
+            changes += [(ended, 1), (downtime.start, -1)] if downtime.start else [(ended, 1)]
+
+    down = 0
+    since = None
+    for line, change in sorted(changes, key=lambda pair: pair[0].ts):
+        down += change
+        if 2 * down >= len(voters):
+            since = since or line
+        elif since:
+            lasted = _duration(unix_s(line) - unix_s(since))
+            yield claim(f"For {lasted}, no majority was running to elect a leader or commit a write.", since, line)
+            since = None
 
 
 def _claims(downtime: Downtime) -> list[Claim]:
@@ -79,7 +105,8 @@ def _how_it_ended(line: Line[Event]) -> str:
 def _return(downtime: Downtime, start: Line[NodeStarted], ended: Claim | None) -> Claim:
     """In a gap, the node may have run and stopped any number of times."""
     if downtime.has_gap or not downtime.before:
-        return claim(f"{start.node} started at {clock(start.ts)} with {_entries(start)}.", start)
+        origin = " from before these logs" if start.event.last_log_index and not downtime.before else ""
+        return claim(f"{start.node} started at {clock(start.ts)} with {_entries(start)}{origin}.", start)
 
     if ended:
         when = f"returned after {_duration(to_unix_s(start.ts) - to_unix_s(ended.ts))}"
@@ -97,7 +124,10 @@ def _what_it_kept(downtime: Downtime, start: Line[NodeStarted]) -> str:
     if last.process and last.incarnation != start.incarnation:
         return f"a new data directory and {_entries(start)}"
 
-    had = downtime.exit.raw.get("last_log_index") if downtime.exit else None
+    had = downtime.exit.event.last_log_index if downtime.exit and has(downtime.exit, NodeStopped) else -1
+    if start.event.last_log_index < had:
+        return f"only {start.event.last_log_index:,} of its {had:,} entries"
+
     has_all = start.event.last_log_index > 1 and had == start.event.last_log_index
     return f"all its {_entries(start)}" if has_all else _entries(start)
 

@@ -11,10 +11,10 @@ from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.node_logs.configurations import configurations
 from raftlab.checker.times import FIRST_ENTRIES, to_unix_s, to_utc, unix_s
-from raftlab.checker.words import clock, counted, in_order, listed, utc
+from raftlab.checker.words import clock, counted, in_order, listed
 
 NAMED_MAX = 3  # writes in an episode
-LOGGED_S = 0.5  # nodes log their position this long after the last write, at most
+LOGGED_S = 0.5  # a follower logs a commit this long after the response, at most
 SESSION_S = 2.0  # a client opens and closes its session with entries that its history does not record
 DUTY = "A write is committed once a majority has stored it, and all nodes apply the same entries (§5.3)."
 
@@ -37,23 +37,24 @@ def recorded_writes(run: Run) -> Episode | None:
     if latest := max(leaders, key=lambda line: line.term, default=None):
         claims.append(Claim(begin, f"At the start, {latest.event.leader_id} led term {latest.term}.", ()))
 
-    until = utc(to_unix_s(end) + LOGGED_S)
-    claims += _agreement([line for line in run.of(Applied) if begin <= line.ts <= until])
-    return Episode("The client's writes", DUTY, begin, max(end, claims[-1].ts), tuple(claims))
+    claims += _agreement([line for line in run.of(Applied) if line.ts >= end and line.event.index >= acknowledged])
+    return Episode("The client's writes", DUTY, begin, end, tuple(claims))
 
 
 def _agreement(lines: Sequence[Line[Applied]]) -> Iterator[Claim]:
-    """The last entry for which several nodes logged the same digest, if there is one."""
+    """The first entry for which several nodes logged the same digest, if there is one."""
     by_digest: dict[tuple[int, str], dict[str, Line[Applied]]] = defaultdict(dict)
     for line in lines:
         by_digest[line.event.index, line.event.digest].setdefault(line.node, line)
 
     shared = [position for position, by_node in by_digest.items() if len(by_node) > 1]
     if shared:
-        index, digest = max(shared)
+        index, digest = min(shared)
         by_node = by_digest[index, digest]
         latest_first = sorted(by_node.values(), key=lambda line: line.ts, reverse=True)
-        yield claim(f"{listed(in_order(by_node))} applied the same entries up to {index}.", *latest_first)
+        yield claim(
+            f"Afterward, {listed(in_order(by_node))} had applied the same entries up to {index}.", *latest_first
+        )
 
 
 def other_writes(run: Run, borders: Sequence[str], recorded: tuple[str, str] | None) -> Iterator[Episode]:
@@ -81,7 +82,7 @@ def _of_progress(lines: Sequence[Progress]) -> Episode:
     if writes[NAMED_MAX:] or not writes:
         last = lines[-1]
         unnamed = "" if writes else " Only the log level debug shows which of them are writes."
-        text = f"By {clock(last.ts)}, {last.node} had committed more entries, up to {last.event.index}.{unnamed}"
+        text = f"By {clock(last.ts)}, more entries were committed, up to {last.event.index}.{unnamed}"
         claims.append(claim(text, last))
     return episode("Writes" if writes else "New entries", DUTY, claims)._replace(begin=lines[0].ts)
 
