@@ -32,7 +32,7 @@ EDITS = {  # the template, its text, the replacement, and what the last screen m
 }
 VALUES = {
     # Without an account of its own, the chart does not check the images before it creates the pods.
-    "image": ({"image": {"tag": "missing"}, "serviceAccount": {"create": False}}, "raft-zmq-server:missing: not found"),
+    "image": ({"image": {"tag": "missing"}, "serviceAccount": {"create": False}}, "server:missing Message not found"),
     "memory": ({"resources": {"requests": {"memory": "16Mi"}, "limits": {"memory": "16Mi"}}}, "OOMKilled"),
     "setting": ({"extraEnv": [{"name": "RAFT_LOG_LEVEL", "value": "$(POD_NAME)"}]}, "log_level"),
     "Secret": ({"auth": {"existingSecret": "late"}}, 'secret "late" not found'),
