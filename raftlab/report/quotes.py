@@ -1,8 +1,8 @@
 """Choose the few log lines that show what happened in a period."""
 
 import re
-from collections.abc import Callable, Iterable, Sequence
-from itertools import dropwhile, takewhile, zip_longest
+from collections.abc import Callable, Sequence
+from itertools import dropwhile, takewhile
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -40,7 +40,7 @@ class _Lines:
         self._proof = proof
 
     def any_fault(self) -> list[Event]:
-        return self._last_of_each_node(*_ANY_FAULT) or _printed(self._events)
+        return self._last_of_each_node(*_ANY_FAULT)
 
     def restart(self) -> list[Event]:
         return self._last_of_each_node("node_started", "became_leader")
@@ -134,15 +134,6 @@ def of_evidence(timeline: Timeline, places: Sequence[str]) -> list[Quote]:
 
 def _entry_of(write: Event) -> tuple[int, int]:
     return write.fields["index"], write.fields["entry_term"]
-
-
-def _printed(events: Iterable[Event]) -> list[Event]:
-    """The lab cannot interpret another server's output, so the nodes take turns with their first lines."""
-    by_node: dict[int, list[Event]] = {}
-    for event in events:
-        if event.text.startswith("printed: "):
-            by_node.setdefault(event.node, []).append(event)
-    return [event for turn in zip_longest(*by_node.values()) for event in turn if event]
 
 
 def _quoted(timeline: Timeline, events: Sequence[Event]) -> list[Quote]:

@@ -1,6 +1,5 @@
 """A run as a list of short stories: its first violation, and then its situations, or else its faults."""
 
-import math
 from bisect import bisect_left
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -8,17 +7,15 @@ from typing import NamedTuple
 from raft_zmq.events import BecameLeader, LogTruncated
 from raft_zmq.sentences import sentence
 from raftlab import rules
-from raftlab.actions import action_named
 from raftlab.checker.explaining.broken_rules import first_violation
-from raftlab.checker.explaining.fault_words import SHAPES, faults_before, faults_of
+from raftlab.checker.explaining.fault_words import faults_before, faults_of
 from raftlab.checker.explaining.situations import CLIENT_SCENARIO, Situation, situations_of
 from raftlab.checker.facts import Run
 from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.times import seconds, to_unix_s, to_utc, unix_s, utc_offset_s, with_run_times, without_milliseconds
 from raftlab.checker.verdict import Verdict, Violation
 from raftlab.checker.words import capitalized, clock, counted, utc
-from raftlab.history import SERVICE
-from raftlab.report import quotes, reported_logs
+from raftlab.report import quotes, reported_logs, server_story
 from raftlab.report.logs import Table, side_by_side
 from raftlab.report.picture import Picture, draw
 from raftlab.report.quotes import Quote
@@ -224,6 +221,9 @@ class _Evidence:
 
     def _quotes(self, period: tuple[float, float], situation: Situation | None) -> list[Quote]:
         """Nodes do not log reads, so those that the lab sent to a single node come from the client's history."""
+        if not self._run.logs:
+            return server_story.tell(self._run, self._verdict, self._timeline, period).quotes
+
         lines = quotes.of_period(self._timeline, period, situation)
         for read, _ in self._requests:
             at = read.call / 1e9 + self._offset_s - self._begin_s
@@ -250,8 +250,7 @@ class _Evidence:
 
     def _leaders(self, begin: float, end: float) -> Iterator[str]:
         if not self._run.logs:
-            yield from self._cut_off(begin, end)
-            yield from self._acknowledgments(begin, end)
+            yield from server_story.tell(self._run, self._verdict, self._timeline, (begin, end)).sentences
             return
 
         before, after = self._leader_at(begin), self._leader_at(end)
@@ -272,39 +271,6 @@ class _Evidence:
         unknown = {node for node, state in states.items() if state.role == "unknown"}  # only its followers can tell
         named = (state for state in states.values() if state.role == "leader" or state.leader in unknown)
         return max(((state.term, state.leader) for state in named), default=None)
-
-    def _cut_off(self, begin: float, end: float) -> Iterator[str]:
-        """What each partitioned node did with the writes that it was sent while the partition certainly held."""
-        for fault in self._faults:
-            is_partition = action_named(fault.action).cuts_links and fault.target not in SHAPES
-            if not (is_partition and begin <= self._at(fault.ts) <= end):
-                continue
-
-            since, until = fault.acted or (fault.ts, fault.end_ts)
-            during = self._requests[self._requests_before(since) : self._requests_before(until) if until else None]
-            until_ns = (to_unix_s(until) - self._offset_s) * 1e9 if until else math.inf
-            when = f"while it was partitioned (from {seconds(self._at(since) - self._timeline.zero)})"
-            for node in fault.nodes:
-                writes = [operation for operation, _ in during if operation.is_write and operation.node == node]
-                count = sum(write.result == "ok" and write.end <= until_ns for write in writes)
-                sent = counted(len(writes), "write")
-                yield f"{node} was sent {sent} {when}, and acknowledged {count or 'none'}."
-
-    def _acknowledgments(self, begin: float, end: float) -> Iterator[str]:
-        """Another server logs no events, so only its responses to this period's writes show what it did."""
-        times: dict[str, list[float]] = {}
-        for operation, _ in self._requests[self._requests_before(utc(self._begin_s + begin)) :]:
-            at = operation.end / 1e9 + self._offset_s - self._begin_s
-            if operation.is_write and operation.result == "ok" and at <= end:
-                times.setdefault(operation.node or "The server", []).append(at - self._timeline.zero)
-
-        for node, own in times.items():
-            who = f"Through {node}, the nodes" if node.startswith(SERVICE) else node
-            what = f"{who} acknowledged {counted(len(own), 'write')}"
-            when = f"from {seconds(min(own))} to {seconds(max(own))}" if own[1:] else f"at {seconds(own[0])}"
-            yield f"{what} {when}." if self._faults else f"{what}."  # times matter only next to a fault
-        if not times:
-            yield "No write was acknowledged."
 
     def _clients(self, begin: str, end: str) -> str:
         until_end = self._requests[: self._requests_before(end)]

@@ -1,0 +1,102 @@
+"""What the system under test did in a period. It logs no events, so the evidence is its responses and its output."""
+
+import math
+from collections.abc import Iterator
+from itertools import zip_longest
+from typing import NamedTuple
+
+from raftlab.actions import action_named
+from raftlab.checker.explaining.fault_words import SHAPES, faults_of
+from raftlab.checker.facts import Run
+from raftlab.checker.times import seconds, to_unix_s, utc_offset_s
+from raftlab.checker.verdict import Verdict
+from raftlab.checker.words import counted
+from raftlab.history import SERVICE
+from raftlab.report.quotes import Quote
+from raftlab.report.timeline import Event, Timeline, begin_s
+
+QUOTES_MAX = 6
+
+
+class Account(NamedTuple):
+    """The outcome of a period, and the lines that go with it."""
+
+    sentences: list[str]
+    quotes: list[Quote]
+
+
+class _Write(NamedTuple):
+    """Times are on the timeline's axis. `acknowledged` is infinite unless the write succeeded."""
+
+    sent: float
+    acknowledged: float
+    node: str
+
+
+def tell(run: Run, verdict: Verdict, timeline: Timeline, period: tuple[float, float]) -> Account:
+    """`period` is on the timeline's axis."""
+    responses = _Responses(run, begin_s(verdict), timeline.zero)
+    sentences = [*responses.while_partitioned(*period), *responses.acknowledgments(*period)]
+    return Account(sentences, _printed(timeline, *period))
+
+
+class _Responses:
+    """Sentences about the responses to the clients' writes."""
+
+    def __init__(self, run: Run, axis_begin_s: float, zero: float) -> None:
+        self._faults = faults_of(run)
+        self._begin_s = axis_begin_s
+        self._zero = zero
+
+        shift_s = utc_offset_s(run)[0] - axis_begin_s
+        self._writes = sorted(
+            _Write(each.call / 1e9 + shift_s, each.end / 1e9 + shift_s if each.result == "ok" else math.inf, each.node)
+            for each in run.histories.operations
+            if each.is_write
+        )
+
+    def while_partitioned(self, begin: float, end: float) -> Iterator[str]:
+        """What each partitioned node did with the writes that it was sent while the partition certainly held."""
+        for fault in self._faults:
+            is_partition = action_named(fault.action).cuts_links and fault.target not in SHAPES
+            if not (is_partition and begin <= self._at(fault.ts) <= end):
+                continue
+
+            since, until = map(self._at, fault.acted or (fault.ts, fault.end_ts))
+            when = f"while it was partitioned (from {self._time(since)})"
+            for node in fault.nodes:
+                writes = [write for write in self._writes if write.node == node and since <= write.sent < until]
+                count = sum(write.acknowledged < until for write in writes)
+                yield f"{node} was sent {counted(len(writes), 'write')} {when}, and acknowledged {count or 'none'}."
+
+    def acknowledgments(self, begin: float, end: float) -> Iterator[str]:
+        times: dict[str, list[float]] = {}
+        for write in self._writes:
+            if begin <= write.sent and write.acknowledged <= end:
+                times.setdefault(write.node or "The server", []).append(write.acknowledged)
+
+        for node, own in times.items():
+            who = f"Through {node}, the nodes" if node.startswith(SERVICE) else node
+            what = f"{who} acknowledged {counted(len(own), 'write')}"
+            when = f"from {self._time(min(own))} to {self._time(max(own))}" if own[1:] else f"at {self._time(own[0])}"
+            yield f"{what} {when}." if self._faults else f"{what}."  # times matter only next to a fault
+        if not times:
+            yield "No write was acknowledged."
+
+    def _at(self, ts: str) -> float:
+        return to_unix_s(ts) - self._begin_s if ts else math.inf
+
+    def _time(self, at: float) -> str:
+        return seconds(at - self._zero)
+
+
+def _printed(timeline: Timeline, begin: float, end: float) -> list[Quote]:
+    """The lab cannot interpret another server's output, so the nodes take turns with their first lines."""
+    by_node: dict[int, list[Event]] = {}
+    for event in timeline.events:
+        if begin <= event.at <= end and event.text.startswith("printed: "):
+            by_node.setdefault(event.node, []).append(event)
+
+    in_turns = [event for turn in zip_longest(*by_node.values()) for event in turn if event]
+    shown = sorted(in_turns[:QUOTES_MAX], key=lambda event: event.at)
+    return [Quote(event.at, timeline.nodes[event.node].name, event.text) for event in shown]
