@@ -9,12 +9,16 @@ Fields with a default may be missing from the logs of older versions and of simu
 
 import functools
 import re
-from collections.abc import Iterator
-from typing import ClassVar, Literal
+from collections.abc import Iterator, Mapping
+from typing import Any, ClassVar, Literal
 
 import msgspec
 
 Level = Literal["debug", "info", "warning", "error"]
+
+NETWORK_FAULTS = ("drop", "delay", "duplicate", "partition", "drop_vote_requests")
+DISK_FAULTS = ("slow_disk", "full_disk")
+AT_ONCE_S = 0.001  # a client ends one such fault by renewing it for this long, which every version understands
 
 
 class Event(msgspec.Struct, frozen=True, kw_only=True):
@@ -44,7 +48,7 @@ class BecameFollower(CoreEvent, frozen=True, kw_only=True):
 class BecamePreCandidate(CoreEvent, frozen=True, kw_only=True):
     """The election timeout expired. The server requests pre-votes without starting a new term (thesis 9.6)."""
 
-    words = "requested pre-votes because it has not heard from a leader"
+    words = "requested pre-votes, with {log}"
     last_log_index: int  # index of its last log entry
     last_log_term: int  # term of that entry
 
@@ -91,13 +95,35 @@ class VoteGranted(CoreEvent, frozen=True, kw_only=True):
     candidate_id: str  # ID of the candidate
 
 
-class LogTruncated(CoreEvent, frozen=True, kw_only=True):
-    """A follower removed entries that conflict with the leader's log (§5.3)."""
+class VoteRefused(CoreEvent, frozen=True, kw_only=True):
+    """The server refused a vote (§5.2, §5.4.1) or a pre-vote. Logged once per candidate and reason in each `term`.
 
-    words = "deleted entries {first_index} to {last_index}, which conflict with the leader's log"
+    The `reason` is `term` if the request is out of date, `voted` if the server has voted for another candidate, `log`
+    if the candidate's log is behind, and `leader` if the server ignored the request because it has a working leader
+    (thesis 4.2.3). For a custom Raft, it is the rule of Figure 2 that requires the refusal, if there is one.
+    """
+
+    words = "refused {candidate_id} a vote in term {candidate_term}"
+    candidate_id: str  # ID of the candidate
+    pre_vote: bool  # whether it asked for a pre-vote
+    candidate_term: int  # the term that it asked for; 0 in a custom Raft's pre-vote
+    reason: str  # term, voted, log or leader; "" if unknown
+    voted_for: str  # this server's vote in `term`, "" if it has not voted
+    candidate_log_index: int  # index of the candidate's last log entry
+    candidate_log_term: int  # term of that entry
+    last_log_index: int  # index of this server's last log entry
+    last_log_term: int  # term of that entry
+
+
+class LogTruncated(CoreEvent, frozen=True, kw_only=True):
+    """A follower deleted the end of its log, which it may do only if the leader lacks those entries (§5.3)."""
+
+    words = "deleted entries {first_index} to {last_index}"
     first_index: int  # the first entry removed
     last_index: int  # the last entry removed
     commit_index: int  # the last entry that it knows to be committed; always below first_index
+    terms: tuple[tuple[int, int], ...] = ()  # [first index, term] for each term among the removed entries
+    leader_term: int = 0  # term of the entry that replaces first_index; 0 if unknown, or if none does
 
 
 class MembershipChanged(CoreEvent, frozen=True, kw_only=True):
@@ -217,7 +243,7 @@ class Applied(Checkpoint, frozen=True, kw_only=True):
     and when writes pause. A node also logs it when it starts, and when it begins a snapshot.
     """
 
-    words = "applied up to {index}"
+    words = "applied up to {index} (digest {digest:.6})"
 
 
 class SnapshotTaken(Checkpoint, frozen=True, kw_only=True):
@@ -250,7 +276,7 @@ class WriteAppended(WriteEvent, frozen=True, kw_only=True):
     Only the first 10 writes of each term, and the first 10 after each pause of 0.5 s, are logged.
     """
 
-    words = "appended entry {index}: {command}"
+    words = "synced entry {index} (term {entry_term}): {command}"
 
 
 class WriteCommitted(WriteEvent, frozen=True, kw_only=True):
@@ -427,6 +453,17 @@ class FaultInjected(NodeEvent, frozen=True, kw_only=True):
     direction: str = "both"  # messages that a partition blocks: from this node, to it, or both
 
 
+class FaultEnded(NodeEvent, frozen=True, kw_only=True):
+    """A network or disk fault was ended early, or expired while others continue.
+
+    Versions before 0.8.0 log an early end as `fault_injected` with a `duration_s` of 0.001.
+    """
+
+    words = "ended an injected fault: {kind}"
+    kind: str  # partition, slow_disk, …
+    peers: tuple[str, ...]  # IDs of the peers that it no longer affects; empty means all
+
+
 class FaultCleared(NodeEvent, frozen=True, kw_only=True):
     """All injected faults have been cleared."""
 
@@ -453,6 +490,19 @@ class Message(NodeEvent, frozen=True, kw_only=True):
 def name_of(event: type[Event]) -> str:
     """Return a line's `event` field, which is the class name in snake case."""
     return re.sub(r"(?<!^)(?=[A-Z])", "_", event.__name__).lower()
+
+
+def ends_fault(kind: object, duration_s: object) -> bool:
+    """Whether a request only ends a fault. A process that is killed for a moment is still killed."""
+    return duration_s == AT_ONCE_S and kind in (*NETWORK_FAULTS, *DISK_FAULTS)
+
+
+def event_name(line: Mapping[str, Any]) -> str:
+    """The name of a log line's event. Nodes before 0.8.0 log the end of a fault like its beginning."""
+    name = str(line.get("event"))
+    if name == name_of(FaultInjected) and ends_fault(line.get("kind"), line.get("duration_s")):
+        return name_of(FaultEnded)
+    return name
 
 
 def _events(base: type[Event]) -> Iterator[type[Event]]:

@@ -15,9 +15,10 @@ from raft_zmq.client.client import RaftClient
 from raft_zmq.client.store import needs_upgrade
 from raft_zmq.client.survey import DEFAULT_SURVEY_S, Surveyed
 from raft_zmq.errors import NotDoneError, SettingsError
+from raft_zmq.events import DISK_FAULTS, NETWORK_FAULTS
 from raft_zmq.observability.health import health, upgrade_state
 from raft_zmq.transport.unresolved import UnresolvedNames
-from raft_zmq.wire.client_messages import DISK_FAULTS, NETWORK_FAULTS, PROCESS_FAULTS, FinalizeUpgrade
+from raft_zmq.wire.client_messages import PROCESS_FAULTS, FinalizeUpgrade
 
 FAULT_KINDS = (*NETWORK_FAULTS, *DISK_FAULTS, *PROCESS_FAULTS, "clear")
 FAULT_S = 600.0

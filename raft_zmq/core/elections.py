@@ -5,6 +5,7 @@ from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import EntryKind, VoteReply, VoteRequest
 from raft_zmq.core.ready import Accepted
+from raft_zmq.core.refusals import reason_to_refuse
 from raft_zmq.core.state import BootstrapAttempt, State
 from raft_zmq.events import BecameCandidate, BecameLeader, BecamePreCandidate, VoteGranted
 
@@ -97,19 +98,29 @@ def handle_vote_request(state: State, sender: str, request: VoteRequest) -> None
     candidate counts only votes from voters with the recorded incarnation (rule 15).
     """
     up_to_date = state.log.up_to_date(request.last_log_index, request.last_log_term)
+    reason = reason_to_refuse(sender, request, state.current_term, state.voted_for, up_to_date)
+    granted = reason is None
+    if reason is not None:
+        report_refusal(state, sender, request, reason)
+
     if request.pre_vote:
-        granted = request.term > state.current_term and up_to_date
         term = request.term if granted else state.current_term
         state.send_after_sync(sender, VoteReply(term=term, granted=granted, pre_vote=True))
         return
-    free = state.voted_for in ("", sender)  # grant a repeated request from the same candidate (rule 6)
-    granted = request.term == state.current_term and free and up_to_date
     if granted and state.voted_for != sender:
         state.voted_for = sender
         state.report(VoteGranted(term=state.current_term, candidate_id=sender))
     if granted:
         rules.reset_election_timer(state)
     state.send_after_sync(sender, VoteReply(term=state.current_term, granted=granted, pre_vote=False))
+
+
+def report_refusal(state: State, sender: str, request: VoteRequest, reason: str) -> None:
+    if request.term == 0:
+        return  # a custom Raft's pre-vote, for which any reply counts as consent
+    state.outbox.events += state.refusals.events(
+        sender, request, reason, state.current_term, state.voted_for, state.log
+    )
 
 
 def handle_vote_reply(state: State, sender: str, incarnation: str, reply: VoteReply) -> None:

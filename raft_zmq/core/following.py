@@ -51,7 +51,7 @@ def _store(state: State, entries: tuple[Entry, ...]) -> None:
         if present_term == entry.term:
             continue
         if present_term is not None:
-            rules.truncate(state, entry.index)
+            rules.truncate(state, entry.index, entry.term)
         new = entries[position:]
         log.append(new)
         rules.adopt_configurations(state, new)

@@ -6,6 +6,7 @@ encoded as arrays. A new field must be added at the end and needs a default, so 
 
 import enum
 from collections.abc import Iterable
+from itertools import groupby
 from operator import attrgetter
 from typing import Annotated
 
@@ -49,6 +50,11 @@ class Entry(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 
 _data_of = attrgetter("data")
+
+
+def term_starts(entries: Iterable[Entry]) -> tuple[tuple[int, int], ...]:
+    """The (index, term) of the first entry of each term."""
+    return tuple((next(of_term).index, term) for term, of_term in groupby(entries, attrgetter("term")))
 
 
 def data_bytes(entries: Iterable[Entry]) -> int:

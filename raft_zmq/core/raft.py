@@ -220,6 +220,7 @@ class Raft:
             bootstrap.handle_join_request(state, sender, message)
             return
         if isinstance(message, VoteRequest) and self._ignores(message):
+            elections.report_refusal(state, sender, message, "leader")
             configuration.inform_removed(state, sender, message)
             return
         if message.term > state.current_term:
@@ -253,6 +254,7 @@ class Raft:
         if isinstance(message, AppendEntries | InstallSnapshot):
             self.state.send_after_sync(sender, AppendReply(term=term, ok=False))
         elif isinstance(message, VoteRequest):
+            elections.report_refusal(self.state, sender, message, "term")
             self.state.send_after_sync(sender, VoteReply(term=term, granted=False, pre_vote=message.pre_vote))
 
     def _handle(self, sender: str, incarnation: str, message: PeerMessage) -> None:

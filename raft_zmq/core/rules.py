@@ -6,7 +6,7 @@ from raft_zmq.core import membership as memberships
 from raft_zmq.core import quorum
 from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Membership
-from raft_zmq.core.messages import Entry, EntryKind, data_bytes
+from raft_zmq.core.messages import Entry, EntryKind, data_bytes, term_starts
 from raft_zmq.core.progress import Progress
 from raft_zmq.core.ready import TransferDone
 from raft_zmq.core.state import SYNCS_IN_A_ROW, State
@@ -89,8 +89,11 @@ def append(state: State, kind: EntryKind, datas: list[bytes]) -> int:
     return first_index
 
 
-def truncate(state: State, first_index: int) -> None:
-    """Remove conflicting entries, and use the configuration before them again (§5.3; rule 13)."""
+def truncate(state: State, first_index: int, leader_term: int = 0) -> None:
+    """Remove conflicting entries, and use the configuration before them again (§5.3; rule 13).
+
+    `leader_term` is the term of the entry that will replace the first one.
+    """
     assert first_index > state.commit_index, f"would remove committed entry {first_index}"
     state.report(
         LogTruncated(
@@ -98,6 +101,8 @@ def truncate(state: State, first_index: int) -> None:
             first_index=first_index,
             last_index=state.log.last_index,
             commit_index=state.commit_index,
+            terms=term_starts(state.log.entries(first_index, state.log.last_index)),
+            leader_term=leader_term,
         )
     )
     state.log.truncate(first_index)

@@ -12,6 +12,7 @@ from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import HardState, MemoryLevel, PeerMessage
 from raft_zmq.core.progress import Progress
 from raft_zmq.core.ready import Ready, Rejected
+from raft_zmq.core.refusals import Refusals
 from raft_zmq.core.stored import Stored
 from raft_zmq.events import CoreEvent
 
@@ -113,6 +114,7 @@ class State:
         # from slow disks may arrive after the candidate's timer has expired (rule 31).
         self.votes: set[str] = set()
         self.pre_votes: set[str] = set()
+        self.refusals = Refusals()
         self.failed_elections = 0  # number of terms that this server started since it last knew a leader
         self.snapshot_in: SnapshotIn | None = None
 

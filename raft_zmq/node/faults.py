@@ -14,10 +14,10 @@ import msgspec
 
 from raft_zmq.core.messages import VoteRequest
 from raft_zmq.errors import SettingsError
-from raft_zmq.events import FaultCleared, FaultInjected
+from raft_zmq.events import DISK_FAULTS, NETWORK_FAULTS, FaultCleared, FaultEnded, FaultInjected, ends_fault
 from raft_zmq.monotonic import monotonic_s
 from raft_zmq.transport.peers import Delivery
-from raft_zmq.wire.client_messages import DISK_FAULTS, NETWORK_FAULTS, PROCESS_FAULTS, InjectFault
+from raft_zmq.wire.client_messages import PROCESS_FAULTS, InjectFault
 from raft_zmq.wire.node_messages import NodeMessage
 
 _EVERYONE = ""
@@ -40,6 +40,7 @@ class Faults(msgspec.Struct, eq=False):
     sleep: Callable[[float], None] = time.sleep
     uniform: Callable[[float, float], float] = random.uniform
     _faults: dict[tuple[str, str], tuple[InjectFault, float]] = {}  # fault and expiry time, by kind and peer
+    _open: set[tuple[str, str]] = set()  # the network and disk faults whose end is not logged yet
     delayed: list[tuple[float, int, str, NodeMessage]] = []  # a heap of release time, order, receiver, message
     _numbers: Iterator[int] = msgspec.field(default_factory=itertools.count)
     _messages: int = 0  # messages affected by the active network faults
@@ -47,8 +48,8 @@ class Faults(msgspec.Struct, eq=False):
     def __bool__(self) -> bool:
         return bool(self._faults)
 
-    def inject(self, request: InjectFault) -> FaultInjected | FaultCleared:
-        """Start the fault, or remove all faults for `clear`. Returns the event to log. Raises SettingsError."""
+    def inject(self, request: InjectFault) -> FaultInjected | FaultEnded | FaultCleared:
+        """Start or end the fault, or remove all faults for `clear`. Returns the event to log. Raises SettingsError."""
         kind = request.kind
         if kind == "clear":
             return self._clear()
@@ -57,13 +58,32 @@ class Faults(msgspec.Struct, eq=False):
         until_s = self.clock() + request.duration_s
         if kind in PROCESS_FAULTS:
             self.inject_process_fault(request)
-        for peer in request.peers or (_EVERYONE,):
-            self._faults[kind, peer] = request, until_s
+        keys = [(kind, peer) for peer in request.peers or (_EVERYONE,)]
+        self._faults.update(dict.fromkeys(keys, (request, until_s)))
+
+        if ends_fault(kind, request.duration_s):
+            self._open.difference_update(keys)
+            return FaultEnded(kind=kind, peers=request.peers)
+        if kind not in PROCESS_FAULTS:
+            self._open.update(keys)
         return msgspec.convert(request, FaultInjected, from_attributes=True)
 
-    def expired(self, now_s: float) -> FaultCleared | None:
-        """Return an event when the last fault has just expired."""
-        return self._clear() if self and now_s >= max(until_s for _, until_s in self._faults.values()) else None
+    def expired(self, now_s: float) -> FaultEnded | FaultCleared | None:
+        """Return an event when a fault has just expired, for one request at a time."""
+        if not self:
+            return None
+
+        over = {key: request for key, (request, until_s) in self._faults.items() if now_s >= until_s}
+        if len(over) == len(self._faults):
+            return self._clear()
+
+        unlogged = [key for key in over if key in self._open]
+        if not unlogged:
+            return None
+        request = over[unlogged[0]]
+        ended = [key for key in unlogged if over[key] is request]
+        self._open.difference_update(ended)
+        return FaultEnded(kind=request.kind, peers=tuple(peer for _, peer in ended if peer != _EVERYONE))
 
     def disk_is_full(self) -> bool:
         return bool(self._faults) and self._sample_fault("full_disk", _EVERYONE) is not None
@@ -111,6 +131,7 @@ class Faults(msgspec.Struct, eq=False):
 
     def _clear(self) -> FaultCleared:
         self._faults.clear()
+        self._open.clear()
         self.delayed = sorted((0.0, number, to, message) for _, number, to, message in self.delayed)  # all are due now
         messages, self._messages = self._messages, 0
         return FaultCleared(messages=messages)

@@ -39,8 +39,8 @@ class Maintenance:
 
         parts.backups.check(now_s)
         parts.disk.check(now_s)
-        if cleared := parts.faults.expired(now_s):
-            parts.log.emit(cleared)
+        while ended := parts.faults.expired(now_s):
+            parts.log.emit(ended)
 
         core = parts.core_status()
         self._watch_replication(now_s, core)

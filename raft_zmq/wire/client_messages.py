@@ -154,8 +154,6 @@ class RecoverCluster(_Request, frozen=True, gc=False):
     """
 
 
-NETWORK_FAULTS = ("drop", "delay", "duplicate", "partition", "drop_vote_requests")
-DISK_FAULTS = ("slow_disk", "full_disk")
 PROCESS_FAULT_DELAY_S = 0.1  # between the request for a process fault and its start
 ProcessFault = Literal["kill", "pause", "restart", "lose_disk", "power_failure"]
 PROCESS_FAULTS: tuple[ProcessFault, ...] = get_args(ProcessFault)
@@ -164,10 +162,10 @@ PROCESS_FAULTS: tuple[ProcessFault, ...] = get_args(ProcessFault)
 class InjectFault(_Request, frozen=True):
     """Inject a fault into the connected node. The setting `fault_injection` must allow it.
 
-    `kind`: one of the names above; `clear` removes all faults. `peers`: the affected nodes (default: all). `share`:
-    fraction of messages or syncs, 0 to 1. `seconds`: the delay. `direction` of a partition: from this node, to it, or
-    both. The fault clears automatically after `duration_s`; a process that is killed for 0 s does not restart itself.
-    Response: Done with nil.
+    `kind`: a network, disk or process fault; `clear` removes all faults. `peers`: the affected nodes (default: all).
+    `share`: fraction of messages or syncs, 0 to 1. `seconds`: the delay. `direction` of a partition: from this node, to
+    it, or both. The fault clears automatically after `duration_s`; a process that is killed for 0 s does not restart
+    itself. Response: Done with nil.
     """
 
     kind: str

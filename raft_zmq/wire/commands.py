@@ -274,5 +274,10 @@ def _text(value: bytes | int | tuple[tuple[bytes, object], ...] | None) -> str:
         return _text(b", ".join(key for key, _ in value))
     if not isinstance(value, bytes):
         return "missing" if value is None else str(value)
+    return describe_bytes(value)
+
+
+def describe_bytes(value: bytes) -> str:
+    """A key or value as it appears in a description: escaped, and shortened if it is long."""
     text = repr(value[:_TEXT_BYTES_MAX].decode(errors="replace"))[1:-1]
     return text if len(value) <= _TEXT_BYTES_MAX else f"{text}…"

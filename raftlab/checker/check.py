@@ -7,7 +7,7 @@ import msgspec
 
 from raftlab import rules
 from raftlab.checker import safety_tests
-from raftlab.checker.checks import clients, elections, fault_scenario, inputs, logs, requested
+from raftlab.checker.checks import clients, deletions, elections, fault_scenario, inputs, logs, requested
 from raftlab.checker.checks.check_playbook import judge_period
 from raftlab.checker.checks.seen_earlier import with_seen_violations
 from raftlab.checker.explaining.fault_words import faults_before
@@ -45,6 +45,7 @@ CHECKS_OF_EVENTS: dict[Rule, Check] = {  # based on the events that nodes log
 }
 CHECKS_OF_LOGS: dict[Rule, Check] = {  # need no history, so the fault scenario repeats them while it runs
     **CHECKS_OF_EVENTS,
+    rules.TRUNCATES_ONLY_A_CONFLICT: deletions.truncates_only_a_conflict,
     rules.STATE_SURVIVES_RESTARTS: fault_scenario.state_survives_restarts,
 }
 CHECKS: dict[Rule, Check] = {

@@ -13,6 +13,7 @@ from typing import Any
 
 import click
 
+from raft_zmq.events import event_name
 from raft_zmq.sentences import sentence as describe_event
 from raftlab.checker.times import seconds, to_unix_s, with_run_times
 from raftlab.checker.words import clock
@@ -33,6 +34,7 @@ STYLES: dict[str, dict[str, Any]] = {
     "became_candidate": {"fg": "yellow"},
     "became_pre_candidate": {"fg": "yellow"},
     "vote_granted": {"fg": "cyan"},
+    "vote_refused": {"fg": "cyan"},
     "log_truncated": {"fg": "magenta"},
     "node_started": {"fg": "blue", "bold": True},
     "node_stopped": {"fg": "red"},
@@ -88,7 +90,7 @@ class Columns:
 
     def _block(self, event: Event, cells: Sequence[tuple[str, int]]) -> Iterator[str]:
         """Wrap each text in its column."""
-        style = STYLES.get(str(event["event"]), {})
+        style = STYLES.get(event_name(event), {})
         wrapped = [_wrap(text, width) for text, width in cells]
         at_s = self._run_time_s(event)
         time = clock(str(event["ts"])) if at_s is None else seconds(at_s)

@@ -7,13 +7,13 @@ from typing import NamedTuple
 
 from raft_zmq import events as logged
 from raft_zmq.errors import SettingsError
+from raft_zmq.wire.commands import describe_bytes
 from raftlab.checker.explaining.situations import NEVER, Situation
 from raftlab.checker.times import DAY_S, to_unix_s
 from raftlab.checker.words import in_order, utc
 from raftlab.events.sources import Event
 
 KEYS_LISTED_MAX = 20
-KEY_BYTES_MAX = 60  # nodes log only the beginning of a longer key
 HALF_MS_S = 0.0005  # displayed times are rounded
 ELECTION_EVENTS = frozenset(
     logged.name_of(kind)
@@ -22,6 +22,7 @@ ELECTION_EVENTS = frozenset(
         logged.BecamePreCandidate,
         logged.BecameCandidate,
         logged.VoteGranted,
+        logged.VoteRefused,
         logged.BecameLeader,
         logged.LeaderElected,
         logged.SteppedDown,
@@ -29,8 +30,13 @@ ELECTION_EVENTS = frozenset(
     )
 )
 _ELECTION_WORDS = re.compile(r"\b(?:elect|leader|candidate|follower|vot[ei]|primary|promot)", re.IGNORECASE)
-# In the commands of raft_zmq.wire.commands.describe, such as "put color=blue"
-_KEYS = re.compile(r"(?:put|cas) (.+?)=|append (.+?)\+=|incr (.+) by |(?:delete|transact|\w+ lock) (.+)")
+_COMMANDS = (  # as raft_zmq.wire.commands.describe writes them, such as "put color=blue"
+    r"(?:put|cas) {key}=.*",
+    r"append {key}\+=.*",
+    r"incr {key} by -?\d+",
+    r"(?:delete|\w+ lock) {key}",
+    r"transact (?:.*, )?{key}(?:, .*)?",
+)
 
 
 class Selection(NamedTuple):
@@ -74,13 +80,19 @@ def _is_about_election(event: Event) -> bool:
 def _is_about_key(event: Event, key: str) -> bool:
     if event["event"] == "message":
         return bool(re.search(rf"(?<!\w){re.escape(key)}(?!\w)", str(event.get("text"))))
-    shortened = f"{key.encode(errors='replace')[:KEY_BYTES_MAX].decode(errors='replace')}…"
-    return not {key, shortened}.isdisjoint(_keys_of(event))
+
+    # Keys and values may contain the separators, so a command can have several readings. Any of them counts.
+    logged_key = re.escape(describe_bytes(key.encode(errors="surrogateescape")))
+    command = str(event.get("command", ""))
+    return any(re.fullmatch(form.format(key=logged_key), command) for form in _COMMANDS)
 
 
 def _keys_of(event: Event) -> list[str]:
-    found = _KEYS.match(str(event.get("command", "")))
-    return "".join(found.groups("")).split(", ") if found else []
+    """The keys in the likeliest reading of the command."""
+    command = str(event.get("command", ""))
+    if command.startswith("transact "):
+        return command.removeprefix("transact ").split(", ")
+    return [found[1] for form in _COMMANDS if (found := re.fullmatch(form.format(key="(.+?)"), command))]
 
 
 def check_nodes(wanted: Sequence[str], nodes: Sequence[str]) -> None:

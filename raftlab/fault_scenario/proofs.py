@@ -15,6 +15,7 @@ from raft_zmq.events import (
     BecameLeader,
     BecamePreCandidate,
     Event,
+    FaultEnded,
     FaultInjected,
     LeaderElected,
     LogTruncated,
@@ -24,7 +25,6 @@ from raft_zmq.events import (
     VoteGranted,
 )
 from raftlab.checker.formats.node_events import Line, has
-from raftlab.checker.node_logs.logged_faults import only_ends_a_fault
 from raftlab.checker.times import unix_s
 from raftlab.checker.words import entry, listed
 
@@ -63,7 +63,7 @@ def stale_candidacy(logs: Logs, candidate: str, voters: Sequence[str], position:
 
 
 def _frees_requests(line: Line[Event]) -> bool:
-    return has(line, FaultInjected) and line.event.kind == "drop_vote_requests" and only_ends_a_fault(line.event)
+    return has(line, FaultEnded) and line.event.kind == "drop_vote_requests"
 
 
 def _knows_leader(line: Line[Event]) -> bool:
@@ -141,7 +141,7 @@ def rival_candidates(logs: Logs, voter: str, term: int, silent_s: float, latency
 
     The voter's latest fault began `silent_s` ago, which gives the current time on the nodes' clock.
     """
-    faults = [line for line in logs[voter] if has(line, FaultInjected) and not only_ends_a_fault(line.event)]
+    faults = [line for line in logs[voter] if has(line, FaultInjected)]
     if not faults:
         return ""
 

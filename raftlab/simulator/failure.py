@@ -6,7 +6,7 @@ from typing import Any
 import msgspec
 
 from raft_zmq.events import EVENTS
-from raft_zmq.sentences import in_words
+from raft_zmq.sentences import deletion, in_words
 from raftlab.checker.verdict import Violation
 from raftlab.checker.words import clock, listed
 from raftlab.simulator.trace import utc
@@ -51,6 +51,9 @@ def sentence(what: str, details: Sequence[Any]) -> Text:
     if what == "crashed":
         return Text("crashed")
     event: Mapping[str, Any] = details[0]
+    if what == "log_truncated":
+        return deletion(event, Text)
+
     log = Text("an empty log")
     if event.get("last_log_index"):
         log = Text("a log up to entry {0} (term {1})", event["last_log_index"], event.get("last_log_term"))

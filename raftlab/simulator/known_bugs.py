@@ -162,7 +162,7 @@ def truncates_without_a_conflict(original: Any, state: State, entries: Any) -> N
     """A follower truncates its log at a request's first entry, even for a stale request with no new entries."""
     if entries:
         if entries[0].index <= state.log.last_index:
-            rules.truncate(state, entries[0].index)
+            rules.truncate(state, entries[0].index, entries[0].term)
         state.log.append(entries)
         rules.adopt_configurations(state, entries)
 
@@ -242,10 +242,10 @@ def pre_vote_changes_the_term(original: Any, raft: Raft, sender: str, message: A
     faults=("add_learner", "demote", "lonely_leader", "split"),
     reports=("camunda/camunda#57393", "canonical/raft#250"),
 )
-def membership_outlives_its_entry(original: Any, state: State, first_index: int) -> None:
+def membership_outlives_its_entry(original: Any, state: State, *arguments: int) -> None:
     """A server keeps using a configuration after its log entry has been truncated."""
     kept = list(state.memberships)
-    original(state, first_index)
+    original(state, *arguments)
     state.memberships = kept
 
 

@@ -82,7 +82,7 @@ USUAL_CAUSES: dict[Rule, Causes] = {
             "The follower acknowledges its whole log, or the leader's request misstates the previous entry.",
         ),
     ),
-    rules.TRUNCATES_ONLY_A_CONFLICT: Causes(in_simulator=_DELETION),
+    rules.TRUNCATES_ONLY_A_CONFLICT: Causes(in_logs=_DELETION[0], in_simulator=_DELETION),
     rules.COMMITTED_ENTRIES_STAY: Causes(
         in_logs="A follower deletes entries that do not conflict, or commits too early (§5.3).", in_simulator=_DELETION
     ),

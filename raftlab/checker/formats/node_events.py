@@ -4,7 +4,7 @@ from typing import Any, Generic, TypeGuard, TypeVar
 
 import msgspec
 
-from raft_zmq.events import EVENTS, Event
+from raft_zmq.events import EVENTS, Event, event_name
 from raftlab.checker.formats.lines import json_object
 from raftlab.checker.formats.timestamps import in_utc
 
@@ -51,5 +51,6 @@ def decode_line(text: str) -> Line[Event] | None:
     if fields is None or "event" not in fields:
         return None
     head = msgspec.convert(fields, _Head)
-    event = msgspec.convert(fields, EVENTS.get(head.event, Event))
+    fields["event"] = event_name(fields)
+    event = msgspec.convert(fields, EVENTS.get(fields["event"], Event))
     return Line(in_utc(head.ts), head.node, head.term, event, fields)

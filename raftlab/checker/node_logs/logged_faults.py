@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from raft_zmq.events import Event, FaultCleared, FaultInjected, NodeStarted
+from raft_zmq.events import Event, FaultCleared, FaultEnded, FaultInjected, NodeStarted
 from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, Run
 from raftlab.checker.formats.node_events import Line, has
@@ -12,8 +12,8 @@ from raftlab.checker.node_logs.downtimes import downtimes
 from raftlab.checker.times import to_unix_s, unix_s
 from raftlab.checker.words import in_order, utc
 
-LOGGED_S = 1.0  # the lab ends a fault by renewing it for a moment, which nodes may log this long after its end
-MOMENT_S = 0.05  # a shorter fault is such a renewal, and requests this close together belong to one fault
+LOGGED_S = 1.0  # nodes may log a request this long after the lab recorded it
+MOMENT_S = 0.05  # requests this close together belong to one fault
 
 
 def faults_of(run: Run) -> list[Fault]:
@@ -34,12 +34,8 @@ def faults_of(run: Run) -> list[Fault]:
 def _injected(run: Run) -> Iterator[Fault]:
     for log in run.logs:
         for number, line in enumerate(log.events):
-            if has(line, FaultInjected) and not only_ends_a_fault(line.event):
+            if has(line, FaultInjected):
                 yield _requested(log.node, line, log.events[number:])
-
-
-def only_ends_a_fault(request: FaultInjected) -> bool:
-    return 0 < request.duration_s < MOMENT_S and not action_named(request.kind).stops
 
 
 def _requested(node: str, request: Line[FaultInjected], later: Sequence[Line[Event]]) -> Fault:
@@ -68,9 +64,10 @@ def _expiry_s(request: Line[FaultInjected], later: Sequence[Line[Event]]) -> flo
     for line in later:
         if unix_s(line) > min(until_s.values()):
             break
-        if has(line, FaultInjected) and line.event.kind == request.event.kind:
+        if isinstance(line.event, FaultInjected | FaultEnded) and line.event.kind == request.event.kind:
+            remaining_s = line.event.duration_s if isinstance(line.event, FaultInjected) else 0.0
             for peer in until_s.keys() & (line.event.peers or ("",)):
-                until_s[peer] = unix_s(line) + line.event.duration_s
+                until_s[peer] = unix_s(line) + remaining_s
     return min(until_s.values())
 
 

@@ -11,9 +11,17 @@ from typing import TYPE_CHECKING, Any, ClassVar, Literal, assert_never, cast
 
 from msgspec.structs import replace
 
-from raft_zmq.events import BecameLeader, FaultCleared, NodeStarted, SnapshotInstalled
+from raft_zmq.events import (
+    AT_ONCE_S,
+    DISK_FAULTS,
+    NETWORK_FAULTS,
+    BecameLeader,
+    FaultCleared,
+    NodeStarted,
+    SnapshotInstalled,
+)
 from raft_zmq.waiting import wait
-from raft_zmq.wire.client_messages import DISK_FAULTS, NETWORK_FAULTS, PROCESS_FAULTS, NodeStatus
+from raft_zmq.wire.client_messages import PROCESS_FAULTS, NodeStatus
 from raftlab.checker.command import check_folder
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import unix_s
@@ -37,7 +45,6 @@ _RESULTS = {"statuses": dict[str, NodeStatus], "now_s": float}  # all other call
 REQUESTS = ("transfer_leadership", "snapshot", "add_member", "remove_member")
 LIMITS = Limits(warm_up_writes=20, hold_s=30.0, backlog_writes=1000)
 RENEWABLE = (*NETWORK_FAULTS, *DISK_FAULTS)  # a second request changes when such a fault expires
-AT_ONCE_S = 0.001
 CHANGE_S = 30.0  # timeout for a membership change
 LOGGED_S = 1.0  # time allowed for a node to log the end of a fault
 

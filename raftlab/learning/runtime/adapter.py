@@ -13,13 +13,14 @@ from raft_zmq.core.config import Config
 from raft_zmq.core.interface import Role, Status, Uniform
 from raft_zmq.core.membership import Member, Membership, decode, encode
 from raft_zmq.core.ready import COMMITTED_ENTRIES_MAX, Accepted, ReadGranted, Ready, Rejected
+from raft_zmq.core.refusals import Refusals, reason_to_refuse
 from raft_zmq.core.stored import Stored
 from raft_zmq.events import LogTruncated, MembershipChanged
 from raftlab import learning
 from raftlab.learning import Configuration, Entry, LearnerRaft, Message
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.failure import expect
-from raftlab.learning.runtime.log import Log, to_learner
+from raftlab.learning.runtime.log import Log, to_core, to_learner
 from raftlab.learning.runtime.observer import Observer
 from raftlab.learning.runtime.snapshots import Incoming, Outgoing
 from raftlab.simulator.invariants import is_pre_vote
@@ -60,6 +61,8 @@ class Adapter:
         self._saved = self._written = stored.hard_state
         self._handling: core.PeerMessage | None = None
         self._requests: dict[str, core.PeerMessage] = {}  # each server's last message; a class may reply to it later
+        self._vote_replies: dict[str, core.VoteReply] = {}  # by candidate, since the latest request for a vote
+        self._refusals = Refusals()
         self._transfer = False  # the leader has asked this server to start an election (thesis 3.10)
         self._reads: dict[int, int] = {}  # ticket -> the entry to wait for; 0 if the class responds to the read
         self._incarnations = {config.node_id: config.incarnation}
@@ -73,6 +76,7 @@ class Adapter:
         self.log = Log(self.learner, log, stored.snapshot_index)
         self._commit_index_before = 0  # before the current call
         self._acknowledged_term = 0  # of the latest successful AppendReply
+        self._deleted_in_term: int | None = None  # when the class deleted entries, if it has not saved since
         self._led_term = -1  # the latest term in which the class was leader
         self._settled_commit_index = 0  # it does not depend on a pending write
         self.calling: tuple[str, tuple[Any, ...]] | None = None  # the current call and its arguments
@@ -107,6 +111,8 @@ class Adapter:
                 self._settled_commit_index = max(self._settled_commit_index, announced)
         elif isinstance(translated, core.AppendReply) and translated.ok:
             self._acknowledged_term = translated.term
+        elif isinstance(translated, core.VoteReply):
+            self._vote_replies[to] = translated
         elif is_pre_vote(translated) and self.calling:
             self._observer.pre_vote_requested()
         outbox.append((to, translated))
@@ -129,11 +135,7 @@ class Adapter:
         known = self.log.memberships[-1]
         removed = self.log.save()
         if removed:
-            first, last = removed[0].index, removed[-1].index
-            event = LogTruncated(
-                term=raft.current_term, first_index=first, last_index=last, commit_index=self._commit_index_before
-            )
-            self._ready.events.append(event)
+            self._report_deletion(removed)
         if known != self.log.memberships[-1]:
             self._report_membership()
 
@@ -299,6 +301,7 @@ class Adapter:
         if self._save_always:
             self.save()
         self._save_committed_entries()
+        self._note_unsaved_deletion()
         self._ready.events += self._observer.changes(*arguments[-1:])
         if self._observer.role is Role.LEADER:
             self._led_term = self.learner.current_term
@@ -312,6 +315,8 @@ class Adapter:
         match message:
             case core.VoteRequest() if message.pre_vote:
                 self._reply_to_pre_vote(sender, message)
+            case core.VoteRequest():
+                self._request_vote(sender, message)
             case core.InstallSnapshot():
                 self._receive_chunk(sender, message)
             case core.SnapshotReply():
@@ -323,7 +328,7 @@ class Adapter:
             case core.Hello() if not message.has_data:
                 self._save_term()
                 self._reply(sender, core.Hello(term=self.learner.current_term, has_data=True))
-            case core.AppendEntries() | core.AppendReply() | core.VoteRequest() | core.VoteReply():
+            case core.AppendEntries() | core.AppendReply() | core.VoteReply():
                 self._pass_on(sender, message)
             case core.TimeoutNow() | core.Hello() | core.JoinRequest() | core.MatchCheck():
                 pass  # Figure 2 has no equivalent
@@ -349,15 +354,65 @@ class Adapter:
     def _reply(self, to: str, message: core.PeerMessage) -> None:
         self._ready.messages_after_sync.append((to, message))
 
+    def _report_deletion(self, removed: list[Entry]) -> None:
+        first_index = removed[0].index
+        term = self.learner.current_term
+        # A class may save a deletion in a later term, whose leader has the entries. Their terms would then accuse it.
+        is_of_this_term = self._deleted_in_term in (None, term)
+        self._deleted_in_term = None
+        event = LogTruncated(
+            term=term,
+            first_index=first_index,
+            last_index=removed[-1].index,
+            commit_index=self._commit_index_before,
+            terms=core.term_starts(map(to_core, removed)) if is_of_this_term else (),
+            leader_term=self.log.term_at(first_index) or 0,
+        )
+        self._ready.events.append(event)
+
+    def _note_unsaved_deletion(self) -> None:
+        if not self.log.has_unsaved_deletion():
+            self._deleted_in_term = None
+        elif self._deleted_in_term is None:
+            self._deleted_in_term = self.learner.current_term
+
+    # -- votes ---------------------------------------------------------------------------------------------------------
+
+    def _request_vote(self, sender: str, request: core.VoteRequest) -> None:
+        """Let the class decide, and report a refusal. We cannot see its reason, only which rule requires one."""
+        reason = self._reason_to_refuse(sender, request)
+        self._vote_replies.clear()
+        self._pass_on(sender, request)
+        reply = self._vote_replies.get(sender)
+
+        if is_pre_vote(request):
+            # Any reply is consent. Silence may be a reply that comes later, unless the candidate's log rules that out.
+            if reply is None and not self._is_up_to_date(request):
+                self._report_refusal(sender, msgspec.structs.replace(request, pre_vote=True), "log")
+        elif reply is not None and not reply.granted:
+            self._report_refusal(sender, request, reason or "")
+
+    def _is_up_to_date(self, request: core.VoteRequest) -> bool:
+        return (request.last_log_term, request.last_log_index) >= (self.log.last_term, self.log.last_index)
+
+    def _reason_to_refuse(self, sender: str, request: core.VoteRequest) -> str | None:
+        term = self.learner.current_term
+        return reason_to_refuse(sender, request, term, self._observer.voted_for, self._is_up_to_date(request))
+
+    def _report_refusal(self, sender: str, request: core.VoteRequest, reason: str) -> None:
+        term = self.learner.current_term
+        self._ready.events += self._refusals.events(sender, request, reason, term, self._observer.voted_for, self.log)
+
     def _reply_to_pre_vote(self, sender: str, request: core.VoteRequest) -> None:
         """Answer a pre-vote on behalf of the class, which does not implement pre-votes (thesis 9.6)."""
-        log, term = self.log, self.learner.current_term
-        granted = (
-            request.term > term
-            and (request.last_log_term, request.last_log_index) >= (log.last_term, log.last_index)
-            and self._observer.role is not Role.LEADER
-            and self._now_s >= self._heard_leader_s + self._config.election_timeout_s_min
-        )
+        heard_until_s = self._heard_leader_s + self._config.election_timeout_s_min
+        has_leader = self._observer.role is Role.LEADER or self._now_s < heard_until_s
+        reason = "leader" if has_leader else self._reason_to_refuse(sender, request)
+        if reason is not None:
+            self._report_refusal(sender, request, reason)
+
+        granted = reason is None
+        term = self.learner.current_term
         self._reply(sender, core.VoteReply(term=request.term if granted else term, granted=granted, pre_vote=True))
 
     # -- requests ------------------------------------------------------------------------------------------------------

@@ -85,6 +85,11 @@ class Log:
         self.memberships += _memberships(log[kept:])
         return removed
 
+    def has_unsaved_deletion(self) -> bool:
+        """Whether the class has removed or replaced entries since the last save."""
+        last = self._saved[-1]
+        return last.index >= self.first_index and self.term_at(last.index) != last.term
+
     def has_to_write(self) -> bool:
         """Whether there are saved entries that are not on disk yet."""
         return self._write_from < len(self._saved)

@@ -81,6 +81,53 @@ def test_a_voter_reports_its_vote_and_the_leader_once():
     ]
 
 
+def refusals(server):
+    return [(event.candidate_id, event.pre_vote, event.reason) for event in reported(server, events.VoteRefused)]
+
+
+def test_a_refusal_names_the_ends_of_both_logs():
+    server = follower()
+    server.receive("n2", ask_vote(5, last=(7, 1), pre_vote=True))
+
+    (refusal,) = reported(server, events.VoteRefused)
+    assert (refusal.term, refusal.candidate_term) == (4, 5)
+    assert (refusal.candidate_log_index, refusal.candidate_log_term) == (7, 1)
+    assert (refusal.last_log_index, refusal.last_log_term) == (3, 2)
+
+
+def test_each_reason_is_reported_once_per_candidate_and_term():
+    server = follower()
+    for candidate, request in [
+        ("n2", ask_vote(3)),
+        ("n3", ask_vote(3)),
+        ("n2", ask_vote(5, pre_vote=True)),
+        ("n2", ask_vote(4)),
+        ("n3", ask_vote(4, last=(3, 2))),  # granted
+        ("n2", ask_vote(4, last=(3, 2))),
+        ("n2", ask_vote(5)),
+    ]:
+        server.receive(candidate, request)
+        server.receive(candidate, request)
+
+    assert refusals(server) == [
+        ("n2", False, "term"),
+        ("n3", False, "term"),
+        ("n2", True, "log"),
+        ("n2", False, "log"),
+        ("n2", False, "voted"),
+        ("n2", False, "log"),
+    ]
+
+
+def test_a_candidate_that_hears_nobody_does_not_flood_the_log():
+    server = follower(check_quorum=True)
+    server.receive("n2", append(4))
+    for term in range(5, 50):
+        server.receive("n3", ask_vote(term, last=(3, 2)))
+
+    assert refusals(server) == [("n3", False, "leader")]
+
+
 def test_a_deposed_leader_reports_the_end_of_its_own_term():
     server = leader(term=4, entries=log(1, 2))
     server.events.clear()
@@ -140,7 +187,15 @@ def test_a_leader_reports_both_configurations_of_its_removal_and_steps_down():
 def test_a_follower_reports_the_entries_that_it_removes():
     server = follower()
     server.receive("n2", append(4, prev=(1, 1), entries=log(1, 4)[1:]))
-    assert server.events[1:] == [events.LogTruncated(term=4, first_index=2, last_index=3, commit_index=1)]
+    assert server.events[1:] == [
+        events.LogTruncated(term=4, first_index=2, last_index=3, commit_index=1, terms=((2, 2),), leader_term=4)
+    ]
+
+
+def test_a_deletion_names_the_first_entry_of_each_term():
+    server = Server(term=4, entries=log(1, 1, 2, 2, 3))
+    server.receive("n2", append(4, prev=(1, 1), entries=log(1, 4)[1:]))
+    assert reported(server, events.LogTruncated)[0].terms == ((2, 1), (3, 2), (5, 3))
 
 
 def test_a_follower_reports_a_configuration_that_is_rolled_back():

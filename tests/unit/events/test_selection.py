@@ -70,13 +70,13 @@ def test_whole_log_marks_situations_and_faults(run):
         "== Situation 1: Slow writes (at 1.000 s)",
         "Be safe.",
         "time (UTC) n1 n2",
-        "12:00:11.500 appended entry 3: put color=blue",
+        "12:00:11.500 synced entry 3 (term 2): put color=blue",
         "",
         "== Situation 2: Writes at an isolated leader (at 2.000 s)",
         "Be safe.",
         "time (UTC) n1 n2",
         "12:00:12.100 Fault: n1 was paused from 12:00:12.100 to 12:00:12.200.",
-        "12:00:12.500 appended entry 4: put colors=color",
+        "12:00:12.500 synced entry 4 (term 2): put colors=color",
         "12:00:13.000 voted for n1 in term 2",
     ]
 
@@ -117,6 +117,20 @@ def test_key_is_found_in_every_kind_of_write(logged):
 
     assert list(Selection(key="a").of(events)) == events
     assert list(Selection(key="1").of(events)) == []
+
+
+@pytest.mark.parametrize("form", ["put {}=x=y", "append {}+=1", "incr {} by -1", "delete {}", "transact b, {}, c"])
+@pytest.mark.parametrize(
+    ("key", "logged"), [("id=7", "id=7"), ("Doe, J", "Doe, J"), ("C:\\a", "C:\\\\a"), ("k" * 61, "k" * 60 + "…")]
+)
+def test_key_may_contain_any_character(form, key, logged):
+    events = [line("n1", 1, "write_applied", command=form.format(logged))]
+
+    assert list(Selection(key=key).of(events)) == events
+
+
+def test_part_of_a_key_selects_nothing():
+    assert not list(Selection(key="Doe").of([line("n1", 1, "write_applied", command="put Doe, J=1")]))
 
 
 @pytest.mark.parametrize(
@@ -185,5 +199,5 @@ def test_pods_are_read_without_follow(run, install_kubectl):
     assert shown("--namespace=raft", "--key=color") == [
         "Warning: Cannot read the log of n2: unable to retrieve container logs for containerd://5d1f0c",
         "time (UTC) n1",
-        "12:00:11.500 appended entry 3: put color=blue",
+        "12:00:11.500 synced entry 3 (term 2): put color=blue",
     ]

@@ -49,7 +49,7 @@ def test_each_guarantee_is_tested_by_a_local_lab():
     possible, _ = plan(3, has_pods=False, is_new=True)
     tested = {rule for phase in possible for situation in phase.situations for rule in situation.tests}
     guarantees = {rule for rule in CHECKS if rule.section not in ("inputs", "experiment file")}
-    assert tested == guarantees - {rules.MAJORITY_COMMITS}  # it has a row only if it fails
+    assert tested == guarantees - {rules.MAJORITY_COMMITS, rules.TRUNCATES_ONLY_A_CONFLICT}  # listed only if they fail
 
 
 def test_existing_data_is_never_put_at_risk():

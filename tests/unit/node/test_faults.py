@@ -4,6 +4,7 @@ import pytest
 
 from raft_zmq.core.messages import TimeoutNow, VoteReply, VoteRequest
 from raft_zmq.errors import SettingsError
+from raft_zmq.events import FaultEnded
 from raft_zmq.node.faults import Faults
 from raft_zmq.wire.client_messages import InjectFault
 from raft_zmq.wire.frames import PeerHeader
@@ -96,11 +97,21 @@ def test_fault_expires_after_its_duration(world):
     world.now_s = 104.9
     assert not world.faults.disk_is_full()
     assert not world.passing()
+    assert world.faults.expired(world.now_s) == FaultEnded(kind="full_disk", peers=())
     assert world.faults.expired(world.now_s) is None
     world.now_s = 105.0
     assert world.passing()
     assert world.faults.expired(world.now_s) is not None
     assert not world.faults
+
+
+def test_early_end_is_logged_once_as_an_end(world):
+    world.inject("partition", ["n2", "n3"])
+    assert world.inject("partition", ["n2"], duration_s=0.001) == FaultEnded(kind="partition", peers=("n2",))
+
+    world.now_s += 1.0
+    assert world.hears_n2()
+    assert world.faults.expired(world.now_s) is None
 
 
 def test_unknown_fault_is_rejected(world):

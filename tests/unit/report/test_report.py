@@ -25,6 +25,7 @@ from tests.unit.verify_samples import Sample
 
 OF_OTHER_RUNS = (
     rules.AS_REQUESTED,
+    rules.TRUNCATES_ONLY_A_CONFLICT,
     SIMULATOR,
     EXPECTATION,
     FAULT_SCENARIO,

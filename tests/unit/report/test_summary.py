@@ -118,7 +118,7 @@ def test_logged_partition_has_its_direction_and_ends_with_its_last_renewal(tmp_p
     inject(sample, "raft-1", 7.5, "partition", ["raft-0", "raft-2"], duration_s=0.001)
 
     _, _, partition = faults_of(read(sample, tmp_path))
-    assert describe(partition) == "Messages from raft-0 to raft-1 were lost from 12:00:07.200 to 12:00:07.501."
+    assert describe(partition) == "Messages from raft-0 to raft-1 were lost from 12:00:07.200 to 12:00:07.500."
 
 
 def test_fault_that_all_nodes_log_at_once_is_one_fault(tmp_path):

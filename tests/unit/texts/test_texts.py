@@ -12,7 +12,7 @@ import pytest
 
 import raftlab
 from raft_zmq.events import EVENTS
-from raft_zmq.sentences import REASONS
+from raft_zmq.sentences import DELETION_WORDS, REASONS
 from raftlab import rules, texts
 from raftlab.actions import ACTIONS
 from raftlab.checker.explaining.client_words import DONE, FOUND_NOTHING, GAVE
@@ -72,6 +72,7 @@ def of_data() -> Iterator[str]:
     yield from (name.replace("_", " ") for name in ACTIONS)
     yield from (reason.replace("_", " ") for reason in (*REASONS, "removed", "transferred"))
     yield from (text for texts in (*DONE.values(), FOUND_NOTHING.values(), GAVE.values()) for text in texts)
+    yield from DELETION_WORDS.values()
     yield "the missing key"
     yield from (text for texts in CODE_QUESTIONS.values() for text in texts)
 
