@@ -6,7 +6,7 @@ import msgspec
 
 from raft_zmq.core import inputs
 from raft_zmq.core.config import Config
-from raft_zmq.core.interface import Follower, Role
+from raft_zmq.core.interface import Follower, RaftFactory, Role
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import (
     AppendEntries,
@@ -63,6 +63,7 @@ class Server:
         uniform: Callable[[float, float], float] = lambda low, high: low,
         stored: Stored | None = None,
         now_s: float = 0.0,
+        new_core: RaftFactory = Raft,
         **config: object,
     ) -> None:
         if stored is None:
@@ -82,7 +83,7 @@ class Server:
         }
         self.node_id = node_id
         self.now_s = now_s
-        self.raft = Raft(Config(node_id=node_id, **settings), stored, uniform, now_s)
+        self.raft = new_core(Config(node_id=node_id, **settings), stored, uniform, now_s)
         self.sent: list[tuple[str, PeerMessage]] = []
         self.applied: list[Entry] = []
         self.accepted: list[Accepted] = []

@@ -13,7 +13,6 @@ from raft_zmq.core.config import Config
 from raft_zmq.core.interface import Role, Status, Uniform
 from raft_zmq.core.membership import Member, Membership, decode, encode
 from raft_zmq.core.ready import COMMITTED_ENTRIES_MAX, Accepted, ReadGranted, Ready, Rejected
-from raft_zmq.core.refusals import Refusals, reason_to_refuse
 from raft_zmq.core.stored import Stored
 from raft_zmq.events import LogTruncated, MembershipChanged
 from raftlab import learning
@@ -23,6 +22,7 @@ from raftlab.learning.runtime.failure import expect
 from raftlab.learning.runtime.log import Log, to_core, to_learner
 from raftlab.learning.runtime.observer import Observer
 from raftlab.learning.runtime.snapshots import Incoming, Outgoing
+from raftlab.learning.runtime.voting import Voting
 from raftlab.simulator.invariants import is_pre_vote
 
 IDLE_S = 1.0  # interval between ticks while the class has no timer set
@@ -61,8 +61,6 @@ class Adapter:
         self._saved = self._written = stored.hard_state
         self._handling: core.PeerMessage | None = None
         self._requests: dict[str, core.PeerMessage] = {}  # each server's last message; a class may reply to it later
-        self._vote_replies: dict[str, core.VoteReply] = {}  # by candidate, since the latest request for a vote
-        self._refusals = Refusals()
         self._transfer = False  # the leader has asked this server to start an election (thesis 3.10)
         self._reads: dict[int, int] = {}  # ticket -> the entry to wait for; 0 if the class responds to the read
         self._incarnations = {config.node_id: config.incarnation}
@@ -89,6 +87,7 @@ class Adapter:
             log=list(log),
         )
         self._observer = Observer(config.node_id, self.learner)
+        self._voting = Voting(self._observer)
         self._report_membership()
 
     # -- for the student's class: Node ---------------------------------------------------------------------------------
@@ -111,8 +110,8 @@ class Adapter:
                 self._settled_commit_index = max(self._settled_commit_index, announced)
         elif isinstance(translated, core.AppendReply) and translated.ok:
             self._acknowledged_term = translated.term
-        elif isinstance(translated, core.VoteReply):
-            self._vote_replies[to] = translated
+        elif isinstance(translated, core.VoteReply) and self.calling:
+            self._voting.replied(to, translated)
         elif is_pre_vote(translated) and self.calling:
             self._observer.pre_vote_requested()
         outbox.append((to, translated))
@@ -303,6 +302,7 @@ class Adapter:
         self._save_committed_entries()
         self._note_unsaved_deletion()
         self._ready.events += self._observer.changes(*arguments[-1:])
+        self._ready.events += self._voting.refusals(self.log)
         if self._observer.role is Role.LEADER:
             self._led_term = self.learner.current_term
         if self._reads and self._observer.role is not Role.LEADER:
@@ -315,8 +315,6 @@ class Adapter:
         match message:
             case core.VoteRequest() if message.pre_vote:
                 self._reply_to_pre_vote(sender, message)
-            case core.VoteRequest():
-                self._request_vote(sender, message)
             case core.InstallSnapshot():
                 self._receive_chunk(sender, message)
             case core.SnapshotReply():
@@ -328,7 +326,7 @@ class Adapter:
             case core.Hello() if not message.has_data:
                 self._save_term()
                 self._reply(sender, core.Hello(term=self.learner.current_term, has_data=True))
-            case core.AppendEntries() | core.AppendReply() | core.VoteReply():
+            case core.AppendEntries() | core.AppendReply() | core.VoteRequest() | core.VoteReply():
                 self._pass_on(sender, message)
             case core.TimeoutNow() | core.Hello() | core.JoinRequest() | core.MatchCheck():
                 pass  # Figure 2 has no equivalent
@@ -342,6 +340,8 @@ class Adapter:
             return
         if isinstance(message, core.VoteReply) and message.granted:
             self._observer.vote_received(sender, message.term)
+        elif isinstance(message, core.VoteRequest):
+            self._voting.asked(sender, message)
         self._call(self.learner.on_message, sender, known)
         if isinstance(message, core.AppendEntries):
             self._heard_leader(sender, message.term)
@@ -376,40 +376,13 @@ class Adapter:
         elif self._deleted_in_term is None:
             self._deleted_in_term = self.learner.current_term
 
-    # -- votes ---------------------------------------------------------------------------------------------------------
-
-    def _request_vote(self, sender: str, request: core.VoteRequest) -> None:
-        """Let the class decide, and report a refusal. We cannot see its reason, only which rule requires one."""
-        reason = self._reason_to_refuse(sender, request)
-        self._vote_replies.clear()
-        self._pass_on(sender, request)
-        reply = self._vote_replies.get(sender)
-
-        if is_pre_vote(request):
-            # Any reply is consent. Silence may be a reply that comes later, unless the candidate's log rules that out.
-            if reply is None and not self._is_up_to_date(request):
-                self._report_refusal(sender, msgspec.structs.replace(request, pre_vote=True), "log")
-        elif reply is not None and not reply.granted:
-            self._report_refusal(sender, request, reason or "")
-
-    def _is_up_to_date(self, request: core.VoteRequest) -> bool:
-        return (request.last_log_term, request.last_log_index) >= (self.log.last_term, self.log.last_index)
-
-    def _reason_to_refuse(self, sender: str, request: core.VoteRequest) -> str | None:
-        term = self.learner.current_term
-        return reason_to_refuse(sender, request, term, self._observer.voted_for, self._is_up_to_date(request))
-
-    def _report_refusal(self, sender: str, request: core.VoteRequest, reason: str) -> None:
-        term = self.learner.current_term
-        self._ready.events += self._refusals.events(sender, request, reason, term, self._observer.voted_for, self.log)
-
     def _reply_to_pre_vote(self, sender: str, request: core.VoteRequest) -> None:
         """Answer a pre-vote on behalf of the class, which does not implement pre-votes (thesis 9.6)."""
         heard_until_s = self._heard_leader_s + self._config.election_timeout_s_min
         has_leader = self._observer.role is Role.LEADER or self._now_s < heard_until_s
-        reason = "leader" if has_leader else self._reason_to_refuse(sender, request)
+        reason = "leader" if has_leader else self._voting.reason(sender, request, self.log)
         if reason is not None:
-            self._report_refusal(sender, request, reason)
+            self._ready.events += self._voting.refused(sender, request, reason, self.log)
 
         granted = reason is None
         term = self.learner.current_term

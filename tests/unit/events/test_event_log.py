@@ -94,7 +94,8 @@ def test_follow_shows_new_lines_of_a_local_cluster(tmp_path: Path) -> None:
 KUBECTL = """
 spec='"spec": {"containers": [{"name": "raft"}]}'
 case "$*" in
-  *"get statefulsets"*) echo '{"items": [{"spec": {"template": {'$spec'}}}]}' ;;
+  *"get statefulsets"*)
+    echo '{"items": [{"metadata": {"annotations": {"raft-zmq/replicas": "3"}}, "spec": {"template": {'$spec'}}}]}' ;;
   *"get pods"*)
     echo '{"items": [{"metadata": {"name": "raft-10"}, '$spec'}, {"metadata": {"name": "raft-2"}, '$spec'}]}' ;;
   *logs*) echo $$ >> "$0.pids"
