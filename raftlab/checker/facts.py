@@ -196,11 +196,20 @@ class Expectation(msgspec.Struct, frozen=True):
     value: str = ""
 
 
+class Note(msgspec.Struct, frozen=True):
+    """Evidence that no node has logged, such as a response to a client."""
+
+    ts: str
+    source: str
+    text: str
+
+
 class Reached(msgspec.Struct, frozen=True):
     """A situation that occurred, with its proof and the IDs of the rules that could have failed in it.
 
     It lasted from its first fault at `begin` to the next situation, or to the recovery of the cluster, at `end`.
     `action` says what the lab did, and `duty` what Raft had to do. Runs of 0.4.0 lack these four fields.
+    `lines` and `notes` show the proof, since 0.8.0.
     """
 
     title: str
@@ -210,6 +219,8 @@ class Reached(msgspec.Struct, frozen=True):
     end: str = ""
     action: str = ""
     duty: str = ""
+    lines: tuple[dict[str, Any], ...] = ()
+    notes: tuple[Note, ...] = ()
 
 
 class Restart(msgspec.Struct, frozen=True):

@@ -11,7 +11,7 @@ from raft_zmq.node.process_faults import RESPONSE_S
 from raft_zmq.wire.client_messages import NodeStatus
 from raftlab import rules
 from raftlab.actions import ActionName
-from raftlab.checker.facts import FaultScenario, Reached
+from raftlab.checker.facts import FaultScenario, Note, Reached
 from raftlab.checker.verdict import Violation, of
 from raftlab.checker.words import listed, utc
 from raftlab.experiments.judging.situations import Seen, proof
@@ -115,7 +115,7 @@ class Driver:
         for fault in faults:
             self.cluster.end(fault)
 
-    def wait_for_restart(self, fault: Fault) -> str:
+    def wait_for_restart(self, fault: Fault) -> proofs.Proof:
         """End a fault that has stopped processes. Returns the proof that they have restarted."""
         self.cluster.wait_until(fault.at_s + seconds(fault.step.duration))
         self.end(fault)
@@ -128,7 +128,8 @@ class Driver:
 
         positions = self._before_stop
         starts = self.wait_for("no restart was logged", lambda: proofs.restarts(self.logs(), fault.nodes, positions))
-        return f"{listed(fault.nodes)} restarted with {listed(start.event.last_log_index for start in starts)} entries"
+        entries = listed(start.event.last_log_index for start in starts)
+        return proofs.Proof(f"{listed(fault.nodes)} restarted with {entries} entries", starts)
 
     def _restarted_s(self, fault: Fault) -> float:
         """When the last of the nodes started. Clients take longer to notice."""
@@ -200,6 +201,9 @@ class Driver:
         self.election_timeout_s = median(proofs.election_timeouts_s(logs) or [ELECTION_TIMEOUT_S_MAX])
         return logs
 
+    def note(self, text: str) -> Note:
+        return Note(utc(self.cluster.now_s()), "lab", text)
+
     def in_history(self, situation: str, fault: Fault) -> str:
         """The proof of one of the experiments' situations; "" if it has not occurred."""
         return proof(situation, self._seen(), [fault])
@@ -221,10 +225,11 @@ class Driver:
             duty=situation.duty,
         )
 
-    def reached(self, evidence: str) -> None:
+    def reached(self, evidence: proofs.Proof) -> None:
         """Record the proof that the current situation has occurred."""
         assert self._situation is not None
-        self._situation = replace(self._situation, proof=evidence)
+        lines = tuple(line.raw for line in evidence.lines)
+        self._situation = replace(self._situation, proof=evidence.text, lines=lines, notes=tuple(evidence.notes))
         if not self.has_reached(self._situation.title):
             self._say(self._situation)
 

@@ -6,6 +6,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from raft_zmq.node.process_faults import RESPONSE_S
+from raft_zmq.wire.client_messages import NodeStatus
 from raftlab import rules
 from raftlab.checker.words import listed
 from raftlab.experiments.judging.majority import check_majority
@@ -13,6 +14,7 @@ from raftlab.experiments.judging.situations import PROBE
 from raftlab.experiments.plan.targets import Fault
 from raftlab.fault_scenario import proofs, situations
 from raftlab.fault_scenario.driver import SITUATION_S, Driver, MissedError
+from raftlab.fault_scenario.proofs import Proof
 from raftlab.fault_scenario.situations import Situation
 
 PAUSE_S = 1.2  # at least, so that a client also finds the new leader
@@ -49,10 +51,7 @@ def diverge_and_repair(lab: Driver) -> None:
     finally:  # an acknowledgment may be the cause of whatever has stopped the scenario
         _check_acknowledgments(lab, isolation)
 
-    last_index = lab.status(old_leader).last_log_index
-    if last_index < before.last_log_index + UNCOMMITTED_WRITES:
-        raise MissedError(f"{old_leader} did not append the writes")
-    lab.reached(f"{old_leader} appended entries {before.last_log_index + 1} to {last_index} without a majority")
+    lab.reached(_appended_alone(lab, before))
 
     lab.begin(situations.CONFLICTING_CANDIDATE)
     lab.reached(_stand_for_election(lab, old_leader, isolation))
@@ -60,6 +59,23 @@ def diverge_and_repair(lab: Driver) -> None:
     lab.begin(situations.LOG_REPAIR)
     lab.write()
     lab.reached(lab.wait_for("no entry was deleted", lambda: proofs.truncation(lab.logs()[old_leader], before.term)))
+
+
+def _appended_alone(lab: Driver, before: NodeStatus) -> Proof:
+    """A leader that syncs the writes only after it has stepped down could not have acknowledged them anyway."""
+    node = before.node_id
+    last_index = lab.status(node).last_log_index
+    if last_index < before.last_log_index + UNCOMMITTED_WRITES:
+        raise MissedError(f"{node} did not append the writes")
+    status = lab.note(f"found that {node}'s log had grown from entry {before.last_log_index} to {last_index}")
+
+    lines = lab.watch.unchecked_logs()[node]
+    write = proofs.first_write_after(lines, before.last_log_index, before.term)
+    if write and proofs.had_stepped_down(lines, before.term, write[0]):
+        raise MissedError(f"{node} stepped down before it had synced the writes")
+
+    text = f"{node} appended entries {before.last_log_index + 1} to {last_index} without a majority"
+    return Proof(text, [*proofs.last_fault(lines, "partition"), *write], [status])
 
 
 def _check_acknowledgments(lab: Driver, isolation: Fault) -> None:
@@ -96,12 +112,15 @@ def read_from_deposed_leader(lab: Driver) -> None:
     successor = lab.leader().node_id
     if role != "leader" or successor == leader:
         raise MissedError(f"{leader} received no read as the leader after a failover")
-    lab.reached(f"{leader} was asked for a key that its successor had written")
+
+    written = proofs.last_commits(lab.watch.unchecked_logs()[successor], 1)
+    lab.reached(Proof(f"{leader} was asked for a key that its successor had written", written))
 
 
 def fall_behind(lab: Driver) -> None:
     """A node that has missed committed entries must not be elected (§5.4.1), and must catch up."""
-    follower = lab.others(lab.leader().node_id)[0]
+    leader = lab.leader().node_id
+    follower = lab.others(leader)[0]
 
     lab.begin(situations.FOLLOWER_DOWN)
     isolation = lab.hold("partition", [follower])  # keeps it from catching up when it restarts
@@ -113,15 +132,18 @@ def fall_behind(lab: Driver) -> None:
     written = lab.in_history("write_during_fault", kill)
     if not written:
         raise MissedError(f"no write was acknowledged while {follower} was down")
-    lab.reached(f"{written} without {follower}")
+
+    logs = lab.watch.unchecked_logs()
+    commits = proofs.last_commits(logs[leader], MISSED_WRITES)
+    lab.reached(Proof(f"{written} without {follower}", [*proofs.last_fault(logs[follower], "kill"), *commits]))
 
     lab.begin(situations.SHORTER_CANDIDATE)
     lab.reached(_stand_for_election(lab, follower, isolation))
     lab.write()
 
 
-def _stand_for_election(lab: Driver, stale: str, isolation: Fault) -> str:
-    """Isolate the leader instead of the stale node, and let only that node request votes. Returns the proof.
+def _stand_for_election(lab: Driver, stale: str, isolation: Fault) -> Proof:
+    """Isolate the leader instead of the stale node, and let only that node request votes.
 
     Without pre-votes, the voters start terms too, and vote for themselves. The stale node therefore gets a head start.
     """
@@ -160,7 +182,7 @@ def compete_for_votes(lab: Driver) -> None:
     lab.hold("delay", lab.others(leader), latency=f"{latency_s:g}s")
     silence = lab.hold("partition", [leader], direction="from")
 
-    def rivals() -> str:
+    def rivals() -> Proof | None:
         silent_s = lab.cluster.now_s() - silence.acted_s[0]
         return proofs.rival_candidates(lab.logs(), leader, before.term, silent_s, latency_s)
 
@@ -174,10 +196,15 @@ def delay_syncs(lab: Driver) -> None:
 
     lab.begin(situations.SLOW_SYNCS)
     lab.hold("slow_disk", slow_nodes, latency=f"{SYNC_S:g}s")
-    write_s = min(_time_write(lab) for _ in range(TIMED_WRITES))
+    writes_s = [_time_write(lab) for _ in range(TIMED_WRITES)]
+    write_s = min(writes_s)
+
+    timed = lab.note(f"had timed writes of {listed(f'{each_s:.3f}' for each_s in writes_s)} s")
+    logs = lab.watch.unchecked_logs()
+    faults = [line for node in slow_nodes for line in proofs.last_fault(logs[node], "slow_disk")]
 
     times = f"acknowledged after {write_s:.3f} s, while each sync on {listed(slow_nodes)} took {SYNC_S:g} s"
-    lab.reached(f"the fastest write was {times}")
+    lab.reached(Proof(f"the fastest write was {times}", [*faults, *proofs.last_write(logs, leader)], [timed]))
     if write_s < SYNC_S:
         lab.violated(rules.ACKNOWLEDGED_BY_A_MAJORITY, leader, f"A write was {times}.", lab.cluster.now_s())
 

@@ -1,6 +1,6 @@
 """Find situations in the nodes' logs.
 
-Like those in experiments/judging/situations.py, each proof is a sentence, or "" if the situation has not occurred.
+A proof has the lines that the report quotes. It is None if the situation has not occurred.
 
 The nodes' clocks may step, and the lab's does not. A line is therefore related to a fault by its position or its term.
 Times only relate the recent lines of different nodes.
@@ -8,7 +8,7 @@ Times only relate the recent lines of different nodes.
 
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise, takewhile
-from typing import TypeGuard
+from typing import NamedTuple, TypeGuard
 
 from raft_zmq.events import (
     BecameCandidate,
@@ -22,8 +22,13 @@ from raft_zmq.events import (
     NodeStarted,
     PeerConnected,
     PeerEvent,
+    SteppedDown,
     VoteGranted,
+    VoteRefused,
+    WriteAppended,
+    WriteCommitted,
 )
+from raftlab.checker.facts import Note
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.times import unix_s
 from raftlab.checker.words import entry, listed
@@ -38,13 +43,21 @@ HEAD_START = 2  # in terms
 _TIMER_EVENTS = (NodeStarted, BecamePreCandidate, BecameCandidate, VoteGranted, LeaderElected)  # they restart the timer
 
 
+class Proof(NamedTuple):
+    """A sentence, with the log lines and the lab's own observations that show it."""
+
+    text: str
+    lines: Lines = ()
+    notes: Sequence[Note] = ()
+
+
 def is_ahead(lines: Lines, term: int) -> bool:
     """Whether the node's next request will be for a term in which nodes that are now in `term` have not voted."""
     candidacies = _candidacies(_after_last(lines, _knows_leader))
     return any(has(line, BecamePreCandidate) or line.term >= term + HEAD_START for line in candidacies)
 
 
-def stale_candidacy(logs: Logs, candidate: str, voters: Sequence[str], position: int) -> str:
+def stale_candidacy(logs: Logs, candidate: str, voters: Sequence[str], position: int) -> Proof | None:
     """The candidate requested votes that the voters had only one reason to refuse: its log (§5.4.1).
 
     Somewhere after `position`, its log says that its requests are no longer dropped. Only later ones count.
@@ -58,8 +71,9 @@ def stale_candidacy(logs: Logs, candidate: str, voters: Sequence[str], position:
 
         if all(_must_compare_logs(request, own[:number], logs[voter]) for voter in voters):
             of_voter = _candidacies(logs[voters[0]])[-1]
-            return f"{candidate} requested votes with {_last_entry(request)}; {voters[0]} had {_last_entry(of_voter)}"
-    return ""
+            text = f"{candidate} requested votes with {_last_entry(request)}; {voters[0]} had {_last_entry(of_voter)}"
+            return Proof(text, [request, of_voter])
+    return None
 
 
 def _frees_requests(line: Line[Event]) -> bool:
@@ -136,18 +150,18 @@ def _last_entry(candidacy: Candidacy) -> str:
     return entry(candidacy.event.last_log_index, candidacy.event.last_log_term)
 
 
-def rival_candidates(logs: Logs, voter: str, term: int, silent_s: float, latency_s: float) -> str:
+def rival_candidates(logs: Logs, voter: str, term: int, silent_s: float, latency_s: float) -> Proof | None:
     """After the voter had voted in a term after `term`, a second candidate's request arrived in the same term.
 
     The voter's latest fault began `silent_s` ago, which gives the current time on the nodes' clock.
     """
     faults = [line for line in logs[voter] if has(line, FaultInjected)]
     if not faults:
-        return ""
+        return None
 
     now_s = unix_s(faults[-1]) + silent_s
     votes = {line.term: line for line in reversed(logs[voter]) if has(line, VoteGranted)}
-    requests = (line for lines in logs.values() for line in lines if has(line, BecameCandidate))
+    requests = [line for lines in logs.values() for line in lines if has(line, BecameCandidate)]
     for request in requests:
         vote = votes.get(request.term)
         if vote is None or request.node == vote.event.candidate_id or request.term <= term:
@@ -157,9 +171,13 @@ def rival_candidates(logs: Logs, voter: str, term: int, silent_s: float, latency
         before, _ = _split_at(logs[voter], arrived_s)
         term_then = max((line.term for line in before), default=0)
         if term_then <= request.term and arrived_s + DELIVERY_S < now_s:
-            rivals = listed(sorted([vote.event.candidate_id, request.node]))
-            return f"{rivals} both asked {voter} for its vote in term {request.term}"
-    return ""
+            rivals = sorted([vote.event.candidate_id, request.node])
+            asked = [line for line in requests if line.term == vote.term and line.node in rivals]
+            refused = [line for line in logs[voter] if has(line, VoteRefused) and line.event.reason == "voted"]
+            lines = [*asked, vote, *(line for line in refused if line.term == vote.term)]
+            text = f"{listed(rivals)} both asked {voter} for its vote in term {vote.term}"
+            return Proof(f"{text}, and it voted for {vote.event.candidate_id}", lines)
+    return None
 
 
 def election_timeouts_s(logs: Logs) -> list[float]:
@@ -173,15 +191,44 @@ def election_timeouts_s(logs: Logs) -> list[float]:
     return [timeout_s for timeout_s in timeouts_s if timeout_s > 0]  # the clock may have been set back
 
 
-def truncation(lines: Lines, term: int) -> str:
+def truncation(lines: Lines, term: int) -> Proof | None:
     """The node removed entries that conflict with the log of a leader after `term`."""
     for line in lines:
         if has(line, LogTruncated) and line.term > term:
-            return f"{line.node} deleted its entries {line.event.first_index} to {line.event.last_index}"
-    return ""
+            return Proof(f"{line.node} deleted its entries {line.event.first_index} to {line.event.last_index}", [line])
+    return None
 
 
 def restarts(logs: Logs, nodes: Sequence[str], positions: Positions) -> list[Line[NodeStarted]]:
     """The latest start of each node; empty until all of them have restarted."""
     starts = {node: line for node in nodes for line in logs[node][positions[node] :] if has(line, NodeStarted)}
     return list(starts.values()) if len(starts) == len(nodes) else []
+
+
+def last_fault(lines: Lines, kind: str) -> Lines:
+    return [line for line in lines if has(line, FaultInjected) and line.event.kind == kind][-1:]
+
+
+def first_write_after(lines: Lines, index: int, term: int) -> Lines:
+    """Its sync, and its commit if there was one. Like all lines about writes, they exist only at the level debug."""
+    steps = (line for line in lines if isinstance(line.event, WriteAppended | WriteCommitted))
+    later = [line for line in steps if line.raw["index"] > index and line.raw["entry_term"] == term]
+    return [line for line in later if line.raw["index"] == later[0].raw["index"]]
+
+
+def had_stepped_down(lines: Lines, term: int, line: Line[Event]) -> bool:
+    """Whether the leader of this term was a follower by the time of its line."""
+    earlier = takewhile(lambda other: other is not line, lines)
+    return any(has(other, SteppedDown) and other.term == term for other in earlier)
+
+
+def last_commits(lines: Lines, count: int) -> list[Line[WriteCommitted]]:
+    return [line for line in lines if has(line, WriteCommitted)][-count:]
+
+
+def last_write(logs: Logs, leader: str) -> Lines:
+    """Its sync on each node, and its commit at the leader."""
+    commits = last_commits(logs[leader], 1)
+    entries = [(line.event.index, line.event.entry_term) for line in commits]
+    synced = (line for lines in logs.values() for line in lines if has(line, WriteAppended))
+    return [*(line for line in synced if (line.event.index, line.event.entry_term) in entries), *commits]

@@ -45,13 +45,13 @@ LOG_REPAIR = Situation(
 DEPOSED_LEADER_READ = Situation(
     "read at a deposed leader",
     (rules.LINEARIZABILITY, rules.TERM_NEVER_GOES_BACK, rules.LEADER_APPEND_ONLY),
-    action="Paused the leader until its successor had acknowledged a write, and then asked it for that key.",
+    action="Paused the leader, dropped all messages to it, and asked it for a key that its successor had written.",
     duty="The old leader does not serve the read (§8), and the others reject its term (§5.1).",
 )
 FOLLOWER_DOWN = Situation(
     "writes while a node is down",
     (rules.STATE_SURVIVES_RESTARTS, rules.TERM_NEVER_GOES_BACK),
-    action="Killed a follower, and kept writing.",
+    action="Isolated and killed a follower, and kept writing.",
     duty="The majority commits without the follower, which restarts with its log (Figure 2).",
 )
 SHORTER_CANDIDATE = Situation(
@@ -63,7 +63,7 @@ SHORTER_CANDIDATE = Situation(
 RIVAL_CANDIDATES = Situation(
     "two candidates in one term",
     (rules.ONE_VOTE_PER_TERM, rules.ELECTION_SAFETY),
-    action="Blocked the leader's heartbeats, and delayed the followers' messages.",
+    action="Dropped all messages from the leader, including its votes, and delayed those of the followers.",
     duty="Each node votes for only one of the candidates (§5.2).",
 )
 SLOW_SYNCS = Situation(

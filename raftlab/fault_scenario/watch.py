@@ -42,6 +42,11 @@ class Watch:
         self._scenario.restarts = []
         self._scenario.seen_in_logs += self._new_violations(logs)
 
+    def unchecked_logs(self) -> Logs:
+        """For the lines of a proof. A violation must not end the phase yet, because its consequences are to come."""
+        logs, _ = self._read()
+        return {log.node: log.events for log in logs}
+
     def checked_logs(self) -> Logs:
         """The events of all nodes so far. Raises BrokenError if they show a new violation or a crash."""
         logs, texts = self._read()

@@ -1,32 +1,37 @@
-"""A run as a list of short stories: its first violation, and then its situations, or else its faults."""
+"""A run as a list of short stories: its first violation, and then its situations.
+
+A story's sentences, quotes and picture all come from the claims that the checker makes about its period.
+"""
 
 from bisect import bisect_left
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from raft_zmq.events import BecameLeader, LogTruncated
-from raft_zmq.sentences import sentence
 from raftlab import rules
 from raftlab.checker.explaining.broken_rules import first_violation
-from raftlab.checker.explaining.fault_words import faults_before, faults_of
-from raftlab.checker.explaining.situations import CLIENT_SCENARIO, Situation, situations_of
+from raftlab.checker.explaining.episodes.episode import Claim
+from raftlab.checker.explaining.fault_words import describe, faults_before, faults_of
+from raftlab.checker.explaining.outcomes import Outcomes
+from raftlab.checker.explaining.situations import CLIENT_SCENARIO, NEVER, Situation, situations_of
 from raftlab.checker.facts import Run
+from raftlab.checker.formats.node_events import has
 from raftlab.checker.node_logs.gaps import describe_gap
-from raftlab.checker.times import seconds, to_unix_s, to_utc, unix_s, utc_offset_s, with_run_times, without_milliseconds
+from raftlab.checker.times import to_unix_s, to_utc, unix_s, utc_offset_s, with_run_times, without_milliseconds
 from raftlab.checker.verdict import Verdict, Violation
 from raftlab.checker.words import capitalized, clock, counted, utc
-from raftlab.report import quotes, reported_logs, server_story
+from raftlab.report import reported_logs, server_story
 from raftlab.report.logs import Table, side_by_side
 from raftlab.report.picture import Picture, draw
-from raftlab.report.quotes import Quote
+from raftlab.report.quotes import Quote, quotes_of
 from raftlab.report.timeline import Timeline, begin_s
-from raftlab.report.waits import PROBE, describe_waits, idle_s_around, is_probe, waits_s
+from raftlab.report.waits import describe_waits, idle_s_around, waits_s
 
 STORIES_MAX = 40  # the first and the last ones
-CLAIMS_MAX = 16  # in a story
+CLAIMS_MAX = 14  # in a story
+FAULTS_MAX = 8  # named in a story
 LEAD_IN_S = 2.0  # shown before a violation outside the lab's situations
-AFTERMATH_S = 0.25  # shown after a violation
-ELECTIONS_MAX = 3  # named in a story
+AFTERMATH_S = 0.25  # shown after the last evidence
 
 _RAFTS_DUTY = "The guarantees of Figure 3 hold, and no acknowledged write is lost."
 
@@ -37,14 +42,8 @@ ABOUT_LOGS = {
     "Writes while a node is down",
     "Candidate with a shorter log",
 }
-# What follows from the checks of a run that has passed, where the situation's proof shows only the attempt
-IF_PASSED = {
-    "Writes at an isolated leader": "It acknowledged none of these writes.",
-    "Candidate with a conflicting log": "The candidate did not win with that log.",
-    "Read at a deposed leader": "It did not return the old value.",
-    "Candidate with a shorter log": "The candidate did not win with that log.",
-    "Two candidates in one term": "No node voted for both.",
-}
+
+Period = tuple[float, float]
 
 
 class Story(NamedTuple):
@@ -58,7 +57,7 @@ class Story(NamedTuple):
     action: str
     duty: str
     outcome: str
-    period: tuple[float, float] | None = None
+    period: Period | None = None
     picture: Picture | None = None
     quotes: tuple[Quote, ...] = ()
     logs: tuple[Table, ...] = ()
@@ -66,38 +65,40 @@ class Story(NamedTuple):
     gaps: str = ""
     violation: Violation | None = None
     number: int = 0  # as in `raftlab log --situation`
+    faults: str = ""  # all that were active, except those that `action` describes
+    results: tuple[tuple[str, str], ...] = ()  # of the whole experiment: each status, and what was found
 
 
 def stories_of(run: Run, verdict: Verdict, timeline: Timeline, lesson: str = "") -> list[Story]:
     """`lesson` is what an experiment is meant to show."""
-    evidence = _Evidence(run, verdict, timeline, lesson)
+    narrator = _Narrator(run, verdict, timeline, lesson)
     found = situations_of(run)
     numbered = list(enumerate(found, start=1))
     del numbered[STORIES_MAX // 2 : -STORIES_MAX // 2]
-    stories = [evidence.story(each)._replace(number=number) for number, each in numbered]
+    stories = [narrator.story(each)._replace(number=number) for number, each in numbered]
 
     reached = run.fault_scenario.reached if run.fault_scenario else []
-    stories[:0] = [evidence.untimed_story(each.title, each.proof) for each in reached if not each.begin]
+    stories[:0] = [narrator.untimed_story(each.title, each.proof) for each in reached if not each.begin]
     if violation := first_violation(verdict):
-        stories.insert(0, evidence.violation_story(violation, found if run.fault_scenario else []))
+        stories.insert(0, narrator.violation_story(violation, found if run.fault_scenario else []))
     return stories
 
 
 def whole_story(run: Run, verdict: Verdict, timeline: Timeline) -> Story | None:
     """The first violation of a short experiment, or else all its faults as one story."""
-    evidence = _Evidence(run, verdict, timeline, lesson="")
+    narrator = _Narrator(run, verdict, timeline, lesson="")
     if violation := first_violation(verdict):
-        return evidence.violation_story(violation, [])
+        return narrator.violation_story(violation, [])
 
     faults = situations_of(run)[:STORIES_MAX]
     if not faults:
         return None
     action = " ".join(fault.action for fault in faults)
-    return evidence.story(faults[0]._replace(end=max(fault.end for fault in faults), action=action))
+    return narrator.story(faults[0]._replace(end=max(fault.end for fault in faults), action=action, fault=None))
 
 
-class _Evidence:
-    """A run's logs and operations, prepared for questions about a period."""
+class _Narrator:
+    """Turns the claims about a run's periods into stories."""
 
     def __init__(self, run: Run, verdict: Verdict, timeline: Timeline, lesson: str) -> None:
         self._run = run
@@ -108,6 +109,8 @@ class _Evidence:
         self._to_utc = to_utc(run)
         self._offset_s, _ = utc_offset_s(run)
         self._faults = faults_of(run)
+        self._outcomes = Outcomes(run, has_passed=verdict.ok)
+        self._elections = sorted(run.of(BecameLeader), key=lambda line: line.ts)
 
         operations = sorted(run.histories.operations, key=lambda operation: operation.call)
         self._requests = list(zip(operations, waits_s(operations), strict=True))
@@ -116,69 +119,57 @@ class _Evidence:
         return Story(capitalized(title), "passed" if self._verdict.ok else "", "", "", self._sentence(proof))
 
     def story(self, situation: Situation) -> Story:
-        return self._logged_story(situation) if situation.claims else self._scripted_story(situation)
+        end = max(situation.begin, min(situation.end, self._ts(self._timeline.end)))
+        situation = situation._replace(end=end)
 
-    def _logged_story(self, situation: Situation) -> Story:
-        """People remember what they did by the time of day, not by the seconds since the first log line."""
-        begin, end = situation.begin, situation.end
-        period = self._at(begin), min(self._at(end), self._timeline.end)
-        claims = situation.claims[:CLAIMS_MAX]
-        proofs = {line.place: line for claim in claims for line in claim.lines}
-        lines = sorted(
-            Quote(self._at(line.ts), line.node, sentence(line.raw), clock(line.ts)) for line in proofs.values()
-        )
-
-        broken = dict.fromkeys(found.rule for found in self._verdict.violations if begin <= found.ts <= end)
-        outcome = [f"Failed: {', '.join(broken)}."] if broken else []
-        outcome += [without_milliseconds(claim.text) for claim in claims]
-        if omitted := situation.claims[CLAIMS_MAX:]:
-            outcome.append(f"The timeline shows {counted(len(omitted), 'more step')}.")
-
-        return Story(
-            situation.title,
-            result="failed" if broken else "passed" if self._verdict.ok else "",
-            action="",
-            duty=situation.duty or _RAFTS_DUTY,
-            outcome=" ".join(outcome),
-            period=period,
-            picture=draw(self._timeline, period, lines, None, has_time_of_day=True),
-            quotes=tuple(lines),
-            gaps=self._gaps(begin, end),
-        )
-
-    def _scripted_story(self, situation: Situation) -> Story:
-        begin = situation.begin
-        end = max(begin, min(situation.end, utc(self._begin_s + self._timeline.end)))
-        period = self._at(begin), self._at(end)
-        proof = self._sentence(self._proof(situation))
-
-        noticed = [found for found in self._verdict.violations if begin <= found.ts <= end]
+        noticed = [found for found in self._verdict.violations if situation.begin <= found.ts <= end]
         broken = [found for found in noticed if not situation.is_cut_short or found.rule_id in situation.tests]
-        names = ", ".join(dict.fromkeys(found.rule for found in broken or noticed))
-        deletions = [line for line in self._run.of(LogTruncated) if begin <= line.ts <= end]
-        outcome = [
-            f"{'Failed' if broken else 'Noticed in these seconds'}: {names}." if names else "",
-            "The scenario stopped here." if situation.is_cut_short else proof,
-            IF_PASSED.get(situation.title, "") if self._verdict.ok else "",
-            self._deletion(deletions[0].node, deletions[0].event, proof) if deletions else "",
-            self._end_of_contested_term(situation),
-            *self._leaders(*period),
-        ]
-
-        lines = self._quotes(period, situation)
-        is_about_logs = situation.title in ABOUT_LOGS or (deletions and situation.title not in quotes.BY_SITUATION)
-        return Story(
+        story = Story(
             situation.title,
             result="failed" if broken else "passed" if self._verdict.ok else "",
             action=self._in_run_time(situation.action),
             duty=situation.duty or self._general_duty(),
-            outcome=" ".join(filter(None, outcome)),
-            period=period,
-            picture=draw(self._timeline, period, lines, None),
-            quotes=tuple(lines),
+            outcome="",
+            period=self._period(situation),
+        )
+
+        failure = list(self._failure(broken or noticed, "Failed" if broken else "Noticed in these seconds"))
+        tell = self._scripted if situation.is_scripted else self._unscripted
+        return tell(story, situation, failure)
+
+    def _unscripted(self, story: Story, situation: Situation, failure: list[Claim]) -> Story:
+        """People remember what they did by the time of day, not by the seconds since the first log line."""
+        outcome, quotes = self._told([*failure, *situation.claims], without_milliseconds)
+        quotes = [quote._replace(clock=clock(self._ts(quote.at))) for quote in quotes]
+        return story._replace(
+            outcome=outcome,
+            picture=draw(self._timeline, self._period(situation), quotes, None, has_time_of_day=True),
+            quotes=tuple(quotes),
+            gaps=self._gaps(situation.begin, situation.end),
+        )
+
+    def _scripted(self, story: Story, situation: Situation, failure: list[Claim]) -> Story:
+        begin, end = situation.begin, situation.end
+        claims = [*failure, *self._claims(situation)]
+        outcome, quotes = self._told(claims, self._in_run_time)
+        shown = self._until_last(quotes, self._period(situation))
+        if not self._run.logs:
+            shown = self._period(situation)
+            account = server_story.tell(self._run, self._verdict, self._timeline, shown)
+            outcome = " ".join([outcome, *account.sentences]).strip()
+            quotes = sorted([*quotes, *account.quotes], key=lambda quote: quote.at)
+
+        has_deletion = any(has(line, LogTruncated) for claim in claims for line in claim.lines)
+        is_about_logs = situation.title in ABOUT_LOGS if self._run.fault_scenario else has_deletion
+        return story._replace(
+            outcome=outcome,
+            faults=self._active_faults(situation),
+            picture=draw(self._timeline, shown, quotes, None),
+            quotes=tuple(quotes),
             logs=reported_logs.before_and_after(self._run, self._verdict, begin, end) if is_about_logs else (),
             clients=self._clients(begin, end) if self._run.fault_scenario else "",  # others may ask only one node
             gaps=self._in_run_time(self._gaps(begin, end)),
+            results=tuple(self._results()) if self._run.zero_ts else (),
         )
 
     def violation_story(self, violation: Violation, found: list[Situation]) -> Story:
@@ -189,113 +180,133 @@ class _Evidence:
             return story
 
         at = self._at(violation.ts)
-        situation = next((each for each in found if each.begin <= violation.ts <= each.end), None)
-        lines = quotes.of_evidence(self._timeline, violation.evidence)
-        times = [at, *(line.at for line in lines)]
-        begin = min(self._at(situation.begin) if situation else max(at - LEAD_IN_S, 0), *times)
+        action = " ".join(faults_before(self._run, violation.ts))
+        lead_in = Situation("", self._ts(max(at - LEAD_IN_S, 0)), violation.ts, action)
+        situation = next((each for each in found if each.begin <= violation.ts <= each.end), lead_in)
+
+        quotes = self._quotes_of_violation(violation, situation)
+        times = [at, *(quote.at for quote in quotes)]
+        begin = min(self._at(situation.begin), *times)
         end = max(*times, min(max(times) + AFTERMATH_S, self._timeline.end))
-        lines = lines or self._quotes((begin, end), situation)
 
         simulated = side_by_side(self._run.simulated.logs if self._run.simulated else ())
         table = simulated or reported_logs.at_violation(self._run, self._verdict, violation)
-        action = situation.action if situation else " ".join(faults_before(self._run, violation.ts))
         return story._replace(
-            action=self._in_run_time(action),
+            action=self._in_run_time(situation.action),
+            faults="" if situation is lead_in else self._active_faults(situation._replace(end=violation.ts)),
             period=(begin, end),
-            picture=draw(self._timeline, (begin, end), lines, at),
-            quotes=tuple(lines),
+            picture=draw(self._timeline, (begin, end), quotes, at),
+            quotes=tuple(quotes),
             logs=(table,) if table else (),
-            gaps=self._in_run_time(self._gaps(utc(self._begin_s + begin), utc(self._begin_s + end))),
+            gaps=self._in_run_time(self._gaps(self._ts(begin), self._ts(end))),
         )
 
-    def _proof(self, situation: Situation) -> str:
-        if situation.title != CLIENT_SCENARIO:
-            return situation.proof
+    def _quotes_of_violation(self, violation: Violation, situation: Situation) -> list[Quote]:
+        """Its own evidence. If no node has logged it, also that of the situation in which it occurred."""
+        own = self._outcomes.of_violation(violation)
+        _, quotes = self._told([own] if own.lines else [own, *self._claims(situation)], self._in_run_time)
+        if not self._run.logs:
+            quotes += server_story.tell(self._run, self._verdict, self._timeline, self._period(situation)).quotes
+        return sorted(quotes, key=lambda quote: quote.at)
 
-        details = (check.detail for check in self._verdict.checks if check.rule_id == rules.CLIENT_SCENARIO.id)
-        return next(details, "").removeprefix("passed, ")
+    # -- claims --------------------------------------------------------------------------------------------------------
+
+    def _failure(self, violations: Sequence[Violation], heading: str) -> Iterator[Claim]:
+        if violations:
+            names = ", ".join(dict.fromkeys(found.rule for found in violations))
+            first = self._outcomes.of_violation(violations[0])
+            yield first._replace(text=f"{heading}: {names}. {first.text}")
+
+    def _claims(self, situation: Situation) -> Iterator[Claim]:
+        if situation.title == CLIENT_SCENARIO:
+            details = (check.detail for check in self._verdict.checks if check.rule_id == rules.CLIENT_SCENARIO.id)
+            yield from (Claim(situation.begin, detail.removeprefix("passed, "), ()) for detail in details)
+        if self._run.logs:
+            yield from self._outcomes.of_situation(situation)
+            yield from self._same_leader(situation)
+        if situation.is_cut_short:
+            yield Claim(situation.end, "The scenario stopped here.", ())
+
+    def _same_leader(self, situation: Situation) -> Iterator[Claim]:
+        """No line can show that nothing changed, so this needs complete logs."""
+        elections = [line for line in self._elections if line.ts <= situation.end]
+        if not elections or elections[-1].ts > situation.begin or self._gaps(situation.begin, situation.end):
+            return
+
+        won = elections[-1]
+        states = (lane.state_at(self._at(situation.end)) for lane in self._timeline.nodes if lane.name == won.node)
+        if any(state.role == "leader" for state in states):
+            yield Claim(situation.begin, f"{won.node} led term {won.term} throughout.", (won,))
+
+    def _told(self, claims: Sequence[Claim], with_times: Callable[[str], str]) -> tuple[str, list[Quote]]:
+        shown, omitted = claims[:CLAIMS_MAX], claims[CLAIMS_MAX:]
+        sentences = [with_times(self._sentence(claim.text)) for claim in shown]
+        if omitted:
+            sentences.append(f"The timeline shows {counted(len(omitted), 'more step')}.")
+
+        quotes = [quote._replace(text=with_times(quote.text)) for quote in quotes_of(shown, self._begin_s)]
+        return " ".join(sentences), quotes
+
+    def _sentence(self, text: str) -> str:
+        begins_with_node = text.startswith(tuple(lane.name for lane in self._timeline.nodes))
+        return text if text.endswith(".") else f"{text if begins_with_node else capitalized(text)}."
+
+    # -- the other parts of a story ------------------------------------------------------------------------------------
 
     def _general_duty(self) -> str:
         claims = (check.claim for check in self._verdict.checks if check.rule_id != rules.EXPECTATION.id)
         return self._lesson or (_RAFTS_DUTY if self._run.logs else " ".join(claims))
 
-    def _quotes(self, period: tuple[float, float], situation: Situation | None) -> list[Quote]:
-        """Nodes do not log reads, so those that the lab sent to a single node come from the client's history."""
-        if not self._run.logs:
-            return server_story.tell(self._run, self._verdict, self._timeline, period).quotes
+    def _active_faults(self, situation: Situation) -> str:
+        end = situation.fault.end_ts or NEVER if situation.fault else situation.end
+        active = (fault for fault in self._faults if fault.ts < end and situation.begin < (fault.end_ts or NEVER))
+        sentences = [text for text in map(describe, active) if text not in situation.action]
+        if omitted := sentences[FAULTS_MAX:]:
+            sentences[FAULTS_MAX:] = [f"The timeline shows {counted(len(omitted), 'more fault')}."]
+        return self._in_run_time(" ".join(sentences))
 
-        lines = quotes.of_period(self._timeline, period, situation)
-        for read, _ in self._requests:
-            at = read.call / 1e9 + self._offset_s - self._begin_s
-            if period[0] <= at <= period[1] and is_probe(read) and not read.is_write and self._run.fault_scenario:
-                response = f"returned {read.output}" if read.result == "ok" else "did not serve it"
-                text = f"was sent a read of {read.key}, and {response} (from the client's history)"
-                lines.append(Quote(at, str(read.client).removeprefix(PROBE), text))
-        return sorted(lines, key=lambda line: line.at)
-
-    def _end_of_contested_term(self, situation: Situation) -> str:
-        named = quotes.CONTESTED_TERM.search(situation.proof)
-        if not (named and self._verdict.ok) or any(line.term == int(named[1]) for line in self._run.of(BecameLeader)):
-            return ""
-        return f"A vote counts once it arrives. Neither had a majority in time, so term {named[1]} had no leader."
-
-    def _deletion(self, node: str, deleted: LogTruncated, proof: str) -> str:
-        first, last = deleted.first_index, deleted.last_index
-        entries = f"entry {first}" if first == last else f"entries {first} to {last}"
-        told = "" if f"{node} deleted" in proof else f"{node} deleted its {entries}. "
-        if not self._verdict.ok:
-            return f"{told}Its commit index was {deleted.commit_index}."
-        reason = "A later leader has every committed entry (§5.4), so what conflicts with its log was never committed."
-        return f"{told}That was safe. {reason}"
-
-    def _leaders(self, begin: float, end: float) -> Iterator[str]:
-        if not self._run.logs:
-            yield from server_story.tell(self._run, self._verdict, self._timeline, (begin, end)).sentences
-            return
-
-        before, after = self._leader_at(begin), self._leader_at(end)
-        elections = [(self._at(line.ts), line.node, line.term) for line in self._run.of(BecameLeader)]
-        won = sorted(election for election in elections if begin < election[0] <= end)
-        if before and after == before and not won:
-            yield f"{before[1]} led term {before[0]} throughout."
-        for at, node, term in won[:ELECTIONS_MAX]:
-            yield f"{node} won term {term} at {seconds(at - self._timeline.zero)}."
-        if later := won[ELECTIONS_MAX:]:
-            yield f"{counted(len(later), 'more election')} followed."
-        if not after:
-            yield f"The events show {'' if won else 'no election won, and '}no leader at the end."
-
-    def _leader_at(self, at: float) -> tuple[int, str] | None:
-        """The term and the name of the newest leader. An isolated node may still lead an older term."""
-        states = {lane.name: lane.state_at(at) for lane in self._timeline.nodes}
-        unknown = {node for node, state in states.items() if state.role == "unknown"}  # only its followers can tell
-        named = (state for state in states.values() if state.role == "leader" or state.leader in unknown)
-        return max(((state.term, state.leader) for state in named), default=None)
+    def _results(self) -> Iterator[tuple[str, str]]:
+        """What the terminal prints about an experiment."""
+        for found in self._run.expectations:
+            yield found.status, f"`{found.expectation}` {found.detail}"
+        for check in self._verdict.checks:
+            if check.rule_id in (rules.ACKNOWLEDGED_WRITES.id, rules.LINEARIZABILITY.id):
+                status = {"pass": "passed", "fail": "failed"}.get(check.status, check.status)
+                yield status, f"{check.name}: {check.detail}"
 
     def _clients(self, begin: str, end: str) -> str:
         until_end = self._requests[: self._requests_before(end)]
-        won = (line for line in self._run.of(BecameLeader) if begin < line.ts <= end)
+        won = (line for line in self._elections if begin < line.ts <= end)
         idle_s = max((idle_s_around(unix_s(line) - self._offset_s, until_end) for line in won), default=0.0)
         return " ".join(describe_waits(until_end[self._requests_before(begin) :], idle_s))
 
     def _gaps(self, begin: str, end: str) -> str:
-        sentences = [
+        return " ".join(
             f"The state of {node.node} is unknown: {describe_gap(gap)}."
             for node in self._verdict.coverage.nodes
             for gap in node.gaps
             if gap.begin < end and (not gap.end or begin < gap.end)
-        ]
-        return " ".join(sentences)
+        )
 
-    def _sentence(self, text: str) -> str:
-        begins_with_node = text.startswith(tuple(lane.name for lane in self._timeline.nodes))
-        return f"{text if begins_with_node else capitalized(text)}." if text else ""
+    # -- times ---------------------------------------------------------------------------------------------------------
+
+    def _period(self, situation: Situation) -> Period:
+        return self._at(situation.begin), self._at(situation.end)
+
+    def _until_last(self, quotes: Sequence[Quote], period: Period) -> Period:
+        """The picture ends with the evidence, even if that comes after the period."""
+        begin, end = period
+        last = max((quote.at for quote in quotes if quote.at > begin), default=end)
+        return begin, max(last, min(last + AFTERMATH_S, end))
 
     def _in_run_time(self, text: str) -> str:
-        return with_run_times(text, utc(self._begin_s + self._timeline.zero), 0.0)
+        return with_run_times(text, self._ts(self._timeline.zero), 0.0)
 
     def _at(self, ts: str) -> float:
         return to_unix_s(ts) - self._begin_s
+
+    def _ts(self, at: float) -> str:
+        return utc(self._begin_s + at)
 
     def _requests_before(self, ts: str) -> int:
         return bisect_left(self._requests, ts, key=lambda request: self._to_utc(request[0].call))

@@ -222,10 +222,10 @@ def _evidence(finding: f.Finding, to_utc: Utc) -> tuple[str, ...]:
             reason = f"{moment} contradicts earlier responses." if value is UNSET else fitting
             return reason, *_lines(involved, to_utc)
         case _:
-            return _lines(_operations(finding), to_utc)
+            return _lines(operations_of(finding), to_utc)
 
 
-def _operations(finding: f.Finding) -> Iterable[Operation]:
+def operations_of(finding: f.Finding) -> Iterable[Operation]:
     match finding:
         case f.LostWrite(read, writes):
             return *writes, read
@@ -239,7 +239,9 @@ def _operations(finding: f.Finding) -> Iterable[Operation]:
             return *failed, read
         case f.UnwrittenValue(operation) | f.WriteWithoutQuorum(first=operation):
             return (operation,)
-        case f.NotLinearizable() | f.SplitBrain() | f.NodeCrashed() | f.NodeUnresponsive() | f.WritesUnavailable():
+        case f.NotLinearizable(operation, involved):
+            return *involved, operation
+        case f.SplitBrain() | f.NodeCrashed() | f.NodeUnresponsive() | f.WritesUnavailable():
             return ()
         case _:
             assert_never(finding)

@@ -1,14 +1,20 @@
 """The situations of a run. The report and `raftlab log` both take their numbers, titles and times from here."""
 
+import json
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import NamedTuple
 
+import msgspec
+
+from raft_zmq.events import Event
 from raftlab.checker.explaining.episodes.chronicle import chronicle
 from raftlab.checker.explaining.episodes.episode import Claim, Episode
 from raftlab.checker.explaining.episodes.restarts import ALL_NODES_STOP
-from raftlab.checker.explaining.episodes.writes import recorded_writes
+from raftlab.checker.explaining.episodes.writes import last_agreement, recorded_writes
 from raftlab.checker.explaining.fault_words import describe, fault_label, faults_of
-from raftlab.checker.facts import Fault, FaultScenario, Run
+from raftlab.checker.facts import Fault, FaultScenario, Reached, Run
+from raftlab.checker.formats.node_events import Line, decode_line
 from raftlab.checker.times import to_unix_s, to_utc
 from raftlab.checker.words import capitalized, counted, utc
 from raftlab.history import Operation
@@ -23,7 +29,7 @@ WITHOUT_FAULTS = "Without faults"
 class Situation(NamedTuple):
     """A period from `begin` to `end`, which can be NEVER. Most other fields are those of `Reached`.
 
-    Without an `action`, the lab did not cause it, and only its `claims` say what happened.
+    Its `claims` prove that it occurred. Unless it `is_scripted`, the lab did not cause it, and they tell all of it.
     """
 
     title: str
@@ -31,10 +37,11 @@ class Situation(NamedTuple):
     end: str
     action: str
     duty: str = ""
-    proof: str = ""
     tests: tuple[str, ...] = ()
     is_cut_short: bool = False
     claims: tuple[Claim, ...] = ()
+    is_scripted: bool = True
+    fault: Fault | None = None  # of an experiment
 
 
 def zero_ts(run: Run) -> str:
@@ -49,7 +56,7 @@ def situations_of(run: Run) -> list[Situation]:
     Runs of 0.4.0 and earlier did not record the times of the lab's situations.
     """
     faults = faults_of(run)
-    if run.fault_scenario and (found := list(_of_the_lab(run, run.fault_scenario, faults))):
+    if run.fault_scenario and (found := list(_of_the_lab(run, run.fault_scenario))):
         later = [found[-1], *_after_the_lab(run, run.fault_scenario, found[-1])]
         return [*found[:-1], *sorted(later, key=lambda situation: situation.begin)]
     if run.logs and not run.is_scripted:
@@ -58,31 +65,43 @@ def situations_of(run: Run) -> list[Situation]:
     operations = run.histories.operations
     if operations and not faults:
         action = f"Clients sent {counted(len(operations), 'request')}."
-        return [Situation(WITHOUT_FAULTS, *_span(run, operations), action)]
+        return [Situation(WITHOUT_FAULTS, *_span(run, operations), action, claims=tuple(last_agreement(run)))]
     return [_of_fault(fault) for fault in faults]
 
 
-def _of_the_lab(run: Run, scenario: FaultScenario, faults: Sequence[Fault]) -> Iterator[Situation]:
-    def with_faults(action: str, begin: str, end: str) -> str:
-        return " ".join([action, *(describe(fault) for fault in faults if begin <= fault.ts <= end)])
+def recovered_ts(fault: Fault) -> str:
+    return utc(to_unix_s(fault.end_ts) + RECOVERY_S) if fault.end_ts else NEVER
 
+
+def _of_the_lab(run: Run, scenario: FaultScenario) -> Iterator[Situation]:
     timed = [found for found in scenario.reached if found.begin]
     for found in timed:
+        proof = Claim(found.begin, found.proof, _recorded_lines(found), found.notes)
         title = capitalized(found.title)
-        yield Situation(title, found.begin, found.end, found.action, found.duty, found.proof, found.tests)
+        yield Situation(title, found.begin, found.end, found.action, found.duty, found.tests, claims=(proof,))
 
     if (last := scenario.stopped_in) and last.begin:  # the lab may not have done all that it had planned
-        end = last.end or NEVER
-        action = with_faults("Began to set up this situation.", last.begin, end)
-        yield Situation(capitalized(last.title), last.begin, end, action, last.duty, "", last.tests, is_cut_short=True)
+        title, end = capitalized(last.title), last.end or NEVER
+        yield Situation(
+            title, last.begin, end, "Began to set up this situation.", last.duty, last.tests, is_cut_short=True
+        )
 
     # The client runs afterwards, and kills a leader too. It records no situation.
     in_utc = to_utc(run)
     later = [operation for operation in run.histories.operations if in_utc(operation.call) >= scenario.end]
     if timed and later and run.client is not None:
         begin, end = _span(run, later)
-        action = with_faults("Ran the steps in the client log.", begin, end)
+        action = "Ran the steps in the client log."
         yield Situation(CLIENT_SCENARIO, begin, end, action, "Every step gets the response that the client expects.")
+
+
+def _recorded_lines(found: Reached) -> tuple[Line[Event], ...]:
+    """They stay evidence even if the collected logs have lost them."""
+    lines = []
+    for fields in found.lines:
+        with suppress(msgspec.ValidationError):
+            lines.append(decode_line(json.dumps(fields)))
+    return tuple(filter(None, lines))
 
 
 def _after_the_lab(run: Run, scenario: FaultScenario, last: Situation) -> list[Situation]:
@@ -101,13 +120,14 @@ def _of_the_logs(run: Run) -> list[Situation]:
 
 def _of_episode(episode: Episode) -> Situation:
     end = utc(to_unix_s(episode.end) + LAST_LINE_S)
-    return Situation(episode.title, episode.begin, end, "", episode.duty, claims=episode.claims)
+    return Situation(episode.title, episode.begin, end, "", episode.duty, claims=episode.claims, is_scripted=False)
 
 
 def _of_fault(fault: Fault) -> Situation:
-    end = utc(to_unix_s(fault.end_ts) + RECOVERY_S) if fault.end_ts else NEVER
     effect = f" Effect: {fault.effect}." if fault.effect else ""
-    return Situation(capitalized(fault_label(fault)), fault.ts, end, describe(fault) + effect)
+    return Situation(
+        capitalized(fault_label(fault)), fault.ts, recovered_ts(fault), describe(fault) + effect, fault=fault
+    )
 
 
 def _span(run: Run, operations: Sequence[Operation]) -> tuple[str, str]:

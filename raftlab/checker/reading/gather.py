@@ -77,6 +77,8 @@ def _read_folder(folder: Path, run: Run) -> None:
         run.allows_stale_reads |= promises.stale_reads
         run.allows_lost_writes |= promises.lost_writes
     run.simulated = next(iter(_decode_lines(folder / SIMULATOR_FILE, Simulated)), None)
+    if run.simulated and run.simulated.violation:
+        run.faults = _until(run.simulated.violation.ts, run.faults)
     run.safety_tests = next(iter(_decode_lines(folder / SAFETY_TESTS_FILE, SafetyTests)), None)
     run.request = next(iter(_decode_lines(folder / REQUEST_FILE, Request)), Request())
 
@@ -89,6 +91,11 @@ def _read_folder(folder: Path, run: Run) -> None:
     is_collected = run.manifest is not None or (folder / CLUSTER_FOLDER).is_dir()
     expects_client = run.is_scripted or run.repeat or run.period or run.client is not None
     run.had_no_client = is_collected and not expects_client and not find_histories(folder)
+
+
+def _until(stop_ts: str, faults: list[Fault]) -> list[Fault]:
+    """The simulator records the planned end of a fault, but stops at a violation."""
+    return [msgspec.structs.replace(fault, end_ts="") if fault.end_ts > stop_ts else fault for fault in faults]
 
 
 def read_output(path: Path) -> Iterator[dict[str, Any]]:

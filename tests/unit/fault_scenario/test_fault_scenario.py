@@ -94,7 +94,7 @@ def test_phase_is_repeated_more_slowly_until_it_reaches_its_situation(needed_slo
         lab.begin(situations.LOG_REPAIR)
         if lab.slowdown < needed_slowdown:
             raise MissedError("too fast")
-        lab.reached("proof")
+        lab.reached(proofs.Proof("proof"))
 
     lab = HealthyDriver()
     run_phases(lab, [phases.Phase(phase, [situations.LOG_REPAIR])])
@@ -157,23 +157,23 @@ def candidacy(stale, voter):
 
 
 def test_stale_candidacy_names_both_logs():
-    assert candidacy(STALE, VOTER) == "n1 requested votes with entry 5 (term 2); n2 had entry 9 (term 2)"
+    assert candidacy(STALE, VOTER).text == "n1 requested votes with entry 5 (term 2); n2 had entry 9 (term 2)"
 
 
 @pytest.mark.parametrize("case", UNTESTED_CANDIDACIES)
 def test_candidacy_counts_only_if_the_log_decided_it(case):
-    assert candidacy(*UNTESTED_CANDIDACIES[case]) == ""
+    assert candidacy(*UNTESTED_CANDIDACIES[case]) is None
 
 
 def test_repeated_pre_vote_counts_even_if_the_candidate_never_learns_the_term():
     voter = [pre_candidate(11, index=9, term=3)]
-    assert candidacy([*STALE, pre_candidate(14, index=5)], voter) != ""
+    assert candidacy([*STALE, pre_candidate(14, index=5)], voter) is not None
 
 
 def test_position_that_lags_does_not_count_dropped_requests():
     dropped = [fault(11.5, "drop_vote_requests", 60), *STALE]
     logs = {"n1": log("n1", *dropped).events, "n2": log("n2", *VOTER).events}
-    assert proofs.stale_candidacy(logs, "n1", ["n2"], position=0) == ""
+    assert proofs.stale_candidacy(logs, "n1", ["n2"], position=0) is None
 
 
 def test_election_timeout_is_measured_only_between_uninterrupted_timeouts():
@@ -192,10 +192,22 @@ def rivals(second_term=3, now_s=20, later=()):
 
 
 def test_rivals_count_once_both_requests_have_arrived_in_their_term():
-    assert rivals() == "n2 and n3 both asked n1 for its vote in term 3"
-    assert rivals(second_term=4) == ""
-    assert rivals(now_s=12.4) == ""
-    assert rivals(later=[candidate(12.2, 4)]) == ""
+    assert rivals().text == "n2 and n3 both asked n1 for its vote in term 3, and it voted for n2"
+    assert rivals(second_term=4) is None
+    assert rivals(now_s=12.4) is None
+    assert rivals(later=[candidate(12.2, 4)]) is None
+
+
+@pytest.mark.parametrize("is_late", [False, True])
+def test_isolated_leader_must_sync_a_write_while_it_leads(is_late):
+    steps = [
+        event(1, "write_appended", 2, index=8, entry_term=2, command="put k=v"),
+        event(1, "stepped_down", 2, reason="no_quorum", last_log_index=8),
+    ]
+    lines = log("n1", *(steps[::-1] if is_late else steps)).events
+
+    [write] = proofs.first_write_after(lines, index=7, term=2)
+    assert proofs.had_stepped_down(lines, 2, write) == is_late
 
 
 def test_only_an_error_at_the_end_of_a_log_suggests_a_crash():

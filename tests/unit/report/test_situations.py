@@ -16,8 +16,7 @@ from raftlab.experiments.own_deployment.summary import write_summary
 from raftlab.experiments.show import Row
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.report.page import render
-from raftlab.report.quotes import BY_SITUATION
-from raftlab.report.situations import ABOUT_LOGS, IF_PASSED
+from raftlab.report.situations import ABOUT_LOGS
 from tests.released import extract
 from tests.unit.report.faulty_samples import add, put, ts
 from tests.unit.report.pages import stories_of, text_of
@@ -84,7 +83,7 @@ def test_report_is_dated_by_its_faults_and_not_by_the_logs_of_earlier_runs(tmp_p
 
 def test_report_knows_the_titles_of_the_labs_situations():
     titles = {situation.title.capitalize() for phase in PHASES for situation in phase.situations}
-    assert set(BY_SITUATION) == titles >= {*ABOUT_LOGS, *IF_PASSED}
+    assert titles >= ABOUT_LOGS
 
 
 def test_situation_that_was_cut_short_tells_only_the_faults_that_happened(tmp_path):
@@ -169,6 +168,6 @@ def test_released_run_tells_its_faults(tmp_path, version):
     page = render(folder, run, check_run(run))
 
     stories = stories_of(page)
-    assert any("was killed at" in story and "log line" in story for story in stories.values())
+    assert any("was killed" in story and "log line" in story for story in stories.values())
     if version == "fb44c36f":  # it has situations, but not their times
         assert stories["✓ Repair of a diverged log"].endswith("raft-1 deleted its entries 5735 to 5747.")

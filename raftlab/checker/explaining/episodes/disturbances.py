@@ -18,7 +18,6 @@ REQUEST_S = 0.2  # between the line about a fault and its effect
 NOTICE_S = 2.0  # between a cause and a peer's line about it
 
 TITLES: dict[type[events.Event], str] = {
-    events.LogTruncated: "repairs its log",
     events.SnapshotInstalled: "installs a snapshot",
     events.CommittedEntryConflict: "finds a conflict",
     events.SyncedEntriesLost: "has lost entries",

@@ -5,16 +5,18 @@ from typing import NamedTuple
 
 from raft_zmq.events import Event
 from raft_zmq.sentences import sentence
+from raftlab.checker.facts import Note
 from raftlab.checker.formats.node_events import Line
 from raftlab.checker.words import clock
 
 
 class Claim(NamedTuple):
-    """A sentence about the moment `ts`, and the log lines that prove it."""
+    """A sentence about the moment `ts`, and the log lines and notes that prove it."""
 
     ts: str
     text: str
     lines: tuple[Line[Event], ...]
+    notes: tuple[Note, ...] = ()
 
 
 class Episode(NamedTuple):

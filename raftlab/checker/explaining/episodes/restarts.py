@@ -28,6 +28,15 @@ def restarts(run: Run) -> Iterator[Episode]:
         yield episode(_title(group, voters), DUTY, [*claims, *_without_majority(group, voters)])
 
 
+def returns(run: Run) -> Iterator[Claim]:
+    """For restarts whose cause is known, because the lab has recorded it. A stop is told only if it was an error."""
+    for downtime in downtimes(run):
+        if downtime.exit and has(downtime.exit, NodeStopped) and not downtime.exit.event.reason.startswith("SIG"):
+            yield claim(f"{downtime.node} {_how_it_ended(downtime.exit)}.", downtime.exit)
+        if start := downtime.start:
+            yield claim(f"{start.node} restarted with {_entries(start)}.", start)
+
+
 def _groups(run: Run) -> list[list[Downtime]]:
     groups: list[list[Downtime]] = []
     until_s = -math.inf

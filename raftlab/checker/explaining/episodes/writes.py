@@ -41,6 +41,13 @@ def recorded_writes(run: Run) -> Episode | None:
     return Episode("The client's writes", DUTY, begin, end, tuple(claims))
 
 
+def last_agreement(run: Run) -> Iterator[Claim]:
+    """About the last entry that every node has applied."""
+    highest = [max((line.event.index for line in log.events if has(line, Applied)), default=0) for log in run.logs]
+    index = min(highest, default=0)
+    return _agreement([line for line in run.of(Applied) if line.event.index == index])
+
+
 def _agreement(lines: Sequence[Line[Applied]]) -> Iterator[Claim]:
     """The first entry for which several nodes logged the same digest, if there is one."""
     by_digest: dict[tuple[int, str], dict[str, Line[Applied]]] = defaultdict(dict)
