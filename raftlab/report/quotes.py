@@ -38,7 +38,7 @@ def _in_words(line: Line[Event]) -> str:
             return f"{text}, an entry of term {term}"
         case BecamePreCandidate():
             return f"timed out in term {line.term}, and {text}"
-        case FaultInjected(seconds=seconds) if seconds:
+        case FaultInjected(kind="slow_disk" | "delay", seconds=seconds):
             return f"{text}, {seconds:g} s"
         case NodeStopped(last_log_index=index) if index > 0:
             return f"{text} (with a log up to entry {index})"

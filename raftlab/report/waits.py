@@ -3,11 +3,10 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
+from raftlab.checker.explaining.episodes.responses import PROBE
 from raftlab.checker.words import counted
 from raftlab.history import Operation
 from raftlab.report.latency import duration
-
-PROBE = "probe-"  # a client with this prefix asks only the node whose name follows, which the lab has usually cut off
 
 _Request = tuple[Operation, float | None]  # with its wait
 

@@ -25,6 +25,7 @@ class Outcomes:
 
     def __init__(self, run: Run, *, has_passed: bool) -> None:
         self._to_utc = to_utc(run)
+        self._is_simulated = run.simulated is not None
         self._faults = faults_of(run)
         self._operations = sorted(run.histories.operations, key=lambda operation: operation.call)
         writes = (write for write in self._operations if write.is_write and write.result == "ok")
@@ -74,9 +75,13 @@ class Outcomes:
         if fault.action == "snapshot":
             yield from (as_logged(line) for line in during if has(line, SnapshotTaken))
 
-        direct = responses.direct_requests(self._called(fault.ts, end), self._to_utc)
+        direct = responses.direct_requests(
+            self._called(fault.ts, end), self._to_utc, follows_redirects=self._is_simulated
+        )
         yield from (told for node, told in direct if node in fault.nodes)
-        yield from responses.longest_pause(self._acknowledged_around(fault.ts, until), self._to_utc)
+        writes = self._acknowledged_around(fault.ts, until)
+        if writes and self._returned_ts(writes[-1]) >= end:  # otherwise the longest pause may never have ended
+            yield from responses.longest_pause(writes, until, self._to_utc)
         yield from self._catch_up(fault, during)
 
     def _follows_from(self, fault: Fault, told: Claim, until: str) -> bool:
@@ -115,9 +120,9 @@ class Outcomes:
         return self._operations[first:last]
 
     def _acknowledged_around(self, begin: str, end: str) -> Sequence[Operation]:
-        """With the last write before the period. The first one after it counts only if no other ends that pause."""
+        """With the last write before the period, and the first one after it."""
         first, last = (bisect_right(self._acknowledged, ts, key=self._returned_ts) for ts in (begin, end))
-        return self._acknowledged[max(0, first - 1) : max(last, first + 1)]
+        return self._acknowledged[max(0, first - 1) : last + 1]
 
     def _returned_ts(self, operation: Operation) -> str:
         return self._to_utc(operation.return_ or operation.call)

@@ -8,6 +8,7 @@ import pytest
 from click.testing import CliRunner
 from msgspec.structs import replace
 
+from raft_zmq.sentences import sentence
 from raftlab import rules
 from raftlab.checker import printed_verdict
 from raftlab.checker.check import check_run
@@ -71,8 +72,12 @@ def test_situations_come_before_the_collapsed_faults(passed):
     for situation in passed.run.fault_scenario.reached:
         row = passed.row(situation)
         assert row.startswith("✓")
-        assert f"{situation.action} What Raft must do {situation.duty}" in row
-        assert situation.proof[1:] in row
+        assert situation.action in row
+        assert f"What Raft must do {situation.duty}" in row
+        assert situation.lines
+        for line in situation.lines:
+            assert line in passed.lines
+            assert sentence(line) in row
         period = [passed.at(situation.begin), passed.at(situation.end)]
         assert numbers(r"([\d.]+) s to ([\d.]+) s", row) == pytest.approx(period, abs=MS)
 
@@ -80,7 +85,7 @@ def test_situations_come_before_the_collapsed_faults(passed):
 
 
 def test_each_election_is_told_once_with_its_logged_time(passed):
-    told = re.findall(r"(\S+) won term (\d+) at ([\d.]+) s", " ".join(stories_of(passed.page).values()))
+    told = re.findall(r"(n\d)[^.\d]* won term (\d+) at ([\d.]+) s", " ".join(stories_of(passed.page).values()))
     logged = passed.logged("became_leader")[1:]
 
     assert [(node, int(term)) for node, term, _ in told] == [(line["node"], line["term"]) for line in logged]
@@ -93,14 +98,14 @@ def test_leaders_are_those_of_the_logs(passed):
     leader = [line for line in passed.logged("became_leader") if line["ts"] < slow.begin][-1]
     assert f"{leader['node']} led term {leader['term']} throughout." in passed.row(slow)
 
-    assert "no leader at the end" in passed.row(situations.CONFLICTING_CANDIDATE)
+    assert "throughout" not in passed.row(situations.CONFLICTING_CANDIDATE)
 
 
 def test_repair_shows_which_entries_were_lost_and_why_that_was_safe(passed):
     line = passed.logged("log_truncated")[0]
     node, first, last = line["node"], line["first_index"], line["last_index"]
     row = passed.row(situations.LOG_REPAIR)
-    assert "so what conflicts with its log was never committed" in row
+    assert f"That was safe, because the entry that the cluster committed at index {first} has term" in row
     assert f"{passed.at(line['ts']):.3f} s {node} deleted entries {first} to {last}" in row
 
     [repair] = [each for each in passed.run.fault_scenario.reached if each.title == situations.LOG_REPAIR.title]
@@ -245,11 +250,11 @@ def test_slow_syncs_quote_one_write_from_the_leaders_append_to_its_commit(passed
 @pytest.mark.parametrize(
     ("situation", "told"),
     [
-        (situations.DEPOSED_LEADER_READ, r"committed entry \d+: put (\S+)=.* read of \1, and did not serve it"),
-        (situations.CONFLICTING_CANDIDATE, r"(\S+) requested pre-votes.* \1 had not won, and again requested"),
-        (situations.SHORTER_CANDIDATE, r"(\S+) requested pre-votes.* \1 had not won, and again requested"),
-        (situations.LOG_REPAIR, r" s (\S+) deleted entries .* \1 synced entry"),
-        (situations.RIVAL_CANDIDATES, r"vote in term (\d+)\..*(term \1 had no leader|won term \1 )"),
+        (situations.DEPOSED_LEADER_READ, r"committed entry \d+: put (\S+)=.*\(key \1\).* read the key, no response"),
+        (situations.CONFLICTING_CANDIDATE, r"(\S+) requested votes.* refused \1 a pre-vote.*: \1's log ends at"),
+        (situations.SHORTER_CANDIDATE, r"(\S+) requested votes.* refused \1 a pre-vote.*: \1's log ends at"),
+        (situations.LOG_REPAIR, r"at index (\d+) has term (\d+)\..* applied up to \1 .*, an entry of term \2"),
+        (situations.RIVAL_CANDIDATES, r"Messages from (\S+) were lost.* \1 refused \S+ a vote .* already voted"),
     ],
 )
 def test_story_has_what_proves_its_rule(passed, situation, told):

@@ -44,7 +44,7 @@ def test_client_scenario_follows_with_its_fault(tmp_path):
     assert idle.endswith("No requests began.")
     assert client.startswith("The client's scenario 1.600 s to 2.400 s")  # counted from the first fault
     assert "Ran the steps in the client log. raft-0 was killed at 2.300 s" in client
-    assert "raft-1 won term 2 at 2.360 s." in client
+    assert "raft-1 heard from no leader, and won term 2 at 2.360 s" in client
     assert client.endswith("Waited up to 400.0 ms (2 requests).")
 
 
@@ -168,6 +168,6 @@ def test_released_run_tells_its_faults(tmp_path, version):
     page = render(folder, run, check_run(run))
 
     stories = stories_of(page)
-    assert any("was killed" in story and "log line" in story for story in stories.values())
+    assert any(re.search("was killed|has logged nothing since", story) and "log line" in story for story in stories.values())
     if version == "fb44c36f":  # it has situations, but not their times
         assert stories["✓ Repair of a diverged log"].endswith("raft-1 deleted its entries 5735 to 5747.")

@@ -14,6 +14,7 @@ from raft_zmq.events import (
     LeaderElected,
     SteppedDown,
     TransferStarted,
+    VoteRefused,
 )
 from raftlab.checker.explaining.episodes.episode import Claim, Episode, claim, episode, joined
 from raftlab.checker.facts import Run
@@ -70,7 +71,7 @@ def _election(won: Line[BecameLeader], in_term: Lines, before: Lines) -> Episode
 
 def _first_timeout(lines: Lines, node: str) -> Line[Event] | None:
     """The beginning of the node's last series of pre-votes."""
-    latest_first = (line for line in reversed(lines) if line.node == node)
+    latest_first = (line for line in reversed(lines) if line.node == node and not has(line, VoteRefused))
     series = list(takewhile(lambda line: isinstance(line.event, BecamePreCandidate), latest_first))
     return series[-1] if series else None
 

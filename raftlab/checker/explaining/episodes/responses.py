@@ -7,6 +7,7 @@ from itertools import pairwise
 from raftlab.checker.explaining.client_words import Utc, describe
 from raftlab.checker.explaining.episodes.episode import Claim
 from raftlab.checker.facts import Note
+from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import clock, counted
 from raftlab.history import Operation
 
@@ -21,8 +22,10 @@ def noted(operation: Operation, to_utc: Utc) -> Note:
     return Note(to_utc(operation.return_ or operation.call), HISTORY, text)
 
 
-def direct_requests(operations: Sequence[Operation], to_utc: Utc) -> Iterator[tuple[str, Claim]]:
-    """For each node that was asked directly, what it did with the reads and with the writes."""
+def direct_requests(
+    operations: Sequence[Operation], to_utc: Utc, *, follows_redirects: bool = False
+) -> Iterator[tuple[str, Claim]]:
+    """For each node that was asked directly, what became of the reads and of the writes."""
     alike: dict[tuple[str, bool], list[Operation]] = defaultdict(list)
     for operation in operations:
         if str(operation.client).startswith(PROBE):
@@ -30,16 +33,21 @@ def direct_requests(operations: Sequence[Operation], to_utc: Utc) -> Iterator[tu
 
     for (node, is_write), sent in alike.items():
         served = [operation for operation in sent if operation.result == "ok"]
-        kind, verb = ("write", "acknowledged") if is_write else ("read", "served")
-        text = f"{node} was sent {counted(len(sent), kind)} directly, and {verb} {len(served) or 'none'}."
-        example = (served or sent)[-1]
-        yield node, Claim(to_utc(example.call), text, (), (noted(example, to_utc),))
+        requests = counted(len(sent), "write" if is_write else "read")
+        example = noted((served or sent)[-1], to_utc)
+        where = ", there or after a redirect" if served and follows_redirects else ""
+        text = f"Clients sent {requests} to {node}, and {len(served) or 'none'} succeeded{where}."
+        yield node, Claim(example.ts, text, (), (example,))
 
 
-def longest_pause(acknowledged: Sequence[Operation], to_utc: Utc) -> Iterator[Claim]:
-    """The writes are in the order of their responses."""
+def longest_pause(acknowledged: Sequence[Operation], end: str, to_utc: Utc) -> Iterator[Claim]:
+    """The writes are in the order of their responses. Only the time until `end` decides which pause is the longest."""
+
+    def until_end_s(write: Operation) -> float:
+        return to_unix_s(min(to_utc(write.return_ or write.call), end))
+
     if acknowledged[1:]:
-        before, after = max(pairwise(acknowledged), key=lambda pair: pair[1].end - pair[0].end)
+        before, after = max(pairwise(acknowledged), key=lambda pair: until_end_s(pair[1]) - until_end_s(pair[0]))
         notes = noted(before, to_utc), noted(after, to_utc)
         text = f"The longest pause between two acknowledged writes was {(after.end - before.end) / 1e9:.2f} s."
         yield Claim(notes[-1].ts, text, (), notes)

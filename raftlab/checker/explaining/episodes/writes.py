@@ -10,7 +10,7 @@ from raftlab.checker.explaining.episodes.episode import Claim, Episode, claim, e
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.node_logs.configurations import configurations
-from raftlab.checker.times import FIRST_ENTRIES, to_unix_s, to_utc, unix_s
+from raftlab.checker.times import FIRST_ENTRIES, to_unix_s, to_utc, unix_s, utc_offset_s
 from raftlab.checker.words import clock, counted, in_order, listed
 
 NAMED_MAX = 3  # writes in an episode
@@ -29,11 +29,13 @@ def recorded_writes(run: Run) -> Episode | None:
     in_utc = to_utc(run)
     begin = in_utc(operations[0].call)
     end = in_utc(max(operation.return_ or operation.call for operation in operations))
-    requests = f"From {clock(begin)} to {clock(end)}, the test client sent {counted(len(operations), 'request')}"
+    _, has_same_clock = utc_offset_s(run)
+    when = f"From {clock(begin)} to {clock(end)}" if has_same_clock else "At a time that is only estimated here"
+    requests = f"{when}, the test client sent {counted(len(operations), 'request')}"
     acknowledged = sum(operation.is_write and operation.result == "ok" for operation in operations)
     claims = [Claim(begin, f"{requests}, and the cluster acknowledged {counted(acknowledged, 'write')}.", ())]
 
-    leaders = [line for line in run.of(LeaderElected) if line.ts <= begin]
+    leaders = [line for line in run.of(LeaderElected) if has_same_clock and line.ts <= begin]
     if latest := max(leaders, key=lambda line: line.term, default=None):
         claims.append(Claim(begin, f"At the start, {latest.event.leader_id} led term {latest.term}.", ()))
 
