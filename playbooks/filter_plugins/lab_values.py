@@ -13,10 +13,23 @@ _LOG_LEVELS = ("raft.log_level", "raft.logLevel")  # the second is the earlier n
 
 def changed_values(values: Values, defaults: Values) -> Values:
     """Omit the chart's defaults, which would override the lab's values if the file is a copy of values.yaml."""
-    changed = _difference(values, defaults)
+    changed = _without_copied(values, defaults)
     if _by_path(changed).get("image.tag"):  # not the lab's image, so `pullPolicy: Always` is meant
         changed["image"] = values["image"]
     return changed
+
+
+def _without_copied(values: Values, defaults: Values) -> dict[str, Any]:
+    """A section with most of the chart's keys is a copy. A default that stands alone was written on purpose."""
+    if len(values.keys() & defaults.keys()) > max(1, len(defaults) / 2):
+        return _difference(values, defaults)
+
+    sections = {
+        name for name in values if isinstance(values[name], Mapping) and isinstance(defaults.get(name), Mapping)
+    }
+    return {
+        name: _without_copied(value, defaults[name]) if name in sections else value for name, value in values.items()
+    }
 
 
 def _difference(values: Values, defaults: Values) -> dict[str, Any]:

@@ -13,7 +13,7 @@ from typing import Any
 import click
 
 from raft_zmq.client import command_line
-from raft_zmq.errors import RaftLabError
+from raft_zmq.errors import RaftLabError, SettingsError
 from raft_zmq.local import cluster
 from raftlab.last_backup import online, selection, volumes
 from raftlab.remote.kubernetes.objects import Object, name_of
@@ -38,7 +38,8 @@ class Saver:
 
         file = Path(f"{self.prefix}-local{volumes.SUFFIX}")
         with volumes.new_archive(file) as archive:
-            cluster.down(directory)
+            with suppress(SettingsError):  # without cluster.yaml, the nodes' files are still worth a copy
+                cluster.down(directory)
             archive.add(directory.resolve(), directory.name)
         self._announce(f"Saved a copy of the nodes' files in {os.path.relpath(file)}.", file)
 

@@ -39,6 +39,13 @@ def test_only_the_edits_of_a_copy_count():
     assert changed_values(copy, DEFAULTS) == {"storage": {"size": "4Gi"}, "resources": None, "typo": {}}
 
 
+def test_default_that_stands_alone_is_meant():
+    values = {"replicas": 3, "image": {"pullPolicy": "Always"}, "client": {"args": DEFAULTS["client"]["args"]}}
+
+    assert changed_values(values, DEFAULTS) == values
+    assert changed_values({"image": DEFAULTS["image"]}, DEFAULTS) == {"image": {}}
+
+
 def test_another_image_keeps_its_pull_policy():
     values = {"image": {"tag": "dev", "pullPolicy": "Always"}}
 

@@ -30,7 +30,7 @@
     name: ../../roles/last_backup
   vars:
     last_backup_local_dir: "{{ local_cluster_dir }}"
-  when: local_cluster_is_replaced and local_cluster_disposable_file is not exists
+  when: local_cluster_is_replaced and (local_cluster_disposable_file is not exists or local_cluster_backup != "")
 
 - name: Report what will be deleted
   ansible.builtin.debug:

@@ -170,3 +170,12 @@ def test_first_build_is_recognized_but_not_a_new_chart_of_its_name():
 
     nodes["metadata"]["labels"]["app.kubernetes.io/part-of"] = "raft"
     assert is_chart_statefulset(nodes)
+
+
+def test_local_nodes_are_copied_even_without_their_settings(tmp_path):
+    (tmp_path / "local" / "raft-0").mkdir(parents=True)
+
+    Saver(tmp_path / "now", "restore", timeout_s=60).local(tmp_path / "local")
+
+    with tarfile.open(tmp_path / "now-local.volumes.tar.gz") as archive:
+        assert "local/raft-0" in archive.getnames()
