@@ -168,6 +168,8 @@ def test_released_run_tells_its_faults(tmp_path, version):
     page = render(folder, run, check_run(run))
 
     stories = stories_of(page)
-    assert any(re.search("was killed|has logged nothing since", story) and "log line" in story for story in stories.values())
+    assert any(
+        re.search("was killed|has logged nothing since", story) and "log line" in story for story in stories.values()
+    )
     if version == "fb44c36f":  # it has situations, but not their times
         assert stories["✓ Repair of a diverged log"].endswith("raft-1 deleted its entries 5735 to 5747.")
