@@ -12,7 +12,7 @@ from raft_zmq.core.messages import Entry, EntryKind, PeerMessage, VoteRequest
 from raft_zmq.core.ready import Ready
 from raft_zmq.core.stored import Stored
 from raft_zmq.errors import InvariantError
-from raft_zmq.events import BecameLeader
+from raft_zmq.events import BecameLeader, LogTruncated
 from raft_zmq.state_machine.replica import Replica
 from raftlab.checker.verdict import Violation, of
 from raftlab.rules import Rule
@@ -135,6 +135,7 @@ class InvariantChecker:
         used = self._check_membership(server, after, status.membership, ready)
         for event in ready.events:
             if isinstance(event, BecameLeader):
+                seen.elected_with[event.term] = event.last_log_index, event.last_log_term
                 self._check(invariants.won_by_a_majority, after.node_id, event.term, status.membership, event.votes)
         if after.commit_index > before.commit_index:
             self._check_commit(server, before, after, used)
@@ -148,12 +149,26 @@ class InvariantChecker:
     def _check_entries(self, before: View, after: View, ready: Ready, log: Log) -> None:
         entries = ready.entries
         reset_to = ready.reset_log_to
+        if conflict := self._deleted_conflict(ready):
+            # To delete without appending, a user's Raft rewrites the entry before the conflict, or resets its log.
+            entries = [entry for entry in entries if entry.index >= conflict]
+            if reset_to is not None and reset_to[0] == conflict - 1:
+                reset_to = None
+
         if reset_to is not None:
             self._check(invariants.snapshot_keeps_what_matches, after.node_id, log, reset_to)
         elif entries:
             self._check(invariants.truncates_only_a_conflict, after.node_id, log, entries)
             self._check(invariants.committed_entries_stay, before, entries)
         self._check(invariants.leader_append_only, before, after, entries, log)
+
+    def _deleted_conflict(self, ready: Ready) -> int | None:
+        """The first index that the round deletes, if nothing replaces that entry and the leader lacks it."""
+        deletions = [event for event in ready.events if isinstance(event, LogTruncated)]
+        first = min(deletions, key=lambda event: event.first_index, default=None)
+        if first is None or first.leader_term or not first.terms or first.first_index <= first.commit_index:
+            return None
+        return first.first_index if self.seen.leader_lacks(first.term, *first.terms[0]) else None
 
     def _check_membership(
         self, server: CheckedServer, after: View, in_use: Membership, ready: Ready

@@ -61,6 +61,7 @@ class Seen:
 
     def __init__(self) -> None:
         self.leaders: dict[int, str] = {}  # term -> leader
+        self.elected_with: dict[int, tuple[int, int]] = {}  # term -> (index, term) of its winner's last entry
         self.votes: dict[tuple[str, str, int], str] = {}  # (node id, incarnation, term) -> candidate
         self.entries: dict[tuple[int, int], tuple[int, int, bytes]] = {}  # (index, term) -> (previous term, kind, data)
         self.committed: list[Committed] = []  # committed[index - 1] is the entry at `index`
@@ -71,6 +72,18 @@ class Seen:
     def commit_index(self) -> int:
         """The highest index that a server has committed."""
         return len(self.committed)
+
+    def leader_lacks(self, leader_term: int, index: int, term: int) -> bool:
+        """Whether the leader of `leader_term` is known not to have the entry with this index and term."""
+        if term == leader_term or leader_term not in self.elected_with:
+            return False
+
+        last_index, term_there = self.elected_with[leader_term]
+        for later_index in range(last_index, index, -1):
+            if (later_index, term_there) not in self.entries:
+                return False
+            term_there, _, _ = self.entries[later_index, term_there]
+        return index > last_index or term_there != term
 
 
 def is_pre_vote(message: PeerMessage) -> bool:

@@ -46,7 +46,7 @@ def test_violation_without_term_explains_its_server():
     with bug.planted():
         found = run_plan(bug.plan(seed))[0].violation
     assert found.rule == "Only conflicting entries are deleted"
-    assert "deleted entries" in found.why[-1]
+    assert "deleted entry 7 (term 1), although" in found.why[-1]
 
 
 def test_messages_of_a_run_have_their_own_times(tmp_path):

@@ -1,5 +1,8 @@
 """A student's class logs its refusals and deletions, as far as the node can observe them."""
 
+import subprocess
+import sys
+
 import pytest
 
 from examples.my_raft import MyRaft
@@ -7,6 +10,8 @@ from raft_zmq.core.inputs import Tick
 from raft_zmq.events import LogTruncated, VoteRefused
 from raftlab.learning import VoteReply
 from raftlab.learning.runtime.bootstrap import factory
+from raftlab.simulator.invariants import Seen
+from tests.simulation.designs import EAGER, SOLUTION
 from tests.unit.raft_server import Server, append, ask_vote, log
 
 UP_TO_DATE = (3, 2)
@@ -91,3 +96,26 @@ def test_late_save_is_not_blamed_on_a_later_term(saved_in_term, terms):
     server.receive("n2", append(saved_in_term, prev=(1, 1)))
 
     assert deletions(server) == [(saved_in_term, terms, 0)]
+
+
+@pytest.mark.parametrize(
+    ("index", "term", "lacks"), [(1, 1, False), (2, 1, True), (3, 2, False), (4, 2, True), (4, 5, False)]
+)
+def test_simulator_knows_the_log_of_a_leader(index, term, lacks):
+    seen = Seen()
+    seen.entries = {(2, 2): (1, 0, b""), (3, 2): (2, 0, b"")}
+    seen.elected_with[5] = (3, 2)
+
+    assert seen.leader_lacks(5, index, term) == lacks
+
+
+@pytest.mark.slow
+def test_follower_may_delete_a_conflict_without_appending(tmp_path):
+    source = SOLUTION.read_text(encoding="utf-8")
+    (tmp_path / "eager.py").write_text(source.replace(*EAGER[0]), encoding="utf-8")
+    command = [sys.executable, "-m", "raftlab", "experiment", "run", "figure-8", "--raft=eager.py", "--link=run"]
+
+    subprocess.run(command, cwd=tmp_path, check=True)
+
+    lines = [line for file in (tmp_path / "run").glob("n*.log") for line in file.read_text().splitlines()]
+    assert any("log_truncated" in line and "leader_term" not in line for line in lines)

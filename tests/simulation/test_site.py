@@ -65,6 +65,15 @@ def test_steps_of_any_length_give_one_run(step_s):
     assert divided.digest() == whole.digest()
 
 
+def as_logged_before_0_8(trace):
+    for at_s, place, what, details in trace:
+        if what == "log_truncated":
+            fields = {name: value for name, value in details[0].items() if name not in ("terms", "leader_term")}
+            yield at_s, place, what, (fields,)
+        elif what != "vote_refused":
+            yield at_s, place, what, details
+
+
 def test_shared_links_of_earlier_versions_give_the_same_run():
     """The digests are those of commit 23e9ff46."""
     runs = re.findall(r"#run=(\S+)", (Path(__file__).parents[1] / "released/page-links.txt").read_text())
@@ -74,6 +83,7 @@ def test_shared_links_of_earlier_versions_give_the_same_run():
         until_s = plan.pop("until_s")
         playground = Playground(msgspec.convert(plan, Plan))
         playground.advance(until_s)
+        playground.world.trace[:] = as_logged_before_0_8(playground.world.trace)
         found.append(playground.digest())
         playground.close()
     assert found == ["fe6f68ff79b0fca2", "bcf66b94a80c0135", "34ab37dba497b154"]

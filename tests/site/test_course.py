@@ -43,7 +43,7 @@ def test_each_task_is_failed_and_solved(page: Page) -> None:
 @pytest.mark.parametrize(
     ("number", "asked", "later_s", "part", "shown"),
     [
-        (6, "n5 is still isolated", 0.5, "#events", "n5deleted entries"),
+        (6, "n5 is still isolated", 0.5, "#events", "n5deleted entr"),
         (8, "two seconds later", 1.9, "#story", "Only 2 of 5 servers are running"),
         (9, "A client asks it", 1, "#events", "n5received a read from a client"),
         (10, "n1 and n5 have taken turns as leader", 0.5, "#events", "n2deleted entries 2"),

@@ -55,5 +55,5 @@ def see_the_effect(page: Page) -> None:
     page.shows("#story", "will be lost")
     page.evaluate(COUNT_RESTARTS)
     page.click("[data-action=heal]")
-    page.shows("#events", "deleted entries")
+    page.shows("#events", "deleted entr")
     assert page.evaluate("restarts") == 0
