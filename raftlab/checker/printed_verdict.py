@@ -15,6 +15,7 @@ from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.reading.gather import REPORT_FILE
 from raftlab.checker.times import with_run_times
 from raftlab.checker.verdict import (
+    INCOMPLETE,
     Check,
     Coverage,
     NodeCoverage,
@@ -27,7 +28,6 @@ from raftlab.checker.words import capitalized, clock, counted
 
 STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
 RESULT_STYLES = {"passed": "green", "failed": "bold red", "inconclusive": "bold yellow"}
-INCOMPLETE = "The logs show no violation, but they are incomplete."
 PLAIN_WIDTH = 80  # columns, if the output is not a terminal
 TEXT_WIDTH_MIN = 20  # next to a label, in a very narrow terminal
 UNIT = re.compile(r"(?<=\d) s\b")  # keeps a unit on the same line as its number

@@ -29,6 +29,7 @@ Result = Literal["passed", "failed", "inconclusive"]
 
 MISSING_MAX = 20  # shown per check
 VIOLATIONS_MAX = 20  # kept per check
+INCOMPLETE = "The logs show no violation, but they are incomplete."
 UNKNOWN_IN_GAPS = "It is unknown what the nodes did where their logs are incomplete."
 
 

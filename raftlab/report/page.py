@@ -15,10 +15,9 @@ from markupsafe import Markup, escape
 from raftlab.checker.explaining.broken_rules import broken_rules, first_violation
 from raftlab.checker.facts import Run
 from raftlab.checker.node_logs.gaps import describe_gap
-from raftlab.checker.printed_verdict import INCOMPLETE
 from raftlab.checker.reading.gather import REPORT_FILE
 from raftlab.checker.times import seconds, to_unix_s, with_run_times
-from raftlab.checker.verdict import Verdict, has_incomplete_logs, missing_evidence
+from raftlab.checker.verdict import INCOMPLETE, Verdict, has_incomplete_logs, missing_evidence
 from raftlab.checker.words import capitalized, clock, counted, utc
 from raftlab.report import experiment, failovers, foreign, latency, situations
 from raftlab.report.deployment import describe_deployment

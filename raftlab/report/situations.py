@@ -268,7 +268,7 @@ class _Narrator:
     def _results(self) -> Iterator[tuple[str, str]]:
         """What the terminal prints about an experiment."""
         for found in self._run.expectations:
-            yield found.status, f"`{found.expectation}` {found.detail}"
+            yield found.status, f"`{found.expectation}`: {found.detail}"
         for check in self._verdict.checks:
             if check.rule_id in (rules.ACKNOWLEDGED_WRITES.id, rules.LINEARIZABILITY.id):
                 status = {"pass": "passed", "fail": "failed"}.get(check.status, check.status)

@@ -25,7 +25,7 @@ def test_new_member_is_a_learner_first(told):
 
     assert re.search(r"n4 joined as a learner.* n4 became a voter.* learners n4", story)
     assert "n5 joined" not in story
-    assert "passed voters: 5 5 voters at the end" in story
+    assert "passed voters: 5: 5 voters at the end" in story
 
 
 def test_deletion_belongs_to_the_fault_of_its_node(told):
