@@ -1,5 +1,7 @@
 """The timeline of a system under test. Its nodes log no events, so their states come from faults and client results."""
 
+import re
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
 from math import inf
@@ -14,6 +16,23 @@ from raftlab.report.states import NodeState
 LEADS_S = 1.0  # a leader acknowledges writes at least this often
 BEFORE_S, AFTER_S = 2.0, 1.0  # window shown around faults and violations
 LINES_MAX = 200  # per node and window
+
+# How servers word the steps of an election, the most telling first. "Leader" alone also occurs in errors of requests.
+_ELECTION_TOPICS = [
+    re.compile(rf"(?<![a-z])(?:{words})", re.IGNORECASE)
+    for words in (
+        r"(bec[ao]m\w+|entering|am|now)[ _](the )?(leader|primary|master)|won\b(?!')|promot|soy (el )?l[ií]der",
+        r"step\w*[ _]down|demot|lost leadership",
+        r"candida[tc]|elections?\b(?! ?=)|failover|elecci[oó]n",
+        r"elected|new[ _](leader|primary|master)|nuevo l[ií]der",
+        r"(msg|request)?(pre)?vot(e[ds]?|ing|os?)\b",
+    )
+]
+
+
+def election_topic(text: str) -> int | None:
+    """The rank of the step of an election that a printed line seems to be about."""
+    return next((rank for rank, words in enumerate(_ELECTION_TOPICS) if words.search(text)), None)
 
 
 def leads(run: Run) -> str:
@@ -44,16 +63,25 @@ def moments_of(fault: Fault) -> list[float]:
 
 
 def output_of(run: Run, moments_s: Sequence[float]) -> Iterator[dict[str, Any]]:
-    """The lines that the nodes printed around these Unix times."""
+    """The lines that the nodes printed around these Unix times. Other lines do not displace those about elections."""
     for path in run.outputs.values():
-        lines = list(read_output(path))
-        # A line can be near several moments.
-        yield from {id(line): line for at_s in moments_s for line in near(lines, at_s, LINES_MAX)}.values()
+        lines = sorted(read_output(path), key=_printed_s)
+        shown: set[int] = set()
+        for at_s in moments_s:
+            first = bisect_left(lines, at_s - BEFORE_S, key=_printed_s)
+            window = range(first, bisect_right(lines, at_s + AFTER_S, key=_printed_s))
+            elections = [number for number in window if election_topic(lines[number]["text"]) is not None]
+            shown.update(window[-LINES_MAX:], elections[:LINES_MAX])
+        yield from (lines[number] for number in sorted(shown))
+
+
+def _printed_s(line: dict[str, Any]) -> float:
+    return to_unix_s(line["ts"])
 
 
 def near(lines: Iterable[dict[str, Any]], at_s: float, most: int) -> list[dict[str, Any]]:
     """The last lines up to shortly after this Unix time."""
-    return [line for line in lines if at_s - BEFORE_S <= to_unix_s(line["ts"]) <= at_s + AFTER_S][-most:]
+    return [line for line in lines if at_s - BEFORE_S <= _printed_s(line) <= at_s + AFTER_S][-most:]
 
 
 def _first_fault_s(faults: Sequence[Fault]) -> float:

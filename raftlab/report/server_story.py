@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Iterator
-from itertools import zip_longest
+from itertools import pairwise, zip_longest
 from typing import NamedTuple
 
 from raftlab.actions import action_named
@@ -12,6 +12,8 @@ from raftlab.checker.times import seconds, to_unix_s, utc_offset_s
 from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import counted
 from raftlab.history import SERVICE
+from raftlab.report.foreign import election_topic
+from raftlab.report.latency import duration
 from raftlab.report.quotes import Quote
 from raftlab.report.timeline import Event, Timeline, begin_s
 
@@ -36,7 +38,7 @@ class _Write(NamedTuple):
 def tell(run: Run, verdict: Verdict, timeline: Timeline, period: tuple[float, float]) -> Account:
     """`period` is on the timeline's axis."""
     responses = _Responses(run, begin_s(verdict), timeline.zero)
-    sentences = [*responses.while_partitioned(*period), *responses.acknowledgments(*period)]
+    sentences = [*responses.outage(*period), *responses.while_partitioned(*period), *responses.acknowledgments(*period)]
     return Account(sentences, _printed(timeline, *period))
 
 
@@ -54,6 +56,23 @@ class _Responses:
             for each in run.histories.operations
             if each.is_write
         )
+
+    def outage(self, begin: float, end: float) -> Iterator[str]:
+        """The longest time between acknowledgments. After the last one, it counts for as long as the clients tried."""
+        moments = sorted(write.acknowledged for write in self._writes if write.acknowledged < math.inf)
+        if not (self._faults and moments):
+            return
+
+        pauses = pairwise([*moments, self._writes[-1].sent])
+        overlapping = [(since, until) for since, until in pauses if max(since, begin) < min(until, end)]
+        if not overlapping:
+            return
+
+        since, until = max(overlapping, key=lambda pause: pause[1] - pause[0])
+        length = f"{'at least ' if until > moments[-1] else ''}{duration(until - since)}"
+        when = f"from {self._time(since)} to {self._time(until)}"
+        sent = counted(sum(since <= write.sent <= until for write in self._writes), "write")
+        yield f"The longest time without an acknowledged write was {length}, {when}, in which clients sent {sent}."
 
     def while_partitioned(self, begin: float, end: float) -> Iterator[str]:
         """What each partitioned node did with the writes that it was sent while the partition certainly held."""
@@ -91,12 +110,24 @@ class _Responses:
 
 
 def _printed(timeline: Timeline, begin: float, end: float) -> list[Quote]:
-    """The lab cannot interpret another server's output, so the nodes take turns with their first lines."""
-    by_node: dict[int, list[Event]] = {}
-    for event in timeline.events:
-        if begin <= event.at <= end and event.text.startswith("printed: "):
-            by_node.setdefault(event.node, []).append(event)
-
-    in_turns = [event for turn in zip_longest(*by_node.values()) for event in turn if event]
-    shown = sorted(in_turns[:QUOTES_MAX], key=lambda event: event.at)
+    """The lines are chosen by their words alone, so no sentence relies on them."""
+    printed = [event for event in timeline.events if begin <= event.at <= end and event.text.startswith("printed: ")]
+    chosen = _about_elections(printed) or _in_turns(printed)
+    shown = [event for event in printed if any(event is each for each in chosen[:QUOTES_MAX])]
     return [Quote(event.at, timeline.nodes[event.node].name, event.text) for event in shown]
+
+
+def _about_elections(printed: list[Event]) -> list[Event]:
+    """Each node's first line on each topic, because an isolated candidate repeats itself. Ordered by topic."""
+    first: dict[tuple[int, int], Event] = {}
+    for event in printed:
+        if (topic := election_topic(event.text)) is not None:
+            first.setdefault((topic, event.node), event)
+    return [first[key] for key in sorted(first, key=lambda key: key[0])]
+
+
+def _in_turns(printed: list[Event]) -> list[Event]:
+    by_node: dict[int, list[Event]] = {}
+    for event in printed:
+        by_node.setdefault(event.node, []).append(event)
+    return [event for turn in zip_longest(*by_node.values()) for event in turn if event]

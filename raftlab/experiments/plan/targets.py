@@ -164,9 +164,7 @@ def find_leader(
     # Nodes that forward writes to the leader need one more round trip.
     later_s = median(writes[others[0]]) - median(writes[first]) if others else 0.0
     if delayed and later_s > FORWARDED_S_MIN and {*sent} <= {*writes}:
-        return first, Effect(
-            "installed", f"{first} was the leader: writes to {others[0]} took {1000 * later_s:.0f} ms longer"
-        )
+        return first, Effect("installed", f"{first} was the leader: before the fault, it acknowledged writes fastest")
 
     # All nodes look equally fast if the client program finds the leader itself. But only the leader sends entries to
     # every peer.

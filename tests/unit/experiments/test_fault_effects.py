@@ -209,6 +209,9 @@ def test_effect_says_how_the_leader_is_known():
     _, effect = find_leader({"n2": [0.01] * 14}, {})
     assert effect.what == "n2 was the leader: it had just acknowledged 14 writes"
 
+    _, effect = find_leader({"n1": [0.2], "n2": [0.1]}, {})
+    assert effect.what == "n2 was the leader: before the fault, it acknowledged writes fastest"
+
 
 @pytest.mark.parametrize(
     ("statuses", "code"),

@@ -68,7 +68,7 @@ def test_isolated_server_is_said_to_acknowledge_nothing(tmp_path, return_s, coun
 
     *_, story = stories_of(render(tmp_path, run, check_run(run))).values()
     assert f"n1 was sent 1 write while it was partitioned (from 2.100 s), and acknowledged {count}." in story
-    assert "2.150 s" not in story, "that write began before the partition"
+    assert "writes from 2.150 s" not in story, "that write began before the partition"
     assert "3.300 s to 3.300 s" not in story
 
 
