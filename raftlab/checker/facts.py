@@ -183,6 +183,7 @@ class Simulated(msgspec.Struct, frozen=True):
     violation: Violation | None = None
     smallest_faults: tuple[str, ...] | None = None
     logs: tuple[RaftLog, ...] = ()  # at the violation
+    crashes: tuple[tuple[str, str], ...] = ()  # node and time, which no log shows
 
 
 class Expectation(msgspec.Struct, frozen=True):

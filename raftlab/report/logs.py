@@ -26,6 +26,7 @@ class Row(NamedTuple):
     node: str
     state: str
     cells: list[Cell | None]
+    ts: str = ""  # the moment that it shows, if it is derived from events
 
 
 class Table(NamedTuple):

@@ -1,12 +1,33 @@
-"""Sample the operations for the timeline, because a browser cannot draw a million of them."""
+"""Choose the operations, messages and states that the timeline of a long run shows, so that it opens quickly."""
 
+from bisect import bisect_right
 from collections.abc import Sequence
+from itertools import groupby
 
 from raftlab.checker.linearizability import Explanation
 from raftlab.history import Operation
+from raftlab.report.states import NodeState
 
 DRAWN_MAX = 20_000  # about 2 MB of the page
 NEAR = 50  # operations on the same key to keep before and after a violating one
+MESSAGES_MAX = 20_000  # about 3 MB
+STATES_MAX = 3_000  # per node, not counting the changes of its role, term, leader or vote
+
+Message = tuple[float, float | None, int, int, str, str]  # sent, received, from, to, kind, text
+
+
+def choose_messages(messages: list[Message], violated: float | None) -> list[Message]:
+    """Those around the violation, or else the first ones. A sample would show requests without their replies."""
+    middle = bisect_right(messages, violated or 0.0, key=lambda message: message[0])
+    first = max(0, min(middle - MESSAGES_MAX // 2, len(messages) - MESSAGES_MAX))
+    return messages[first : first + MESSAGES_MAX]
+
+
+def choose_states(states: list[NodeState]) -> list[NodeState]:
+    """Sample the states in which only the applied index has grown. It is a lower bound in any case."""
+    every = -(-len(states) // STATES_MAX)
+    periods = groupby(states, lambda state: (state.role, state.term, state.leader, state.vote))
+    return [state for _, same in periods for state in list(same)[::every]]
 
 
 def choose(

@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Sequence
-from itertools import zip_longest
+from itertools import pairwise, zip_longest
 
 import msgspec
 
@@ -14,6 +14,7 @@ from raft_zmq.events import (
     BecamePreCandidate,
     Event,
     LeaderElected,
+    LogLinesDropped,
     NodeStarted,
     NodeStopped,
     SnapshotInstalled,
@@ -22,8 +23,9 @@ from raft_zmq.events import (
     WriteApplied,
 )
 from raftlab.actions import action_named
-from raftlab.checker.facts import Fault, NodeLog
-from raftlab.checker.formats.node_events import Line
+from raftlab.checker.explaining.fault_words import faults_of
+from raftlab.checker.facts import NodeLog, Run
+from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.times import to_unix_s, unix_s
 from raftlab.checker.verdict import Gap, Verdict
 
@@ -45,13 +47,24 @@ class NodeState(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
     applied: int = 0
 
 
-def gaps_of(verdict: Verdict, node: str) -> list[Gap]:
-    return [gap for covered in verdict.coverage.nodes if covered.node == node for gap in covered.gaps]
+def gaps_of(verdict: Verdict, log: NodeLog) -> list[Gap]:
+    """Those that the checker found, and those that the node reported itself."""
+    found = [gap for covered in verdict.coverage.nodes if covered.node == log.node for gap in covered.gaps]
+    dropped = [(before, line) for before, line in pairwise(log.events) if has(line, LogLinesDropped)]
+    return found + [Gap(before.ts, line.ts, "the node dropped lines") for before, line in dropped]
 
 
-def states_of(log: NodeLog, faults: Sequence[Fault], begin_s: float, gaps: Sequence[Gap] = ()) -> list[NodeState]:
-    kills = [fault for fault in faults if action_named(fault.action).ends_process and log.node in fault.nodes]
-    ends = [to_unix_s(fault.ts) - begin_s for fault in kills]
+def kills_of(run: Run) -> Sequence[tuple[str, str]]:
+    """The node and the time of each known end of a process."""
+    if run.simulated and run.simulated.crashes:
+        return run.simulated.crashes
+
+    faults = (fault for fault in faults_of(run) if action_named(fault.action).ends_process)
+    return [(node, fault.ts) for fault in faults for node in fault.nodes]
+
+
+def states_of(log: NodeLog, kills: Sequence[tuple[str, str]], begin_s: float, gaps: Sequence[Gap]) -> list[NodeState]:
+    ends = [to_unix_s(ts) - begin_s for node, ts in kills if node == log.node]
     lines = [*log.earlier_events, *log.events]  # a role may date from before the period that is judged
     known_until = min((gap.begin for gap in gaps if not gap.end), default="later")  # a word sorts after every timestamp
     lines = [line for line in lines if line.ts <= known_until]
@@ -75,6 +88,8 @@ def states_of(log: NodeLog, faults: Sequence[Fault], begin_s: float, gaps: Seque
         started = until
         if killed and last.role != "stopped":
             states.append(msgspec.structs.replace(last, at=max(killed[0], last.at), role="down", leader=""))
+        elif following and last.role != "stopped":  # nothing shows when the process ended
+            states.append(NodeState(at=last.at, role="unknown"))
     return states
 
 

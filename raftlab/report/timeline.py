@@ -25,8 +25,8 @@ from raftlab.checker.verdict import Verdict, Violation
 from raftlab.checker.words import in_order
 from raftlab.history import Operation
 from raftlab.report import foreign
-from raftlab.report.selection import choose
-from raftlab.report.states import NodeState, gaps_of, states_of
+from raftlab.report.selection import Message, choose, choose_messages, choose_states
+from raftlab.report.states import NodeState, gaps_of, kills_of, states_of
 
 
 class Event(msgspec.Struct, array_like=True):
@@ -95,7 +95,9 @@ class Timeline(msgspec.Struct, kw_only=True):
     operations_total: int
     every: int  # 1: all operations; n: every n-th operation, plus all those around a violation
     clock_exact: bool
-    messages: list[tuple[float, float | None, int, int, str, str]]  # sent, received, from, to, kind, text
+    messages: list[Message]
+    messages_total: int
+    states_total: int
 
 
 def build_timeline(folder: Path, run: Run, verdict: Verdict) -> Timeline:
@@ -114,22 +116,25 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict) -> Timeline:
     if run.outputs:
         lanes = [Lane(name, foreign.states_of(run, name, begin)) for name in run.outputs]
     else:
-        lanes = [Lane(log.node, states_of(log, faults, begin, gaps_of(verdict, log.node))) for log in run.logs]
+        kills = kills_of(run)
+        lanes = [Lane(log.node, states_of(log, kills, begin, gaps_of(verdict, log))) for log in run.logs]
     nodes = [lane.name for lane in lanes]
     events = [*_events(run.logs, begin, evidence), *_unlogged(verdict.violations, violations, nodes)]
     events += _output(run, faults, violations, begin, nodes)
     client_rows = successive_clients(run.histories.operations)
     clients = {name: number for number, names in enumerate(client_rows) for name in names}
     keys = _numbered(operation.key for operation, _ in operations)
+    first_violation = broken_rules(verdict).causes[0].first if violations else None
+    messages = list(_messages(folder, nodes))
     return Timeline(
         unix_begin=None if run.simulated else begin,
         zero=zero,
         end=end,
-        nodes=lanes,
+        nodes=[Lane(lane.name, choose_states(lane.states)) for lane in lanes],
         events=sorted(events, key=lambda event: event.at),
         faults=[_period(fault, begin, zero, end) for fault in faults],
         violations=violations,
-        first_violation=broken_rules(verdict).causes[0].first if violations else None,
+        first_violation=first_violation,
         clients=[names[0] for names in client_rows],
         keys=list(keys),
         operations=[
@@ -138,7 +143,9 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict) -> Timeline:
         operations_total=len(run.histories.operations),
         every=every,
         clock_exact=exact,
-        messages=list(_messages(folder, nodes)),
+        messages=choose_messages(messages, None if first_violation is None else violations[first_violation].at),
+        messages_total=len(messages),
+        states_total=sum(len(lane.states) for lane in lanes),
     )
 
 
@@ -180,7 +187,7 @@ def _unlogged(found: Sequence[Violation], moments: Sequence[Moment], nodes: list
             yield Event(moment.at, nodes.index(violation.node), "violation", violation.term, text, {}, True)
 
 
-def _messages(folder: Path, nodes: list[str]) -> Iterator[tuple[float, float | None, int, int, str, str]]:
+def _messages(folder: Path, nodes: list[str]) -> Iterator[Message]:
     """Yield the messages in the order in which they were sent; none if the run was not simulated.
 
     The file may be truncated, and a node's log may be missing.

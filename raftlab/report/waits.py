@@ -53,7 +53,7 @@ def describe_waits(requests: Sequence[_Request], idle_s: float) -> list[str]:
     if served:
         sentences.append(f"Waited up to {duration(max(served))} ({counted(len(served), 'request')}).")
     if served and idle_s > max(served):
-        idle = f"Clients sent nothing for {duration(idle_s)} before they reached the new leader"
+        idle = f"Clients sent nothing for {duration(idle_s)} before or during the election"
         sentences.append(f"{idle}, so the outage may have been longer.")
     if unserved := len(waits) - len(served):
         sentences.append(f"{counted(unserved, 'request')} never succeeded.")

@@ -55,7 +55,8 @@ def write_run(
     write_lines(folder / MESSAGES_FILE, _messages(world.trace))
     found = {"steps": world.counts["core_step"], "violation": violation, "smallest_faults": smallest_faults}
     raft_logs = [_raft_log(server) for server in world.servers.values()] if violation else []
-    write_lines(folder / SIMULATOR_FILE, [found | {"logs": raft_logs}])
+    crashes = [(place, utc(at_s)) for at_s, place, what, _ in world.trace if what == "crashed"]
+    write_lines(folder / SIMULATOR_FILE, [found | {"logs": raft_logs, "crashes": crashes}])
 
 
 def _raft_log(server: Server) -> RaftLog:

@@ -4,7 +4,7 @@ import { firstAfter, messages } from "./run.js";
 import { laneMiddle } from "./rows.js";
 
 export const DRAWN_MAX = 1500; // beyond this, arrows are indistinguishable
-const longestTravel = Math.max(0, ...messages.map(({ sent, received }) => (received ?? sent) - sent));
+const longestTravel = messages.reduce((most, { sent, received }) => Math.max(most, (received ?? sent) - sent), 0);
 const LOST_AT = 0.85; // fraction of the path at which a dropped message's arrow stops
 const EDGE = 10; // pixels between the middle of a lane's bar and its arrows
 

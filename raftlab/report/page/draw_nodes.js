@@ -55,7 +55,7 @@ function drawPeriod({ context, view, colors }, lane, period) {
 export const SYMBOLS = {
   became_leader: "★", vote_granted: "✓", log_truncated: "✂", membership_changed: "⊕", snapshot_taken: "◆",
   snapshot_installed: "◇", node_started: "▲", node_stopped: "■", stepped_down: "☆", storage_repaired: "✚",
-  violation: "▼",
+  vote_refused: "⊘", violation: "▼",
 };
 const FIRST = new Set(["became_leader", "log_truncated", "violation"]); // these take priority when symbols overlap
 const RED = new Set(["log_truncated", "violation"]);

@@ -6,7 +6,9 @@ import pytest
 from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
+from raftlab.checker.facts import FaultScenario, Reached
 from raftlab.checker.reading.gather import gather
+from raftlab.checker.verdict import Gap
 from raftlab.report.logs import UNKNOWN, Cell
 from raftlab.report.page import render
 from raftlab.report.reported_logs import at_violation, before_and_after
@@ -85,7 +87,7 @@ def test_digests_differ_and_truncated_entry_is_unknown(tmp_path):
     ("fields", "kept"),
     [
         ({"event": "slow_disk", "sync_s": 1, "limit_s": 0}, [16, 42]),
-        ({"event": "log_lines_dropped", "lines": 1}, [16]),
+        ({"event": "log_lines_dropped", "lines": 1}, []),
         ({"event": "node_started", "last_log_index": 50}, [16]),
         ({"event": "node_started", "last_log_index": 50, "incarnation": "new"}, []),
         ({"event": "snapshot_installed", "term": 2, "index": 50, "entry_term": 2, "digest": digest(50)}, []),
@@ -99,6 +101,33 @@ def test_entries_that_a_node_may_have_lost_are_unknown(fields, kept, tmp_path):
     lines.append(restart | {"ts": "2026-05-04T12:00:06.500000Z", **fields})
     row = cells_of(sample, tmp_path)["raft-0"]
     assert [index for index in (16, 42) if row.get(index, UNKNOWN) != UNKNOWN] == kept
+
+
+def test_role_is_unknown_where_the_node_dropped_lines(tmp_path):
+    sample = Sample()
+    lines = sample.logs["raft-1"]
+    lines.append(lines[-1] | {"ts": ts(40), "event": "log_lines_dropped", "lines": 9})
+    run = gather(sample.write(tmp_path))
+
+    before, after = before_and_after(run, check_run(run), ts(4.5), ts(39))
+    assert (before.rows[1].state, after.rows[1].state) == ("leader, term 2", "unknown")
+    assert set(after.rows[1].cells) == {UNKNOWN}
+
+
+def test_gap_is_not_filled_from_a_proof_and_does_not_move_the_columns(tmp_path):
+    sample = Sample()
+    sample.logs["raft-2"] = [line for line in sample.logs["raft-2"] if line["ts"] < ts(2)]
+    run = gather(sample.write(tmp_path))
+    verdict = check_run(run)
+    *others, short = verdict.coverage.nodes
+    short = replace(short, gaps=(Gap(short.end, ts(50), "rotated"),))
+    verdict = replace(verdict, coverage=replace(verdict.coverage, nodes=(*others, short)))
+    proof = Reached("x", "raft-2 appended entries 60 to 70 without a majority", (), ts(4.5), ts(9))
+    run.fault_scenario = FaultScenario(reached=[proof])
+
+    _, after = before_and_after(run, verdict, proof.begin, proof.end)
+    assert set(after.rows[2].cells) == {UNKNOWN}
+    assert after.columns[0].start > 1
 
 
 def test_page_marks_unknown_entries_and_skipped_indexes(tmp_path):
