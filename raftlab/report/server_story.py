@@ -18,6 +18,7 @@ from raftlab.report.quotes import Quote
 from raftlab.report.timeline import Event, Timeline, begin_s
 
 QUOTES_MAX = 6
+OUTAGE_S_MIN = 0.5  # a shorter pause is told only if it is the longest
 
 
 class Account(NamedTuple):
@@ -73,6 +74,11 @@ class _Responses:
         when = f"from {self._time(since)} to {self._time(until)}"
         sent = counted(sum(since <= write.sent <= until for write in self._writes), "write")
         yield f"The longest time without an acknowledged write was {length}, {when}, in which clients sent {sent}."
+
+        # A node that rejoins can cause a longer outage than the fault did.
+        earlier = (pause for pause in overlapping if pause[0] < since and pause[1] - pause[0] >= OUTAGE_S_MIN)
+        if first := next(earlier, None):
+            yield f"Before that, no write was acknowledged from {self._time(first[0])} to {self._time(first[1])}."
 
     def while_partitioned(self, begin: float, end: float) -> Iterator[str]:
         """What each partitioned node did with the writes that it was sent while the partition certainly held."""

@@ -41,6 +41,12 @@ def test_outage_lasts_from_one_acknowledgment_to_the_next(tmp_path, later, told)
     assert account_of(tmp_path, [(0.1, 0.2), (1.8, 1.9), *later]).sentences[0].endswith(told)
 
 
+def test_longer_outage_after_the_fault_does_not_hide_the_failover(tmp_path):
+    longest, first, *_ = account_of(tmp_path, [(1.8, 1.9), (2.1, 3.0), (3.9, 4.0), (4.1, 7.0)]).sentences
+    assert "from 4.000 s to 7.000 s" in longest
+    assert first == "Before that, no write was acknowledged from 1.900 s to 3.000 s."
+
+
 def test_time_after_the_last_request_is_no_outage(tmp_path):
     assert "longest time" not in " ".join(account_of(tmp_path).sentences)
 
