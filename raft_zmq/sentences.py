@@ -21,7 +21,7 @@ _REFUSAL_REASONS = {
     "voted": "it has already voted for {voted_for}",
     "log": "{candidate_id}'s log ends at entry {candidate_log_index} (term {candidate_log_term}), "
     "and its own at entry {last_log_index} (term {last_log_term})",
-    "leader": "the current leader is still active",
+    "leader": "it believes that a leader is still active",
 }
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from raft_zmq.events import Applied, BecamePreCandidate, Event, FaultInjected, NodeStopped
+from raft_zmq.events import Applied, BecameCandidate, BecamePreCandidate, Event, FaultInjected, NodeStopped
 from raft_zmq.sentences import sentence
 from raftlab.checker.explaining.episodes.episode import Claim
 from raftlab.checker.formats.node_events import Line
@@ -38,6 +38,8 @@ def _in_words(line: Line[Event]) -> str:
             return f"{text}, an entry of term {term}"
         case BecamePreCandidate():
             return f"timed out in term {line.term}, and {text}"
+        case BecameCandidate(transfer=True):
+            return f"{text}, at the leader's request"
         case FaultInjected(kind="slow_disk" | "delay", seconds=seconds):
             return f"{text}, {seconds:g} s"
         case NodeStopped(last_log_index=index) if index > 0:

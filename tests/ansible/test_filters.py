@@ -4,7 +4,7 @@ import pytest
 
 from roles.images.filter_plugins.images_filters import builds, content_hash
 from roles.kind_cluster.filter_plugins.kind_cluster_filters import decide
-from roles.lab_platform.filter_plugins.lab_platform_filters import abandoned_labs, select_lab
+from roles.lab_platform.filter_plugins.lab_platform_filters import abandoned_labs, lacks_registry, select_lab
 from roles.operations.filter_plugins.operations_filters import newest_leader, only_nodes, unready_voters
 
 pytestmark = pytest.mark.smoke
@@ -91,3 +91,9 @@ def test_operations_take_no_other_charts_statefulset_and_do_not_guess():
     assert only_nodes([vault, raft]) == raft
     with pytest.raises(ValueError, match="Expected one Raft cluster"):
         only_nodes([raft, raft])
+
+
+def test_cluster_whose_registry_was_deleted_is_noticed():
+    node, registry = "lab-control-plane|lab||", "lab-registry||5001|/checkout"
+
+    assert [lacks_registry(lines, "lab") for lines in ([], [node], [node, registry])] == [False, True, False]

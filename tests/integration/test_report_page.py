@@ -269,9 +269,9 @@ def test_situation_leads_to_its_period_and_fits_on_a_phone(tmp_path: Path) -> No
 def test_one_story_is_shown_at_a_time(browser: Browser, pages: dict[str, Path]) -> None:
     shown = "[...document.querySelectorAll('.title, canvas')].filter(one => one.offsetWidth).map(one => one.innerText)"
     browser.open(pages["passed"])
-    assert browser.evaluate(shown) == ["Delay raft-2"]
+    assert browser.evaluate(shown) == ["The first election"]
     browser.evaluate("document.querySelector('[for=choice-2]').click()")
-    assert browser.evaluate(shown) == ["Kill raft-0"]
+    assert browser.evaluate(shown) == ["The client's writes"]
 
 
 def test_selected_violation_shows_code_and_no_markup(browser: Browser, tmp_path: Path) -> None:

@@ -32,6 +32,8 @@ def test_deletion_belongs_to_the_fault_of_its_node(told):
     for story in told("stale-leader-read"):
         paused = story.split()[1]
         assert set(re.findall(r"(n\d) deleted entr", story)) == {paused}
+        assert story.index(f"{paused} stepped down") < story.index(f"{paused} deleted")
+        assert "still active" not in story, "the previous leader only works off its queue"
 
 
 def test_run_that_stops_at_a_violation_tells_no_later_step(told):

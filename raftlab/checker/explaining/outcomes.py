@@ -1,9 +1,10 @@
 """What the nodes did in a situation that the lab or an experiment caused, as claims with their evidence."""
 
 from bisect import bisect_left, bisect_right
+from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from raft_zmq.events import Applied, Event, SnapshotTaken, SteppedDown
+from raft_zmq.events import Applied, BecameLeader, Event, LogTruncated, SnapshotTaken, SteppedDown
 from raftlab.checker.explaining.episodes import disturbances, responses, votes
 from raftlab.checker.explaining.episodes.deletions import deletions
 from raftlab.checker.explaining.episodes.episode import Claim, Episode, as_logged, claim
@@ -17,6 +18,7 @@ from raftlab.checker.facts import Fault, Run
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.times import to_utc
 from raftlab.checker.verdict import Violation
+from raftlab.checker.words import counted
 from raftlab.history import Operation
 
 
@@ -31,12 +33,13 @@ class Outcomes:
         writes = (write for write in self._operations if write.is_write and write.result == "ok")
         self._acknowledged = sorted(writes, key=lambda write: write.end)
         self._lines = sorted(run.of(Event), key=lambda line: line.ts)
+        self._elections = list(run.of(BecameLeader))
 
         self._of_cluster = _claims_of([*leader_changes(run), *member_changes(run)])
-        self._of_nodes = [
+        self._of_nodes = [  # at equal times, they happen in this order
             *returns(run),
-            *_claims_of([*deletions(run, has_passed=has_passed), *disturbances.repairs(run)]),
             *(as_logged(line) for line in run.of(SteppedDown) if line.event.reason in ("higher_term", "removed")),
+            *_claims_of([*deletions(run, has_passed=has_passed), *disturbances.repairs(run)]),
         ]
 
     def of_violation(self, violation: Violation) -> Claim:
@@ -49,7 +52,7 @@ class Outcomes:
     def of_situation(self, situation: Situation) -> list[Claim]:
         """The situation's own proof, unless other claims say the same, and then the rest in chronological order."""
         found = self._of_fault(situation.fault) if situation.fault else self._of_period(situation.begin, situation.end)
-        others = sorted(found, key=lambda each: each.ts)
+        others = list(_with_first_deletions(sorted(found, key=lambda each: each.ts)))
 
         quoted = [line.raw for each in others for line in each.lines]
         proofs = [proof for proof in situation.claims if not _adds_nothing(proof, quoted)]
@@ -94,7 +97,8 @@ class Outcomes:
 
     def _votes(self, begin: str, end: str) -> list[Claim]:
         lines = self._between(begin, end)
-        return [*votes.rivals(lines), *votes.refusals(lines)]
+        won_term = max((line.term for line in self._elections if line.ts < begin), default=0)
+        return [*votes.rivals(lines), *votes.refusals(lines, won_term)]
 
     def _catch_up(self, fault: Fault, during: Sequence[Line[Event]]) -> Iterator[Claim]:
         """The first digest that shows a node of the fault with all that the others had applied without it."""
@@ -130,6 +134,19 @@ class Outcomes:
 
 def _claims_of(episodes: Sequence[Episode]) -> list[Claim]:
     return [told for found in episodes for told in found.claims]
+
+
+def _with_first_deletions(claims: Sequence[Claim]) -> Iterator[Claim]:
+    """A follower may delete entries hundreds of times, which would crowd out all else."""
+    deleters = [told.lines[0].node if told.lines and has(told.lines[0], LogTruncated) else "" for told in claims]
+    untold = Counter(deleters)
+
+    for told, node in zip(claims, deleters, strict=True):
+        if not node:
+            yield told
+        elif count := untold.pop(node, 0):
+            more = f" Its log shows {counted(count - 1, 'more deletion')} in this period." if count > 1 else ""
+            yield told._replace(text=told.text + more)
 
 
 def _adds_nothing(told: Claim, quoted: Sequence[object]) -> bool:

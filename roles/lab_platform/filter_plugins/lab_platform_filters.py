@@ -38,6 +38,12 @@ def select_lab(lines: list[str], checkout: str, first_name: str, first_port: int
     }
 
 
+def lacks_registry(lines: list[str], name: str) -> bool:
+    """Whether a kind cluster has this name, but belongs to no lab."""
+    containers = [_parse(line) for line in lines]
+    return any(each.cluster == name for each in containers) and not any(each.name == name for each in containers)
+
+
 def abandoned_labs(lines: list[str]) -> list[str]:
     """The labs whose checkout this user cannot see, each as "name (checkout)"."""
     labs = [container for container in map(_parse, lines) if container.checkout]
@@ -51,5 +57,6 @@ class FilterModule:
     def filters(self) -> dict[str, object]:
         return {
             "lab_platform_select_lab": select_lab,
+            "lab_platform_lacks_registry": lacks_registry,
             "lab_platform_abandoned_labs": abandoned_labs,
         }

@@ -137,6 +137,14 @@
       {{ lab_platform_containers
          | lab_platform_select_lab(lab_platform_checkout, lab_platform_cluster_name, lab_platform_registry_port) }}
 
+- name: Name a cluster that has lost its registry
+  ansible.builtin.debug:
+    msg: >-
+      This lab is {{ lab_platform_cluster }}. It leaves the kind cluster {{ lab_platform_cluster_name }} alone, because
+      no registry shows who owns it. To delete that cluster and its data, run
+      `kind delete cluster --name {{ lab_platform_cluster_name }}`.
+  when: lab_platform_containers | lab_platform_lacks_registry(lab_platform_cluster_name)
+
 - name: Set the addresses of the cluster and the registry
   ansible.builtin.set_fact:
     lab_platform_context: "{{ lab_platform_contexts[lab_platform_used] }}"

@@ -6,7 +6,7 @@
   ansible.builtin.file:
     path: "{{ local_cluster_dir }}"
     state: absent
-  when: local_cluster_is_replaced
+  when: not local_cluster_converge and local_cluster_dir is exists
 
 - name: Record whether the nodes start without data
   ansible.builtin.set_fact:

@@ -135,4 +135,4 @@ def test_lost_write_is_a_violation_unless_the_data_is_in_memory(in_memory):
 
     verdict = check_run(Run(histories=Histories([write, read]), allows_lost_writes=in_memory))
 
-    assert (bool(verdict.violations), len(verdict.not_tested)) == ((False, 2) if in_memory else (True, 0))
+    assert (bool(verdict.violations), len(verdict.not_tested)) == ((False, 1) if in_memory else (True, 0))

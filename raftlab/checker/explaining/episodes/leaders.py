@@ -58,7 +58,7 @@ def _election(won: Line[BecameLeader], in_term: Lines, before: Lines) -> Episode
     """`before` are the lines of the previous term."""
     candidacy = _last(in_term, BecameCandidate, won.node)
     if candidacy and candidacy.event.transfer:
-        return episode(f"Handover to {won.node}", DUTY, [_handover(won, before)])._replace(is_requested=True)
+        return episode(f"Handover to {won.node}", DUTY, [_handover(candidacy, won, before)])._replace(is_requested=True)
 
     timeout = _first_timeout(before, won.node) or candidacy
     cause = "heard from no leader, and " if timeout else ""
@@ -76,11 +76,11 @@ def _first_timeout(lines: Lines, node: str) -> Line[Event] | None:
     return series[-1] if series else None
 
 
-def _handover(won: Line[BecameLeader], before: Lines) -> Claim:
+def _handover(candidacy: Line[BecameCandidate], won: Line[BecameLeader], before: Lines) -> Claim:
     transfers = [line for line in _of(before, TransferStarted) if line.event.target == won.node]
     result = f"handed over to {won.node}, which won term {won.term} at {clock(won.ts)}."
     if not transfers:
-        return claim(f"The leader {result}", won)
+        return claim(f"The leader {result}", won, candidacy)
     return claim(f"{transfers[-1].node} {result}", transfers[-1], won)
 
 

@@ -4,6 +4,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
+from msgspec.structs import replace
+
 from raftlab.checker.explaining.client_words import Utc, describe
 from raftlab.checker.explaining.episodes.episode import Claim
 from raftlab.checker.facts import Note
@@ -48,6 +50,7 @@ def longest_pause(acknowledged: Sequence[Operation], end: str, to_utc: Utc) -> I
 
     if acknowledged[1:]:
         before, after = max(pairwise(acknowledged), key=lambda pair: until_end_s(pair[1]) - until_end_s(pair[0]))
-        notes = noted(before, to_utc), noted(after, to_utc)
-        text = f"The longest pause between two acknowledged writes was {(after.end - before.end) / 1e9:.2f} s."
+        following = noted(after, to_utc)
+        notes = noted(before, to_utc), replace(following, text=f"{following.text}; the next acknowledgment")
+        text = f"The longest pause between two acknowledged write requests was {(after.end - before.end) / 1e9:.2f} s."
         yield Claim(notes[-1].ts, text, (), notes)

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
-from raft_zmq.events import BecameCandidate, BecamePreCandidate, Event, VoteRefused
+from raft_zmq.events import BecameCandidate, BecameLeader, BecamePreCandidate, Event, VoteRefused
 from raftlab.checker.explaining.episodes.episode import Claim, as_logged, claim
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.words import clock, in_order, listed
@@ -11,11 +11,13 @@ from raftlab.checker.words import clock, in_order, listed
 Lines = Sequence[Line[Event]]
 
 
-def refusals(lines: Lines) -> Iterator[Claim]:
-    """The first one for each reason. A request that is merely out of date decides nothing."""
+def refusals(lines: Lines, won_term: int) -> Iterator[Claim]:
+    """The first one for each reason. A request decides nothing if it is for a term that is already won."""
     first: dict[str, Line[Event]] = {}
     for line in lines:
-        if has(line, VoteRefused) and line.event.reason != "term":
+        if has(line, BecameLeader):
+            won_term = max(won_term, line.term)
+        elif has(line, VoteRefused) and line.event.reason != "term" and not 0 < line.event.candidate_term <= won_term:
             first.setdefault(line.event.reason, line)
     return map(as_logged, first.values())
 
