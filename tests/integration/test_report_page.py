@@ -271,7 +271,7 @@ def test_one_story_is_shown_at_a_time(browser: Browser, pages: dict[str, Path]) 
     browser.open(pages["passed"])
     assert browser.evaluate(shown) == ["The first election"]
     browser.evaluate("document.querySelector('[for=choice-2]').click()")
-    assert browser.evaluate(shown) == ["The client's writes"]
+    assert browser.evaluate(shown) == ["Delay raft-2"]
 
 
 def test_selected_violation_shows_code_and_no_markup(browser: Browser, tmp_path: Path) -> None:
