@@ -140,7 +140,7 @@ raft_release_tag: "{{ images_tag | default('') }}"
 raft_release_converge: "{{ lab_converge | bool }}"
 raft_release_new_cluster: "{{ kind_cluster_plan | default('') == 'create' }}"
 raft_release_dump_dir: "{{ lab_artifacts_dir }}/{{ lab_run_id }}"
-raft_release_values: "{{ lab_given_values | lab_changed_values(lab_default_values) }}"
+raft_release_values: "{{ lab_given_values | lab_changed_values(lab_default_values) if lab_given_values else {} }}"
 raft_release_conflicts: "{{ raft_release_values | lab_conflicts(lab_default_values, lab_raft, lab_nodes | int) }}"
 
 local_cluster_implementation: "{{ lab_raft }}"
