@@ -201,3 +201,22 @@ def test_feedback_follows_the_comment_of_the_teacher(header, option, tmp_path):
     filled, _ = fill(marks, grades, "Grade", option)
     assert filled.read_text("utf-8-sig").endswith(",7,Good. Automated feedback: &lt;b&gt; &amp; more\n")
     assert ("only in" in fill(marks, grades, "Grade")[1][-1]) == bool(option)
+
+
+@pytest.mark.parametrize(
+    ("row", "grade", "said"),
+    [
+        ("Puntos posibles,,,,,60,10,(read only)", "10", "were scaled"),
+        (",,,,,60,10,(read only)", "10", "were scaled"),
+        ("Points Possible,,,,,60,10 pts,(read only)", "83", "were not scaled"),
+        ("Average,,,,,60,10,", "83", "were not scaled"),
+        ("", "83", "were not scaled"),
+    ],
+)
+def test_edited_row_of_maxima_is_used_or_reported(row, grade, said, tmp_path):
+    sheet = CANVAS.replace("Points Possible,,,,,60,83,(read only)", row)
+
+    lines, output = copied(tmp_path, "garciaana,83,83,x,55\nliben,0,83,x,56\n", sheet, "Raft")
+
+    assert lines[-2].endswith(f",56,{grade},90")
+    assert said in output

@@ -82,6 +82,11 @@ def _copy(row: Row, person: list[str], sheet: Worksheet) -> list[str]:
     if possible and maximum and possible != maximum:
         mark *= maximum / possible
         remarks.append(f"Grades out of {possible:g} were scaled to the gradebook's maximum of {maximum:g}.")
+    if possible and not maximum:
+        remarks.append(
+            f"Grades out of {possible:g} were not scaled, because the gradebook gives no maximum for this column "
+            '(in Canvas, a number in the row "Points Possible"). If it has another maximum, export it again.'
+        )
     if maximum and rounded(mark) > maximum:
         remarks.append(f"{row[NAME]} gets {rounded(mark)}, which exceeds the maximum. The LMS may reject it.")
     person[sheet.target] = str(rounded(mark))  # platforms accept a decimal point in every locale

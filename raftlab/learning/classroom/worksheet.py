@@ -17,6 +17,7 @@ BLACKBOARD_MAXIMUM = re.compile(r"\[[^\]\d]*:[^\]\d]*([\d.,]+)[^\]]*\]")  # Raft
 SUBMITTED = re.compile(r"submitted|enviado para calificar|needs grading|necesita calificación")
 FULL_NAME = re.compile(r"full name|nombre completo")
 CANVAS_MAXIMUM = "points possible"
+CANVAS_TOTAL = "(read only)"  # only in the row of maxima, which it identifies if a teacher has edited the label
 
 
 class Worksheet:
@@ -65,7 +66,7 @@ class Worksheet:
             return number(found[1])
         people = [row for row in self.people if any(row)]
         for row in people:
-            if plain(row[0]) == CANVAS_MAXIMUM:
+            if plain(row[0]) == CANVAS_MAXIMUM or CANVAS_TOTAL in map(plain, row):
                 return number(row[self.target])
         # Moodle repeats it in every row, in the next column.
         after = self.target + 1
