@@ -96,5 +96,6 @@ CMD ["run"]
 # runs all stages before the chosen one.
 FROM server AS server-own-raft
 ARG RAFT
-COPY build/raft/${RAFT} /opt/own/
+ARG REVISION
+COPY build/raft/${REVISION} /opt/own/
 ENV RAFT_IMPLEMENTATION=/opt/own/${RAFT}

@@ -73,7 +73,7 @@ lab_applied_values: "{{ raft_release_values }}"
 # For the verdict. Local nodes have no chart, and log the target of a link to the user's Raft.
 lab_requested: >-
   {{ {} | lab_requested(lab_raft and lab_raft | realpath, lab_nodes) if lab_platform_used == 'local'
-     else raft_release_values | lab_requested(lab_raft, lab_nodes) }}
+     else raft_release_values | lab_requested(lab_raft and lab_raft | realpath, lab_nodes) }}
 
 lab_platform_asked: "{{ lab_platform }}"
 lab_platform_kube_context: "{{ lab_kube_context }}"

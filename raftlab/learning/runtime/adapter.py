@@ -2,7 +2,6 @@
 
 import math
 from collections import deque
-from collections.abc import Callable
 from typing import Any, assert_never
 
 import msgspec
@@ -18,6 +17,7 @@ from raft_zmq.events import LogTruncated, MembershipChanged
 from raftlab import learning
 from raftlab.learning import Configuration, Entry, LearnerRaft, Message
 from raftlab.learning.runtime import translate
+from raftlab.learning.runtime.attributes import has_all_attributes, role_name
 from raftlab.learning.runtime.failure import expect
 from raftlab.learning.runtime.log import Log, to_core, to_learner
 from raftlab.learning.runtime.observer import Observer
@@ -78,6 +78,7 @@ class Adapter:
         self._led_term = -1  # the latest term in which the class was leader
         self._settled_commit_index = 0  # it does not depend on a pending write
         self.calling: tuple[str, tuple[Any, ...]] | None = None  # the current call and its arguments
+        self._has_started = False
         self.learner.__init__(  # type: ignore[misc]  # it may already call this node
             config.node_id,
             [name for name in members if name != config.node_id],
@@ -86,6 +87,7 @@ class Adapter:
             voted_for=stored.hard_state.voted_for or None,
             log=list(log),
         )
+        self._has_started = True
         self._observer = Observer(config.node_id, self.learner)
         self._voting = Voting(self._observer)
         self._report_membership()
@@ -117,7 +119,7 @@ class Adapter:
         outbox.append((to, translated))
 
     def set_timer(self, seconds: float) -> None:
-        self._timer_s = self._now_s + seconds
+        self._timer_s = self._now_s + float(seconds)
 
     @property
     def now_s(self) -> float:
@@ -130,6 +132,9 @@ class Adapter:
     def save(self) -> None:
         """Add the changed state to the next write."""
         raft = self.learner
+        if not (self._has_started or has_all_attributes(raft)):
+            return
+
         self._saved = core.HardState(raft.current_term, raft.voted_for or "")
         known = self.log.memberships[-1]
         removed = self.log.save()
@@ -240,7 +245,7 @@ class Adapter:
 
     def _acts_in_unsaved_term(self) -> bool:
         """No correct class leads or acknowledges then. Saving for such a class would hide its mistake from a crash."""
-        led_term = self.learner.current_term if self.learner.role == "leader" else 0
+        led_term = self.learner.current_term if role_name(self.learner.role) == "leader" else 0
         return max(led_term, self._acknowledged_term) > self._saved.current_term
 
     def _handle_events(self) -> None:
@@ -260,7 +265,7 @@ class Adapter:
             case inputs.Tick():
                 if self._now_s >= self._timer_s:
                     self._timer_s = math.inf
-                    self._call(self.learner.on_timer)
+                    self._call("on_timer")
             case inputs.Propose(ticket, commands):
                 self._propose(ticket, commands)
             case inputs.Read(ticket):
@@ -290,12 +295,12 @@ class Adapter:
         member = self.log.memberships[-1][1].member(node_id)
         return member is not None and member.incarnation not in ("", self._incarnations[node_id])
 
-    def _call(self, method: Callable[..., Any], *arguments: Any) -> Any:
+    def _call(self, method: str, *arguments: Any) -> Any:
         """Call the class and report what it has changed."""
         self._commit_index_before = self.learner.commit_index
         self._settled_commit_index = self._commit_index()
-        self.calling = (method.__name__, arguments)
-        result = method(*arguments)
+        self.calling = (method, arguments)
+        result = getattr(self.learner, method)(*arguments)
         self.calling = None
         if self._save_always:
             self.save()
@@ -321,7 +326,7 @@ class Adapter:
                 self._receive_snapshot_reply(sender, message)
             case core.TimeoutNow() if message.term == self.learner.current_term:
                 self._transfer = True
-                self._call(self.learner.on_timer)
+                self._call("on_timer")
                 self._transfer = False
             case core.Hello() if not message.has_data:
                 self._save_term()
@@ -342,7 +347,7 @@ class Adapter:
             self._observer.vote_received(sender, message.term)
         elif isinstance(message, core.VoteRequest):
             self._voting.asked(sender, message)
-        self._call(self.learner.on_message, sender, known)
+        self._call("on_message", sender, known)
         if isinstance(message, core.AppendEntries):
             self._heard_leader(sender, message.term)
 
@@ -396,7 +401,7 @@ class Adapter:
     def _propose(self, ticket: int, commands: list[Any]) -> None:
         first_index = self.log.last_index + 1
         for command in commands:
-            if self._call(self.learner.on_command, command) is False:
+            if self._call("on_command", command) is False:
                 is_leader = self._observer.role is Role.LEADER
                 self._reject(ticket, "change_in_progress" if is_leader else "not_leader")
                 return
@@ -409,10 +414,9 @@ class Adapter:
     def _read(self, ticket: int) -> None:
         """Pass a read to the class. If it has no `on_read`, serve the read by committing a no-op."""
         self._reads[ticket] = 0
-        on_read = getattr(self.learner, "on_read", None)
-        if on_read is not None:
-            self._call(on_read, ticket)
-        elif self._call(self.learner.on_command, b"") is not False:
+        if getattr(self.learner, "on_read", None) is not None:
+            self._call("on_read", ticket)
+        elif self._call("on_command", b"") is not False:
             self._reads[ticket] = self.learner.log[-1].index
 
     def _changed(self, voters: tuple[Member, ...], learners: tuple[Member, ...]) -> Configuration:
@@ -438,13 +442,13 @@ class Adapter:
         self._snapshot = _start_of_log(written.index, written.term, self.membership_at(written.index))
         self.log.snapshot_index = written.index
         if hasattr(self.learner, "on_snapshot"):
-            self._call(self.learner.on_snapshot, self._snapshot)
+            self._call("on_snapshot", self._snapshot)
 
     def _receive_chunk(self, sender: str, chunk: core.InstallSnapshot) -> None:
         """Present each chunk to the class as a heartbeat, so that it checks the term and resets its timer."""
         start = self.learner.log[0]
         heartbeat = learning.AppendEntries(chunk.term, start.index, start.term, (), 0)
-        self._call(self.learner.on_message, sender, heartbeat)
+        self._call("on_message", sender, heartbeat)
         if chunk.term != self.learner.current_term:
             return
         self._heard_leader(sender, chunk.term)
@@ -464,7 +468,7 @@ class Adapter:
         self._last_applied = self._restored_index = chunk.last_index
         self.log = Log(self.learner, [self._snapshot], chunk.last_index)
         self._ready.reset_log_to = (chunk.last_index, chunk.last_term)
-        self._call(self.learner.on_snapshot, self._snapshot)  # type: ignore[attr-defined]
+        self._call("on_snapshot", self._snapshot)
         self._report_membership()
         if self._observer.leader_id:
             reply = self._incoming.reply(chunk.term, chunk, installed=True)
@@ -474,7 +478,7 @@ class Adapter:
         if reply.installed or reply.term > self.learner.current_term:
             self._outgoing.forget(sender)
             result = learning.AppendReply(reply.term, reply.installed, reply.last_index)
-            self._call(self.learner.on_message, sender, result)
+            self._call("on_message", sender, result)
         elif self._observer.role is Role.LEADER and self._outgoing.acknowledged(sender, reply):
             self.snapshot(sender)
 

@@ -9,13 +9,13 @@ import sys
 import threading
 import traceback
 from contextlib import nullcontext
-from enum import Enum
 from typing import Any, ClassVar, Literal, assert_never
 
 import msgspec
 
 from raftlab.learning import Configuration, Entry, Message
 from raftlab.learning.runtime import translate
+from raftlab.learning.runtime.attributes import NAMES, Attributes, has_all_attributes, role_name
 from raftlab.learning.runtime.failure import EndlessLoopError
 from raftlab.learning.runtime.log import common_length
 from raftlab.learning.runtime.program import Change, Raised, RespondToRead, Response, Save, Send, SendSnapshot, SetTimer
@@ -23,19 +23,6 @@ from raftlab.learning.runtime.watch import Watch, lines_of, lines_of_learner
 from raftlab.texts import Text, said
 
 MISSING = object()
-
-
-class Attributes(msgspec.Struct):
-    """The attributes that the node reads after each event."""
-
-    role: str
-    current_term: int
-    voted_for: str | None
-    commit_index: int
-    peers: list[str]
-
-
-NAMES = Attributes.__struct_fields__
 EventType = Literal["start", "timer", "message", "command", "read", "snapshot"]
 CALLS: dict[EventType, str] = {
     "start": "__init__(me, peers, node, current_term, voted_for, log)",
@@ -244,7 +231,7 @@ class Guest:
             problem = "Your class calls the node from another thread. Use node.set_timer instead of threads and sleep."
             self._other_thread = self._other_thread or UnusableError(problem, *lines[:1])
             return
-        if self._has_started or all(hasattr(self._raft, name) for name in (*NAMES, "log")):
+        if self._has_started or has_all_attributes(self._raft):
             state = self._state()
             if state != self._reported:
                 self._actions.append(Change(**state))
@@ -260,8 +247,7 @@ def _checked(values: dict[str, Any]) -> dict[str, Any]:
     for name, value in values.items():
         if value is MISSING:
             raise UnusableError(Text("Your class has no attribute {0}. The node reads it after each event.", name))
-    if isinstance(values["role"], Enum):
-        values["role"] = values["role"].name
+    values["role"] = role_name(values["role"])
     try:
         attributes = msgspec.convert(values, Attributes)
     except msgspec.ValidationError as error:

@@ -2,14 +2,14 @@
 
 import inspect
 import os
-import re
 import sys
 import tokenize
 import traceback
+from collections.abc import Iterator
 from functools import partial
 from importlib.machinery import SourceFileLoader
 from importlib.util import module_from_spec, spec_from_loader
-from itertools import takewhile
+from itertools import chain, repeat
 from pathlib import Path
 from types import ModuleType, TracebackType
 
@@ -20,21 +20,53 @@ from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.languages import LANGUAGES, built
 from raftlab.learning.runtime.processes import Host
+from raftlab.learning.runtime.sources import import_roots
 from raftlab.learning.runtime.watch import lines_of_learner
 from raftlab.texts import Text
 
 PACKAGE = "learners_folder"  # so that the file can use `from .log import …`
 MODULE = f"{PACKAGE}.raft"  # not the file's name, which could be random.py
-PACKAGE_DEPTH_MAX = 3  # for folders without __init__.py
 
 
 def load_factory(file: Path) -> RaftFactory:
-    """Load the file's Raft for use on a real node. Raises SettingsError.
+    """Load the file's Raft for real or simulated nodes. Raises SettingsError.
 
     An exception in the class crashes the node, and the last line of the node's log points to the offending line.
     """
     sys.excepthook = partial(_report, file)
-    return factory(load(file))
+    copies = _copies(file)
+    first = next(copies)  # an unusable file is reported before any server starts
+    classes = chain([first], copies)
+    return lambda *arguments: factory(next(classes))(*arguments)
+
+
+def _copies(file: Path) -> Iterator[NewRaft]:
+    """A class for each start of a server, which shares no global or class variable with the others.
+
+    The grader gives each server a process, but a simulated experiment runs all of them in one.
+    """
+    if file.suffix.lower() != ".py":
+        yield from repeat(load(file))  # a program has its own processes
+
+    roots = import_roots(file.resolve()) if file.is_file() else []
+    while True:
+        known = set(sys.modules) - {PACKAGE}
+        new_raft = load(file)
+        imported = [name for name in set(sys.modules) - known if _top_level(name) not in known]
+        yield new_raft
+
+        for name in imported:
+            if _is_students(_top_level(name), roots):
+                sys.modules.pop(name, None)
+
+
+def _top_level(module: str) -> str:
+    return module.partition(".")[0]
+
+
+def _is_students(package: str, roots: list[Path]) -> bool:
+    """Libraries stay imported, because some of them cannot be imported twice."""
+    return package == PACKAGE or any((root / package).is_dir() or (root / f"{package}.py").is_file() for root in roots)
 
 
 def _report(file: Path, _kind: type[BaseException], error: BaseException, _trace: TracebackType | None) -> None:
@@ -71,7 +103,7 @@ def import_class(file: Path, method: str) -> type:
     sys.modules[MODULE] = module  # dataclasses need it
     sys.modules[PACKAGE] = package = ModuleType(PACKAGE)
     package.__path__ = [str(file.resolve().parent)]
-    sys.path += [str(folder) for folder in _import_roots(file.resolve()) if str(folder) not in sys.path]
+    sys.path += [str(folder) for folder in import_roots(file.resolve()) if str(folder) not in sys.path]
     try:
         loader.exec_module(module)
     except (Exception, SystemExit) as error:
@@ -83,17 +115,6 @@ def import_class(file: Path, method: str) -> type:
         names = ", ".join(each.__name__ for each in found) or "0"
         raise SettingsError(Text("{0}: expected one class with the method {1}, found {2}.", file, method, names))
     return found[0]
-
-
-def _import_roots(file: Path) -> list[Path]:
-    """The folders to import the student's modules from: the file's own, and the parent of each enclosing package."""
-    imported = re.findall(rb"^[ \t]*(?:from|import)[ \t]+(\w+)", file.read_bytes(), re.MULTILINE)
-    regular = takewhile(lambda folder: (folder / "__init__.py").exists(), file.parents)
-    packages = {
-        *regular,
-        *(folder for folder in file.parents[:PACKAGE_DEPTH_MAX] if os.fsencode(folder.name) in imported),
-    }
-    return [*sorted(package.parent for package in packages), file.parent]
 
 
 def _check_encoding(file: Path) -> None:

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from raft_zmq import events
 from raft_zmq.core.interface import Role
 from raftlab.learning import AppendEntries, LearnerRaft
+from raftlab.learning.runtime.attributes import role_name
 from raftlab.learning.runtime.failure import RuleBrokenError
 from raftlab.texts import Text
 
@@ -103,7 +104,7 @@ class Observer:
 def role_of(raft: LearnerRaft) -> Role:
     """The class's role. Raises RuleBrokenError if it is not one of the paper's three roles."""
     try:
-        return Role(raft.role)
+        return Role(role_name(raft.role))
     except ValueError:
         raise RuleBrokenError(
             Text("role is {0}; expected follower, candidate or leader.", repr(raft.role)), "role"

@@ -15,6 +15,7 @@ import msgspec
 from raft_zmq.errors import RaftLabError
 from raftlab.learning import Configuration, Entry, Message, Node
 from raftlab.learning.runtime import translate
+from raftlab.learning.runtime.attributes import role_name
 from raftlab.learning.runtime.limits import PRINTED_CHARACTERS_MAX, PRINTED_LINES_MAX
 from raftlab.texts import Text, said
 
@@ -220,7 +221,7 @@ class Program(Remote):
 
     def _use(self, state: ReportedState) -> None:
         self._decided(state.lines)
-        self.role, self.peers = state.role.lower(), state.peers
+        self.role, self.peers = role_name(state.role), state.peers
         self.current_term, self.voted_for = state.current_term, state.voted_for or None
         if state.log is not None:
             self.log = state.log

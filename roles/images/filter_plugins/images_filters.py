@@ -27,6 +27,14 @@ def _files(path: Path) -> Iterator[Path]:
             yield from _files(child)
 
 
+def raft_sources(file: str) -> dict[str, object]:
+    """The files of the user's Raft, relative to a folder. The first one has the class."""
+    from raftlab.learning.runtime.sources import sources_of  # without such a Raft, the role needs no raftlab
+
+    folder, files = sources_of(Path(file))
+    return {"folder": str(folder), "names": [str(found.relative_to(folder)) for found in files]}
+
+
 def builds(targets: list[str], names: list[str], tags: list[str], source_tag: str) -> list[dict[str, str]]:
     """One `docker build` for each tag and target. A tag other than `source_tag` includes the user's own Raft."""
     planned = []
@@ -45,4 +53,5 @@ class FilterModule:
         return {
             "images_hash": content_hash,
             "images_builds": builds,
+            "images_sources_of": raft_sources,
         }

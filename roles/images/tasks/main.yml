@@ -17,10 +17,11 @@
 
     - name: Copy your own Raft
       ansible.builtin.copy:
-        src: "{{ images_raft | realpath }}"
-        dest: "{{ images_source_dir }}/build/raft/"
+        src: "{{ images_raft_sources.folder }}/{{ item }}"
+        dest: "{{ images_source_dir }}/build/raft/{{ (images_tag ~ '/' ~ item) | dirname }}/"
         mode: "0755"
-      when: images_raft != ""
+        directory_mode: "0755"
+      loop: "{{ images_raft_sources.names }}"
 
     - name: Build the images
       ansible.builtin.command:
@@ -36,7 +37,7 @@
           - --build-arg=BASE_IMAGE={{ images_base }}
           - --build-arg=VERSION={{ images_version }}
           - --build-arg=REVISION={{ item.tag }}
-          - --build-arg=RAFT={{ images_raft | basename }}
+          - --build-arg=RAFT={{ images_raft_sources.names | first | default('') }}
           - "{{ images_source_dir }}"
       loop: "{{ images_targets | images_builds(images_names, images_tags, images_source_tag) }}"
       loop_control:

@@ -18,4 +18,4 @@
   ansible.builtin.set_fact:
     images_tag: "{{ images_source_tag }}{{ '-' ~ images_raft_hash if images_raft }}"
   vars:
-    images_raft_hash: "{{ [images_raft | basename] | images_hash(images_raft | dirname) }}"
+    images_raft_hash: "{{ images_raft_sources.names | images_hash(images_raft_sources.folder) }}"

@@ -1,0 +1,99 @@
+"""Whatever the grader accepts also runs in experiments, which load a class as real nodes do."""
+
+import sys
+
+import pytest
+from click.testing import CliRunner
+
+from raftlab.experiments.commands.experiment import experiment
+from raftlab.learning.runtime.load import load_factory
+from raftlab.learning.runtime.sources import sources_of
+from raftlab.simulator.world import World
+from tests.simulation.generated_designs import name_of, pairwise_designs, source, write
+
+SUBCLASS = """
+import decimal, functools
+{imports}
+
+class Unusual(MyRaft):
+{body}
+"""
+ONE_SERVER = """
+    starts = []
+
+    def __init__(self, me, *arguments, **state):
+        {starts}.append(me)
+        assert {starts} == [me]
+        super().__init__(me, *arguments, **state)
+"""
+EARLY_SAVE = """
+    def __init__(self, me, peers, node, **state):
+        node.save()
+        super().__init__(me, peers, node, **state)
+"""
+DECIMAL_TIMER = """
+    def set_timer(self, seconds):
+        self.node.set_timer(decimal.Decimal(seconds))
+"""
+
+
+def unusual(body, imports=""):
+    return source({}) + SUBCLASS.format(body=body, imports=imports)
+
+
+STYLES = {
+    "Enum roles": source({"ROLES": "an Enum"}),
+    "capitalized roles": source({"ROLES": "capitalized"}),
+    "class variable": unusual(ONE_SERVER.format(starts="self.starts")),
+    "global of a module": unusual(ONE_SERVER.format(starts="starts"), "from raft_globals import starts"),
+    "global of a relative module": unusual(ONE_SERVER.format(starts="starts"), "from .raft_globals import starts"),
+    "save before the attributes are set": unusual(EARLY_SAVE),
+    "timer that is no float": unusual(DECIMAL_TIMER),
+    "method without a name": unusual("    on_timer = functools.partialmethod(MyRaft.on_timer)"),
+}
+
+
+@pytest.fixture(autouse=True)
+def _restore_what_loading_changes(monkeypatch, tmp_path):
+    monkeypatch.setattr(sys, "excepthook", sys.excepthook)
+    monkeypatch.setattr(sys, "path", list(sys.path))
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.mark.parametrize("style", STYLES)
+def test_style_that_the_grader_accepts_elects_a_leader(style, tmp_path):
+    file = tmp_path / "my_raft.py"
+    file.write_text(STYLES[style], encoding="utf-8")
+    (tmp_path / "raft_globals.py").write_text("starts = []", encoding="utf-8")
+
+    world = World.cluster(3, 1, load_factory(file))
+    world.run(until_s=2)
+
+    assert world.leader()
+
+
+def test_image_gets_the_modules_that_a_class_imports_and_no_others(tmp_path):
+    needed = {
+        "kv/raft.py": "import os, raftlab, timers\nfrom . import log\nfrom kv.rules.votes import grant",
+        "kv/timers.py": "def start():\n    import late",
+        "kv/late.py": "import timers",
+        "kv/log.py": "",
+        "kv/rules/__init__.py": "",
+        "kv/rules/votes.py": "from ..terms import *",
+        "kv/terms.py": "",
+    }
+    for name, text in (needed | {"kv/notes.py": "", "raftlab/__init__.py": ""}).items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(text, encoding="utf-8")
+
+    folder, files = sources_of(tmp_path / "kv/raft.py")
+
+    assert files[0].name == "raft.py"
+    assert sorted(str(file.relative_to(folder)) for file in files) == sorted(needed)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("design", pairwise_designs(), ids=name_of)
+def test_correct_design_passes_an_experiment(design, tmp_path):
+    done = CliRunner().invoke(experiment, ["run", "leader-killed", "--raft", str(write(design, tmp_path))])
+    assert done.exit_code == 0, done.output
