@@ -19,6 +19,7 @@ from raft_zmq import settings
 from raft_zmq.client import command_line
 from raft_zmq.errors import SettingsError
 from raftlab.remote import programs
+from raftlab.remote.kubernetes import helm
 from raftlab.remote.kubernetes.release import Release, release_name_option, release_options
 
 Values = dict[str, Any]
@@ -32,7 +33,7 @@ ALLOCATED = "already allocated"  # a port or an address, which the release that 
 
 def render(release: Release, chart: Path, values: Values) -> str:
     """The release's manifests. Raises SettingsError if the chart rejects the values."""
-    command = ["helm", "template", release.name, str(chart), f"--namespace={release.namespace}", "--values=-"]
+    command = helm.command(release, "template", release.name, str(chart), "--values=-")
     done = programs.run(command, input=json.dumps(values))
     if done.returncode:
         raise SettingsError(done.stderr.strip())

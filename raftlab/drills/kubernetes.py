@@ -21,7 +21,7 @@ from raft_zmq.waiting import wait
 from raftlab.drills.customer import HISTORY, Order, read_orders
 from raftlab.drills.situation import POLL_S, DrillState, Situation
 from raftlab.remote import programs
-from raftlab.remote.kubernetes import chart
+from raftlab.remote.kubernetes import chart, helm
 from raftlab.remote.kubernetes.pod_logs import log_text
 from raftlab.remote.kubernetes.pod_states import named, wait_until_ready
 from raftlab.remote.kubernetes.pods import NODES, container_of, find_nodes, forwarded, start_beside
@@ -239,8 +239,8 @@ class KubernetesSituation(Situation):
         return done.stdout
 
     def _helm_command(self, action: str, *options: str) -> list[str]:
-        place = f"--kube-context={self.state.context}", f"--namespace={self.state.namespace}"
-        return ["helm", *place, action, RELEASE, *([] if action == "status" else [str(CHART)]), *options]
+        chart = [] if action == "status" else [str(CHART)]
+        return helm.command(Release(self.state.context, self.state.namespace), action, RELEASE, *chart, *options)
 
     def _configuration(self, client: str = "") -> ClientConfig:
         """A configuration without addresses, with this client's keys or else the nodes' admin keys."""

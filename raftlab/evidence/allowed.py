@@ -89,6 +89,9 @@ PHRASES = re.compile(
     r'|no matches for kind "\w+" in version "[\w./-]+"|unknown field "[\w.\[\]/-]+"|[\w.]+ "[\w.-]+" is invalid'
     r"|[\w.\[\]/-]+: (?:(?:Invalid|Required|Unsupported|Duplicate) value|Forbidden)|field is immutable"
     r"|cannot unmarshal \w+ into Go struct field [\w.]+ of type [\w.]+|failed (?:pre|post)-install|job [\w.-]+ failed"
+    r"|quantities must match the regular expression"
+    # from server-side apply; a path's earlier parts can quote values
+    r"|[\w./-]+: (?:field not declared in schema|duplicate entries|expected (?:numeric|string|boolean|list|map))"
 )
 
 

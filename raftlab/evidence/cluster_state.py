@@ -10,6 +10,7 @@ import yaml
 from raft_zmq.errors import RaftLabError
 from raftlab.evidence.allowed import allowed_event, allowed_fields, allowed_values
 from raftlab.remote import programs
+from raftlab.remote.kubernetes import helm
 from raftlab.remote.kubernetes.diagnosis.objects import Event
 from raftlab.remote.kubernetes.objects import Object, name_of
 from raftlab.remote.kubernetes.release import Release
@@ -19,7 +20,7 @@ KINDS = "statefulsets,pods,services,pvc,poddisruptionbudgets"
 
 def state_files(release: Release, selector: str, objects: list[Object]) -> dict[str, Callable[[], str]]:
     """A function for each file. `selector` selects the chart's objects, and `objects` has its pods and nodes."""
-    helm = ["helm", f"--kube-context={release.context}", f"--namespace={release.namespace}"]
+    values = helm.command(release, "get", "values", "--all", "--output=json", release.name)
     describe = [*release.command, "get", KINDS, selector, "--output=json"]
     events = [*release.command, "get", "events", "--sort-by=.lastTimestamp", "--output=json"]
     return {
@@ -27,8 +28,8 @@ def state_files(release: Release, selector: str, objects: list[Object]) -> dict[
         "events.txt": partial(_output, events, partial(_own_events, objects)),
         "nodes.txt": partial(_output, [*release.command, "get", "nodes", "--output=wide"]),
         "versions.yaml": partial(_output, [*release.command, "version", "--output=yaml"]),
-        "values.yaml": partial(_output, [*helm, "get", "values", "--all", "--output=json", release.name], _own_values),
-        "versions-helm.txt": partial(_output, ["helm", "version"]),
+        "values.yaml": partial(_output, values, _own_values),
+        "versions-helm.txt": partial(_output, helm.command(release, "version")),
     }
 
 

@@ -14,6 +14,7 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.formats.evidence_file import Period
 from raftlab.checker.words import utc
 from raftlab.evidence.containers import NODE_CONTAINER, runs_node
+from raftlab.remote.kubernetes import helm
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.objects import Object, statuses_of
 from raftlab.remote.kubernetes.pod_logs import log_text
@@ -89,18 +90,18 @@ def with_missing_members(report: Report, nodes: Object) -> Report:
 
 def _check_settings(release: Release, nodes: Object) -> None:
     settings = settings_of(release, nodes)
-    helm = shlex.join(["helm", f"--kube-context={release.context}", f"--namespace={release.namespace}"])
+    helm_command = shlex.join(helm.command(release))
 
     if settings.get("state_machine"):
         raise SettingsError(
             f"The release {release.name} has a custom state machine, which must not receive the client's key-value "
-            f"operations. Check it with `{helm} test {release.name}`, and collect its logs with "
+            f"operations. Check it with `{helm_command} test {release.name}`, and collect its logs with "
             "playbooks/collect_logs.yml."
         )
     if settings.get("log_level") in ("warning", "error"):
         raise SettingsError(
             f"The release {release.name} has the log level {settings['log_level']}, which omits the events that the "
-            f"checks need. Set the chart's value raft.log_level=info first. `{helm} get values {release.name}` "
+            f"checks need. Set the chart's value raft.log_level=info first. `{helm_command} get values {release.name}` "
             "shows where it is set."
         )
 

@@ -12,10 +12,11 @@ import click
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
 from raftlab.evidence.allowed import allowed_finding, allowed_phrases
-from raftlab.experiments.own_deployment.charts import BY_THE_LAB, Charts, HelmError, adopt, forget, releases_of
+from raftlab.experiments.own_deployment.charts import BY_THE_LAB, Charts, HelmError, adopt
 from raftlab.foreign.manifests.inspection import mapping_at, may_be_custom
 from raftlab.foreign.manifests.rendering import Manifest, installed_by_helm, objects_of
 from raftlab.foreign.pods.node_pods import workload_of
+from raftlab.remote.kubernetes import helm
 from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.diagnosis.objects import Objects
@@ -37,7 +38,11 @@ SIGNS_OF_KEPT_OBJECT = (
     *("already exists", "cannot be imported"),
 )
 SIGNS_OF_HOOK = ("failed pre-install", "failed post-install")
-SIGNS_OF_REJECTION = ("no matches for kind", " is invalid", "cannot be handled as")  # among Helm's many errors
+SIGNS_OF_UNKNOWN_FIELD = ('unknown field "', "field not declared in schema")
+SIGNS_OF_REJECTION = (  # among Helm's many errors
+    *("no matches for kind", " is invalid", "cannot be handled as"),
+    *("failed to create typed patch object", "failed to convert new object"),  # Helm 4 uses server-side apply
+)
 SIGNS_OF_CUSTOM_KIND = ("no matches for kind", "ensure CRDs are installed")
 SEE_TERMINAL = "The terminal shows the whole message."
 THEIRS = "--selector=app.kubernetes.io/managed-by!=raftlab"
@@ -133,11 +138,11 @@ class Applied:
 
     def _remove_releases(self) -> None:
         """Only those that the lab has installed. `helm uninstall` would also delete the objects that hold data."""
-        for namespace, name in releases_of(self.release, BY_THE_LAB):
+        for namespace, name in helm.releases(self.release, BY_THE_LAB):
             release = Release(self.release.context, namespace)
             objects = installed_by_helm(release, name)
             _delete(release, _targets(found for found in objects if found["kind"] not in KEPT_KINDS))
-            forget(release, name)
+            helm.forget(release, name)
 
     def _adopt_kept_objects(self) -> None:
         """Helm did not create the namespace, nor what an earlier run has applied with kubectl."""
@@ -176,6 +181,10 @@ class Applied:
         click.echo(reason)
         said = f"{source}: {allowed_phrases(reason)}."
 
+        if _has_sign(reason, SIGNS_OF_UNKNOWN_FIELD):  # first, because the field's name may contain any other sign
+            return RejectedManifestError(f"{said}\nKubernetes has no such field. Check its spelling and indentation.")
+        if "duplicate entries for key" in reason:  # no failure, because kubectl and Helm 3 only warn
+            return RaftLabError(f"{said}\nHelm 4 cannot install a list with duplicates. Remove one. {SEE_TERMINAL}")
         if "name that is still in use" in reason:
             return RaftLabError(
                 f"{source}: a Helm release of this name exists.\nThe lab did not install it, and does not remove it. "
@@ -183,7 +192,7 @@ class Applied:
             )
         if _has_sign(reason, SIGNS_OF_KEPT_OBJECT):
             return RaftLabError(f"{said}\nAn earlier run may have left this object. Run `make lab SERVER=…` again.")
-        if _has_sign(reason, SIGNS_OF_HOOK):
+        if _has_sign(reason, SIGNS_OF_HOOK) and not is_rejected:
             return RaftLabError(f"{said}\nA hook of the chart did not succeed. Read the log of its pod.")
         if _has_sign(reason, SIGNS_OF_CUSTOM_KIND) and self._has_custom_kinds:
             return RaftLabError(

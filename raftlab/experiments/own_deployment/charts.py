@@ -1,23 +1,27 @@
 """Let Helm install a user's charts. It waits for their hooks, and the lab diagnoses the pods in the meantime."""
 
 import json
+import re
 import subprocess
 from collections.abc import Sequence
 
+import click
+
 from raftlab.foreign.manifests.inspection import mapping_at
 from raftlab.foreign.manifests.rendering import Manifest
-from raftlab.remote.kubernetes.objects import labels_of
+from raftlab.remote.kubernetes import helm
 from raftlab.remote.kubernetes.pod_states import POLL_S
 from raftlab.remote.kubernetes.release import Release
 
 HOOK_S = 240.0  # less than the lab waits for the nodes, so that Helm names a hook that never ends
-RECORDS = "owner=helm"  # selects the Secrets in which Helm records its releases
-BY_THE_LAB = "installed-by=raftlab"  # a label of such a Secret
+BY_THE_LAB = "installed-by=raftlab"  # a label of Helm's record of a release
 OWNER = ("meta.helm.sh/release-namespace", "meta.helm.sh/release-name")  # annotations of a release's objects
+ERROR = re.compile(r"^Error: ", re.MULTILINE)  # it follows the warnings
+UNKNOWN_FIELD = re.compile(r'unknown field \\?"([^"\\]+)')  # newer versions of Helm 3 escape the quotes
 
 
 class HelmError(Exception):
-    """`helm install` has failed. The message is Helm's, and may quote the chart's values."""
+    """`helm install` has failed or dropped a field. The message may quote the chart's values."""
 
 
 class Charts:
@@ -26,21 +30,38 @@ class Charts:
     def __init__(self, release: Release, manifests: Sequence[Manifest]) -> None:
         self._release = release
         self._waiting = [manifest for manifest in manifests if manifest.release]
-        self._helm: subprocess.Popen[str] | None = None
+        self._helm: subprocess.Popen[bytes] | None = None
+        self._warnings_shown = 0  # of the current chart
 
     def advance(self) -> bool:
         """Continue the installation for a moment. Returns whether it is complete. Raises HelmError."""
         while self._waiting:
             self._helm = self._helm or self._start(self._waiting[0])
             try:
-                _, errors = self._helm.communicate(timeout=POLL_S)
-            except subprocess.TimeoutExpired:
+                _, output = self._helm.communicate(timeout=POLL_S)
+            except subprocess.TimeoutExpired as running:
+                # A hook may wait in vain because of a dropped field.
+                whole_lines, _, _ = (running.stderr or b"").rpartition(b"\n")
+                self._check_warnings(whole_lines.decode(errors="replace"))
                 return False
 
+            text = output.decode(errors="replace")
+            self._check_warnings(text)
             if self._helm.returncode:
-                raise HelmError(errors.strip())
+                raise HelmError(ERROR.split(text, maxsplit=1)[-1].strip())
             self._helm, self._waiting = None, self._waiting[1:]
+            self._warnings_shown = 0
         return True
+
+    def _check_warnings(self, output_so_far: str) -> None:
+        """Show the new warnings. Helm 3 only warns of an unknown field, which kubectl and Helm 4 reject."""
+        warnings = ERROR.split(output_so_far)[0]
+        for line in warnings.splitlines()[self._warnings_shown :]:
+            click.echo(f"helm: {line}")
+            self._warnings_shown += 1
+
+        if fields := UNKNOWN_FIELD.findall(warnings):
+            raise HelmError(", ".join(f'unknown field "{field}"' for field in fields))
 
     def stop(self) -> None:
         """Stop waiting for a hook. What Helm has created so far stays."""
@@ -48,26 +69,11 @@ class Charts:
             self._helm.kill()
             self._helm.communicate()
 
-    def _start(self, chart: Manifest) -> "subprocess.Popen[str]":
+    def _start(self, chart: Manifest) -> "subprocess.Popen[bytes]":
         # No --wait: Helm would hold back a post-install Job until the nodes are ready, and they may need that Job.
-        where = (f"--kube-context={self._release.context}", f"--namespace={self._release.namespace}")
         options = (f"--timeout={HOOK_S:g}s", f"--labels={BY_THE_LAB}")
-        command = ["helm", *where, "install", *options, *chart.helm_arguments]
-        return subprocess.Popen(
-            command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, encoding="utf-8", errors="replace"
-        )
-
-
-def releases_of(cluster: Release, selector: str = RECORDS) -> list[tuple[str, str]]:
-    """The namespace and the name of each Helm release in the cluster."""
-    output = cluster.kubectl("get", "secrets", "--all-namespaces", "-ojson", f"--selector={selector}")
-    records = json.loads(output)["items"]
-    return sorted({(record["metadata"]["namespace"], labels_of(record)["name"]) for record in records})
-
-
-def forget(release: Release, name: str) -> None:
-    """Free a release's name. Unlike `helm uninstall`, this deletes none of its objects."""
-    release.kubectl("delete", "secrets", f"--selector={RECORDS},name={name}")
+        command = helm.command(self._release, "install", *options, *chart.helm_arguments)
+        return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
 
 
 def adopt(release: Release, name: str, target: str) -> None:
@@ -77,7 +83,7 @@ def adopt(release: Release, name: str, target: str) -> None:
         return
 
     annotations = mapping_at(json.loads(output), "metadata", "annotations")
-    if tuple(map(annotations.get, OWNER)) not in releases_of(release):
+    if tuple(map(annotations.get, OWNER)) not in helm.releases(release):
         owner = dict(zip(OWNER, (release.namespace, name), strict=True))
         marks = {"labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": owner}
         release.kubectl("patch", target, "--type=merge", f"--patch={json.dumps({'metadata': marks})}")

@@ -43,7 +43,35 @@ class _Exit(NamedTuple):
 
     code: int
     at_s: float
-    log: list[str]  # the pod, the container and the options that select its log
+    log_arguments: list[str]  # the pod, the container and the options that select its log
+
+
+class _Container(NamedTuple):
+    """A container of a node's current pod."""
+
+    node: str
+    pod: Object
+    status: Object
+
+    @property
+    def key(self) -> tuple[str, str]:
+        """It stays the same when the container restarts, but not when its pod is replaced."""
+        return self.pod["metadata"]["uid"], self.status["name"]
+
+    @property
+    def is_running(self) -> bool:
+        return "running" in self.status["state"]
+
+    def exit_since(self, restarts: int) -> _Exit | None:
+        """Its latest exit, if it has exited since it ran with this restart count."""
+        has_restarted = self.status["restartCount"] > restarts
+        end = self.status["lastState" if has_restarted else "state"].get("terminated")
+        if not end:
+            return None
+
+        previous = ["--previous"] if self.is_running else []
+        log = [name_of(self.pod), self.status["name"], f"--tail={LOG_LINES}", *previous]
+        return _Exit(end["exitCode"], to_unix_s(end.get("finishedAt") or ""), log)
 
 
 class DeployedPods(RunningPods):
@@ -128,8 +156,8 @@ class DeployedPods(RunningPods):
         return Promises(lost_writes=True) if self._update and self._server.in_memory else super().promises()
 
     def _note_running_containers(self) -> None:
-        running = [(key, status) for _, _, key, status in self._containers() if "running" in status["state"]]
-        self._restarts = {key: status["restartCount"] for key, status in running}
+        running = [container for container in self._containers() if container.is_running]
+        self._restarts = {container.key: container.status["restartCount"] for container in running}
 
     def _raise_crash(self, error: RaftLabError) -> None:
         """A mistake in the server file can explain a failed smoke test, but not a node that crashes."""
@@ -139,30 +167,31 @@ class DeployedPods(RunningPods):
                 raise ServerFailedError(crash, f"Besides: {error}") from None
 
     def _last_output(self, name: str) -> list[str]:
-        """The node's own file continues with the restarted container, whose output hides the reason for a crash."""
-        with suppress(RaftLabError):
-            if end := self._exits().get(name):
-                return excerpt(log_text(self._applied.release, *end.log).splitlines())
+        """What the node printed before it crashed, or else the end of its collected log.
+
+        Kubernetes restarts a crashed container, so the collected log ends with the new start instead of the crash.
+        """
+        with suppress(RaftLabError):  # Kubernetes may no longer have the crashed container's log
+            if crash := self._exits().get(name):
+                output = log_text(self._applied.release, *crash.log_arguments)
+                return excerpt(output.splitlines())
         return super()._last_output(name)
 
     def _pods(self) -> dict[str, Object]:
         return current_pods(self._applied.release, self._server)
 
-    def _containers(self) -> Iterator[tuple[str, Object, tuple[str, str], Object]]:
+    def _containers(self) -> Iterator[_Container]:
         for name, pod in self._pods().items():
             for status in pod["status"].get("containerStatuses", ()):
-                yield name, pod, (pod["metadata"]["uid"], status["name"]), status
+                yield _Container(name, pod, status)
 
     def _exits(self) -> dict[str, _Exit]:
         """The nodes that worked when the stage began, and have exited since. A new pod may exit until DNS knows it."""
         exits = {}
-        for name, pod, key, status in self._containers():
-            has_restarted = status["restartCount"] > self._restarts.get(key, status["restartCount"])
-            end = status["lastState"].get("terminated") if has_restarted else status["state"].get("terminated")
-            if end and key in self._restarts:
-                previous = ["--previous"] if "running" in status["state"] else []
-                log = [name_of(pod), status["name"], f"--tail={LOG_LINES}", *previous]
-                exits[name] = _Exit(end["exitCode"], to_unix_s(end.get("finishedAt") or ""), log)
+        for container in self._containers():
+            was_running = container.key in self._restarts
+            if was_running and (end := container.exit_since(self._restarts[container.key])):
+                exits[container.node] = end
         return exits
 
     def stop_clients(self) -> None:

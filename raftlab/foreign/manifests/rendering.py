@@ -7,21 +7,20 @@ from typing import NamedTuple
 
 import yaml
 
-from raft_zmq.errors import RaftLabError, SettingsError
+from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
 from raft_zmq.yaml_file import parse_documents
 from raftlab.foreign.description.server_format import Chart, RunningServer
+from raftlab.foreign.manifests.capabilities import Kind, kinds_defined_by, kinds_in_crds, template_options
 from raftlab.foreign.manifests.inspection import DEFAULT_NAMESPACE
 from raftlab.remote import programs
+from raftlab.remote.kubernetes import helm
 from raftlab.remote.kubernetes.objects import Object
-from raftlab.remote.kubernetes.release import Release, lab_context
+from raftlab.remote.kubernetes.release import Release
 
 SUFFIXES = (".yaml", ".yml", ".json")
 CHART_FILE = "Chart.yaml"
 KUSTOMIZATION_FILES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
-# Until the lab has a cluster, this is the version that its kind creates (inventory/group_vars/lab/tools.yml).
-KUBE_VERSION = "v1.37.0"
-VERSION_TIMEOUT_S = 10.0
 
 
 class Manifest(NamedTuple):
@@ -36,13 +35,26 @@ class Manifest(NamedTuple):
 
 def render_all(server: RunningServer, home: Path) -> list[Manifest]:
     """Raises SettingsError."""
-    return [manifest for entry in server.manifests for manifest in render(entry, home, server.namespace)]
+    rendered = {entry: render(entry, home) for entry in server.manifests if not isinstance(entry, Chart)}
+    # The lab applies those before any chart, so each chart sees their kinds, and those of the charts before it.
+    custom_kinds = [kind for plain in rendered.values() for kind in kinds_defined_by(objects_of(plain))]
+
+    manifests = []
+    for entry in server.manifests:
+        if isinstance(entry, Chart):
+            custom_kinds += kinds_in_crds(home / entry.chart)
+            preview = _preview(entry, home, server.namespace, custom_kinds)
+            custom_kinds += kinds_defined_by(preview.objects)
+            manifests.append(preview)
+        else:
+            manifests += rendered[entry]
+    return manifests
 
 
 def render(entry: str | Chart, home: Path, namespace: str = "") -> list[Manifest]:
     """The manifests of a file, a directory, a kustomization or a chart. Raises SettingsError."""
     if isinstance(entry, Chart):
-        return [_preview(entry, home, namespace or DEFAULT_NAMESPACE)]
+        return [_preview(entry, home, namespace, kinds_in_crds(home / entry.chart))]
 
     path = home / entry
     if (path / CHART_FILE).is_file() or path.name == CHART_FILE:
@@ -64,38 +76,28 @@ def objects_of(manifests: Iterable[Manifest]) -> list[Object]:
 
 def installed_by_helm(release: Release, name: str) -> list[Object]:
     """The objects of a Helm release, without its hooks. They may differ from the preview."""
-    where = (f"--kube-context={release.context}", f"--namespace={release.namespace}")
-    return _output_of(["helm", "get", "manifest", *where, "--", name], f"the release {name}").objects
+    command = helm.command(release, "get", "manifest", "--", name)
+    return _output_of(command, f"the release {name}").objects
 
 
-def _preview(chart: Chart, home: Path, namespace: str) -> Manifest:
+def _preview(chart: Chart, home: Path, namespace: str, custom_kinds: Iterable[Kind]) -> Manifest:
     """This needs no cluster, and is enough to find the nodes, their images and their namespace."""
     arguments = (
         *(f"--values={home.absolute() / name}" for name in chart.values),
         *(f"--set-json={name}={json.dumps(value, default=str)}" for name, value in chart.set.items()),
         *("--", chart.release, str(home.absolute() / chart.chart)),
     )
-    options = ("--skip-tests", f"--namespace={namespace}", f"--kube-version={_kube_version()}")
-    manifest = _output_of(["helm", "template", *options, *arguments], chart.chart)
+    place = Release(namespace=namespace or DEFAULT_NAMESPACE)
+    command = helm.command(place, "template", "--skip-tests", *template_options(custom_kinds), *arguments)
+    manifest = _output_of(command, chart.chart)
     return manifest._replace(release=chart.release, helm_arguments=arguments)
-
-
-def _kube_version() -> str:
-    """The version of the lab's cluster, which is the only one that gets the manifests."""
-    if not (context := lab_context()):
-        return KUBE_VERSION
-
-    try:
-        versions = Release(context).kubectl("version", "--output=json", timeout_s=VERSION_TIMEOUT_S)
-    except RaftLabError:  # `make lab` also replaces a cluster that has stopped
-        return KUBE_VERSION
-    return str(json.loads(versions)["serverVersion"]["gitVersion"])
 
 
 def _output_of(command: Sequence[str], source: str) -> Manifest:
     done = programs.run(command, encoding="utf-8", errors="replace")
     if done.returncode:
-        raise SettingsError(f"`{command[0]} {command[1]}` cannot render {source}: {done.stderr.strip()}")
+        program, action, *_ = (word for word in command if not word.startswith("-"))
+        raise SettingsError(f"`{program} {action}` cannot render {source}: {done.stderr.strip()}")
     return Manifest(source, done.stdout, _parse(done.stdout, f"the output of {source}"))
 
 

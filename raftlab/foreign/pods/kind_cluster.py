@@ -103,7 +103,8 @@ def _build_arguments(image: Image, home: Path) -> list[str]:
 def _pull(reference: Reference, cluster: str) -> None:
     """With the policy Never, the kubelet would not pull the image. With IfNotPresent, it would keep an older one."""
     mirror = ["sh", "-c", ADD_MIRROR, "sh", f"{HOSTS}/{reference.registry}", MIRROR.format(cluster)]
-    pull = ["ctr", "--namespace=k8s.io", "images", "pull", f"--hosts-dir={HOSTS}", str(reference)]
+    # Unlike ctr, crictl uses the kubelet's snapshotter, which kind changes on ZFS and for rootless Docker.
+    pull = ["crictl", "pull", str(reference)]
     for machine in run_tool(["kind", "get", "nodes", f"--name={cluster}"]).split():
         run_tool(["docker", "exec", machine, *mirror])
         run_tool(["docker", "exec", machine, *pull])

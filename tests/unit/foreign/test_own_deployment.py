@@ -1,6 +1,7 @@
 """A user's own images and manifests, with stand-ins for kubectl, docker and the stages."""
 
 import json
+import shlex
 from pathlib import Path
 from unittest.mock import MagicMock
 
@@ -27,6 +28,7 @@ from raftlab.remote.kubernetes.release import Release
 from tests.unit.remote.test_tool_errors import NO_KIND
 
 LAB = "kind-lab"
+HELM_OUTPUT = yaml.safe_load(Path(__file__).with_name("helm_output.yaml").read_text(encoding="utf-8"))
 SERVER = "manifests: [raft.yaml]\npods: app=raft\nport: 6000\nclient: ./client\nimages: {server: {directory: .}}\n"
 
 
@@ -293,6 +295,50 @@ def test_error_of_helm_is_a_failure_only_if_kubernetes_rejects_an_object(helm, e
     assert "correct-horse" not in str(raised.value)
 
 
+def as_recorded(case, version, then=""):
+    recorded = HELM_OUTPUT[case][version]
+    return f"printf %s {shlex.quote(recorded['stderr'])} >&2\n{then}\nexit {recorded['code']}"
+
+
+@pytest.mark.parametrize("version", [3, 4])
+@pytest.mark.parametrize(
+    ("case", "named"),
+    [
+        ("unknown field", "readinesProbe"),
+        ("unknown field in a hook", "dta"),
+        ("unknown field in a custom resource", "sise"),
+        ("wrong type", "spec.replicas"),
+        ("wrong quantity", "quantities must match"),
+        ("invalid value", "spec.replicas"),
+    ],
+)
+def test_chart_fails_for_what_kubectl_rejects(helm, case, named, version):
+    with pytest.raises(RejectedManifestError, match=named):
+        helm(as_recorded(case, version), nodes())
+
+
+def test_unknown_field_fails_while_helm_waits_for_a_hook(helm):
+    with pytest.raises(RejectedManifestError, match="readinesProbe"):
+        helm(as_recorded("unknown field", 3, then="exec sleep 1000"), nodes())
+
+
+def test_name_of_an_unknown_field_is_no_sign_of_overload(helm):
+    with pytest.raises(RejectedManifestError, match="readTimeout"):
+        helm(as_recorded("unknown field", 3).replace("readinesProbe", "readTimeout"), nodes())
+
+
+def test_other_warning_is_shown_once(helm, capsys, monkeypatch):
+    monkeypatch.setattr("raftlab.experiments.own_deployment.charts.POLL_S", 0.05)
+    helm(as_recorded("duplicate variable", 3, then="sleep 0.1"), nodes())
+    assert capsys.readouterr().out.count("hides previous definition") == 1
+
+
+def test_duplicate_that_only_helm_4_rejects_is_no_failure(helm):
+    with pytest.raises(RaftLabError, match="env: duplicate entries") as raised:
+        helm(as_recorded("duplicate variable", 4), nodes())
+    assert not isinstance(raised.value, RejectedManifestError)
+
+
 def test_pods_are_diagnosed_while_helm_waits_for_a_hook(helm, monkeypatch):
     finding = Finding(problem="An image cannot be pulled.", target="pod/raft-0", timeout_s=0)
     monkeypatch.setattr("raftlab.remote.kubernetes.diagnosis.RULES", [lambda _: [finding]])
@@ -368,6 +414,12 @@ def test_docker_gets_the_dockerfile_target_and_arguments(docker, tmp_path):
     (build,) = [call.args[0] for call in docker.call_args_list if call.args[0][1] == "build"]
     home = tmp_path.resolve()
     assert build[-4:] == [f"--file={home}/a/b", "--target=c", "--build-arg=D=e f", str(home)]
+
+
+def test_machines_pull_as_the_kubelet_does(docker):
+    docker.return_value = "machine"
+    provide_image("kv:dev", Image(), Path(), LAB)
+    docker.assert_any_call(["docker", "exec", "machine", "crictl", "pull", "docker.io/library/kv:dev"])
 
 
 def test_image_without_a_directory_comes_from_the_local_docker(docker):

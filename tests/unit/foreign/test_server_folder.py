@@ -16,7 +16,7 @@ from raftlab.foreign.description.reading import read_running
 from raftlab.foreign.description.server_format import Chart
 from raftlab.foreign.draft.ways_to_deploy import NoManifestsError
 from raftlab.foreign.draft.writing import describe_folder
-from raftlab.foreign.manifests import rendering
+from raftlab.foreign.manifests import capabilities, rendering
 from raftlab.foreign.manifests.inspection import find_nodes
 from raftlab.foreign.manifests.rendering import objects_of, render_all
 from raftlab.foreign.smoke_test.first_operations import some_lines
@@ -460,14 +460,14 @@ def test_only_overlay_is_preferred_to_its_base(tmp_path, monkeypatch, overlays, 
     ("context", "kubectl", "version"),
     [
         ("kind-lab", """echo '{"serverVersion": {"gitVersion": "v1.29.3"}}'""", "v1.29.3"),
-        ("kind-lab", "echo '{}'; exit 1", rendering.KUBE_VERSION),
-        ("", """echo '{"serverVersion": {"gitVersion": "v1.29.3"}}'""", rendering.KUBE_VERSION),
+        ("kind-lab", "echo '{}'; exit 1", capabilities.KUBE_VERSION),
+        ("", """echo '{"serverVersion": {"gitVersion": "v1.29.3"}}'""", capabilities.KUBE_VERSION),
     ],
     ids=["cluster", "stopped cluster", "no cluster"],
 )
 def test_chart_is_rendered_for_the_version_of_the_labs_cluster(tmp_path, monkeypatch, context, kubectl, version):
     install(tmp_path, monkeypatch, helm='echo "$@" >arguments', kubectl=kubectl)
-    monkeypatch.setattr(rendering, "lab_context", lambda: context)
+    monkeypatch.setattr(capabilities, "lab_context", lambda: context)
 
     rendering.render(Chart(chart="kv"), Path())
 
