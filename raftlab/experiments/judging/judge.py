@@ -191,7 +191,7 @@ def incomplete_phases(seen: Seen, began_s: float, ended_s: float, forwards: bool
         fix = "If the server needs more time, increase `failover_timeout_s` in server.yaml."
         yield "one_primary", f"{listed(several)} still accept writes, so the final reads may miss a loss. {fix}"
 
-    reads = _reads(seen, ended_s * 1e9)
+    reads = _reads(seen, int(ended_s * 1e9))  # a simulated read can start within the same nanosecond
     written = {write.key for write in seen.acknowledged()}
     if unread := written - {read.key for read in reads}:
         yield "final_reads", f"{len(unread):,} of {counted(len(written), 'written key')} could not be read at the end."
