@@ -21,7 +21,7 @@ class Reads:
         measures: Measures,
         query: Callable[[bytes], bytes],
         clock: Callable[[], float] = time.monotonic,
-        hold: Callable[[Pending], None] = lambda _pending: None,
+        hold: Callable[[Pending], int] = lambda _pending: 0,
     ) -> None:
         self._responses = responses
         self._measures = measures
@@ -78,8 +78,7 @@ class Reads:
     def _respond(self, read: Pending) -> int:
         request = read.request
         if type(request) is not Read:
-            self._hold(read)
-            return 0
+            return self._hold(read)
         self._measures.counters.reads += 1
         found = self._query(request.query)
         self._responses.done_encoded(read, found)

@@ -133,7 +133,8 @@ class Requests:
         else:
             self._reads.waiting.append(pending)
 
-    def _hold(self, pending: Pending) -> None:
+    def _hold(self, pending: Pending) -> int:
+        """Returns the approximate size of the response, if there already is one."""
         request = pending.request
         # A watch stores nothing, so it needs no new format and does not depend on the other members.
         if not (isinstance(request, wire.Watch) or self._upgrade.is_final or self._upgrade.is_possible()):
@@ -148,11 +149,12 @@ class Requests:
         elif isinstance(request, wire.GetHolder):
             self._lock_waits.report_holder(pending, request.name)
         elif isinstance(request, wire.Watch) and self._is_store:
-            self._watches.add(pending, request)
+            return self._watches.add(pending, request)
         else:
             self._responses.reject(
                 pending, "invalid", "watches require the key-value store, not a custom state machine"
             )
+        return 0
 
     def _recent_status(self) -> Status:
         """The core's status, for long polls. Its role and membership are at most one Ready out of date."""
@@ -193,7 +195,7 @@ class Requests:
             else:
                 self._asked[ticket] = [pending]
         self._reads.begin_turn()
-        self._watches.run(writes_waited=bool(self._in_log))
+        self._watches.run()
         return asked
 
     def _take_administration(self) -> list[Pending]:
@@ -234,7 +236,7 @@ class Requests:
         self._writes.window.applied(last_applied, entry_s)
         self._reads.applied(last_applied)
         self._lock_waits.applied()
-        self._watches.run(writes_waited=True)
+        self._watches.run()
 
     def _respond_to_writes(self, entries: Sequence[Entry], results: Sequence[bytes | None], committed_s: float) -> None:
         oldest_s = committed_s

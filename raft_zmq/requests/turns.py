@@ -4,10 +4,12 @@ This is fair queuing (Demers, Keshav and Shenker, 1989). Imagine that all waitin
 at equal speeds. The writes are taken in the order in which they would then end, so a small one overtakes large ones.
 
 That alone would starve a large write if the scarce thing is a place in the window, and not its bytes. So a connection
-that has waited for ROUNDS_MAX writes of each other one goes first.
+that has waited for ROUNDS_MAX writes of each other one is overdue, and goes first. While bytes are scarce, it goes
+first only in the next proposal, because its write would take the room of hundreds of small ones.
 """
 
 import itertools
+import math
 from collections import OrderedDict, deque
 from heapq import heappop, heappush
 from typing import Final
@@ -17,7 +19,7 @@ import msgspec
 from raft_zmq.requests.costs import Cost
 from raft_zmq.requests.responses import Pending
 
-TURN_BYTES: Final = 1024  # added to the size of each write, because even an empty one has to be applied
+TURN_BYTES: Final = 256  # added to the size of each write, because even an empty one has to be applied
 ROUNDS_MAX: Final = 3
 
 
@@ -38,6 +40,7 @@ class Turns:
         self.waiting_bytes = 0
         self._bytes_max = bytes_max
         self._added = self._taken = 0
+        self._counted_max = math.inf  # writes taken beyond this count make no connection overdue yet
         self._sent_bytes = 0.0  # the imagined progress of each connection
         self._connections: OrderedDict[bytes, _Connection] = OrderedDict()  # the longest wait comes first
         self._heap: list[tuple[float, int, bytes]] = []  # end and number of each first write, and of some taken ones
@@ -88,10 +91,15 @@ class Turns:
         connection.overdue_at = self._taken + ROUNDS_MAX * len(self._connections)
         heappush(self._heap, (connection.end_bytes, connection.number, name))
 
+    def begin_proposal(self, room_bytes: int) -> None:
+        are_bytes_scarce = self.waiting_bytes > room_bytes
+        self._counted_max = self._taken if are_bytes_scarce else math.inf
+
     def pop(self) -> tuple[Pending, int, Cost]:
         """Remove the next write, and return the arguments with which it was added."""
         name, connection = next(iter(self._connections.items()))
-        if self._taken < connection.overdue_at:
+        is_overdue = connection.overdue_at <= self._taken and connection.overdue_at <= self._counted_max
+        if not is_overdue:
             name = heappop(self._heap)[2]
 
         share = 1 / len(self._connections)
@@ -102,8 +110,8 @@ class Turns:
         self._taken += 1
         self._by_id.pop((name, write.request.request_id), None)
 
-        if connection.writes:
-            self._line_up(name, connection, connection.end_bytes)
+        if connection.writes:  # an overdue write has paid by waiting, so its bytes do not delay the next one
+            self._line_up(name, connection, self._sent_bytes if is_overdue else connection.end_bytes)
         self._advance((size_bytes + TURN_BYTES) * share)
         return taken
 

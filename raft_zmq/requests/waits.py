@@ -2,9 +2,11 @@
 
 A watcher requests more changes only after processing the previous ones, so the node queues nothing for slow watchers.
 Responses to watchers are rate-limited: above the limit, each response carries more changes, which protects writers.
+Connections then take turns. The limit does not depend on the writes, because few writes per second can as well mean a
+slow disk or a slow `apply` as a busy CPU.
 """
 
-from collections import deque
+from collections import OrderedDict, deque
 from collections.abc import Callable
 from typing import Final
 
@@ -18,10 +20,6 @@ from raft_zmq.wire.commands import OWNER_SECRET_BYTES, Change
 
 RESPONSES_PER_S: Final = 1000  # across all watchers; also the burst size
 RESPONSE_UNIT_BYTES: Final = 64 << 10  # a larger response counts as several
-# While writes are pending, responses must also be earned by applied entries. This bounds the watchers' share of the CPU
-# on a machine of any speed.
-ENTRIES_PER_RESPONSE: Final = 16
-COPIES_PER_BYTE: Final = 4
 RESPONSES_IN_TURN: Final = 64
 CHANGES_BYTES_MAX: Final = 1 << 20  # in one response, unless one revision is larger
 FEED_IDLE_S: Final = 10.0  # how long a prefix's index is kept after its last request
@@ -78,11 +76,10 @@ class Watches:
         self._bootstrap_id = bootstrap_id
         self._held: dict[bytes, list[tuple[Pending, Watch]]] = {}  # by prefix, until it changes
         self._expires_s: dict[bytes, float] = {}  # when the first of them must be answered, by prefix
-        self._ready: deque[tuple[Pending, Watch]] = deque()  # until the rate limit allows a response
+        self._ready: OrderedDict[bytes, deque[tuple[Pending, Watch]]] = OrderedDict()  # by connection, in turn
         self._requested_s: dict[bytes, float] = {}  # time of the last request, by prefix
         self._tokens = float(RESPONSES_PER_S)
         self._refilled_s = clock()
-        self._refilled_revision = self._refilled_bytes = 0
         self._progress_at_bytes = replica.history.bytes_max // 2
 
     def __bool__(self) -> bool:
@@ -92,18 +89,36 @@ class Watches:
     def is_applied(self, revision: int | None) -> bool:
         return revision is not None and revision <= self._history.revision
 
-    def add(self, pending: Pending, request: Watch) -> None:
-        """Accept a watch. Its revision is applied, unless a read index has shown that it does not exist."""
+    def add(self, pending: Pending, request: Watch) -> int:
+        """Accept a watch, and return the size of the changes that were sent at once.
+
+        Its revision is applied, unless a read index has shown that it does not exist.
+        """
         if request.after is None or not self.is_applied(request.after):
             self._respond(pending, [], self._history.revision, compacted=request.after is not None)
-            return
+            return 0
+
         self._requested_s[request.prefix] = pending.arrived_s
+        if not request.wait_s:  # a read, as between the pages of `get_prefix`, which has had its turn among the reads
+            return self._send_changes(pending, request)
+
         feed = self._history.feed(request.prefix, request.after)
         has_changes = feed.since > request.after or (feed.changes and feed.changes[-1].revision > request.after)
-        if has_changes or not request.wait_s:
-            self._ready.append((pending, request))
+        if has_changes:
+            self._line_up(pending, request)
         else:
             self._hold(pending, request)
+        return 0
+
+    def _line_up(self, pending: Pending, request: Watch) -> None:
+        self._ready.setdefault(pending.connection, deque()).append((pending, request))
+
+    def _take_turn(self) -> tuple[Pending, Watch]:
+        connection, watchers = self._ready.popitem(last=False)
+        watcher = watchers.popleft()
+        if watchers:
+            self._ready[connection] = watchers
+        return watcher
 
     def _hold(self, pending: Pending, request: Watch) -> None:
         prefix, expires_s = request.prefix, pending.arrived_s + request.wait_s
@@ -114,11 +129,8 @@ class Watches:
         self._expires_s.pop(prefix, None)
         return self._held.pop(prefix, [])
 
-    def run(self, *, writes_waited: bool = False) -> None:
-        """Respond to the watchers of changed prefixes, as far as the rate limit allows.
-
-        `writes_waited`: there were uncommitted writes since the last call.
-        """
+    def run(self) -> None:
+        """Respond to the watchers of changed prefixes, as far as the rate limit allows."""
         history = self._history
         if history.recorded_bytes >= self._progress_at_bytes:
             # An idle watcher learns the current revision in time to resume from another node's history.
@@ -126,14 +138,16 @@ class Watches:
             history.changed.update(self._held)
         if history.changed:
             for prefix in sorted(self._held.keys() & history.changed):
-                self._ready += self._release(prefix)
+                for pending, request in self._release(prefix):
+                    self._line_up(pending, request)
             history.changed.clear()
-        if not self._ready and self._tokens == RESPONSES_PER_S:
+        if not self._ready:
             return
-        self._refill(writes_waited)
+
+        self._refill()
         floor = max(0.0, self._tokens - RESPONSES_IN_TURN)
         while self._ready and self._tokens > floor:
-            self._tokens -= max(1, self._send_changes(*self._ready.popleft()) / RESPONSE_UNIT_BYTES)
+            self._tokens -= max(1, self._send_changes(*self._take_turn()) / RESPONSE_UNIT_BYTES)
 
     def expire(self, now_s: float) -> None:
         """Respond to the watchers that have waited long enough, and drop the index of unwatched prefixes."""
@@ -143,28 +157,23 @@ class Watches:
                     self._send_changes(pending, request)
                 else:
                     self._hold(pending, request)
-        while self._ready and now_s >= self._ready[0][0].arrived_s + FEED_IDLE_S:
-            self._responses.retry_later(self._ready.popleft()[0])
+
+        for connection, watchers in list(self._ready.items()):
+            while watchers and now_s >= watchers[0][0].arrived_s + FEED_IDLE_S:
+                self._responses.retry_later(watchers.popleft()[0])
+            if not watchers:
+                del self._ready[connection]
+
         if idle := [prefix for prefix, at_s in self._requested_s.items() if now_s >= at_s + FEED_IDLE_S]:
             for prefix in idle:
                 del self._requested_s[prefix]
             self._history.keep_feeds({*self._requested_s, *self._held})
 
-    def _refill(self, writes_waited: bool) -> None:
-        now_s, history = self._clock(), self._history
+    def _refill(self) -> None:
+        now_s = self._clock()
         earned = (now_s - self._refilled_s) * RESPONSES_PER_S
-        if writes_waited:
-            entries = history.revision - self._refilled_revision
-            if not entries:
-                return  # this time is credited once the writes are applied
-            units = (history.recorded_bytes - self._refilled_bytes) / RESPONSE_UNIT_BYTES
-            earned = min(earned, entries / ENTRIES_PER_RESPONSE + COPIES_PER_BYTE * units)
         self._tokens = min(RESPONSES_PER_S, self._tokens + earned)
-        self._refilled_s, self._refilled_revision, self._refilled_bytes = (
-            now_s,
-            history.revision,
-            history.recorded_bytes,
-        )
+        self._refilled_s = now_s
 
     def _send_changes(self, pending: Pending, request: Watch) -> int:
         """Respond with whole revisions. Returns their size in bytes."""

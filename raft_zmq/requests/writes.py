@@ -119,6 +119,7 @@ class Writes:
         self._taken_sizes, self._taken_costs_us = [], []
         taken_bytes = taken_us = 0
 
+        self.turns.begin_proposal(room_bytes)
         while len(writes) < count and taken_bytes < room_bytes and taken_us < room_us:
             write, size_bytes, cost = self.turns.pop()
             write_us = self._append_us(cost, taken_bytes) if cost.copied_key else cost.fixed_us

@@ -3,6 +3,8 @@
 import gc
 import traceback
 from collections import Counter
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import partial
 from random import Random
 from typing import Any
@@ -17,8 +19,8 @@ from raftlab.node_simulator.faults import KINDS, Faults
 from raftlab.node_simulator.minority import CATCH_UP_S, Minority
 from raftlab.node_simulator.model import CLOCK_DRIFT_MAX, Model
 from raftlab.node_simulator.observers import Observer
-from raftlab.node_simulator.promises.bystander import check_bystander_is_served
 from raftlab.node_simulator.promises.costly import CostlyCluster
+from raftlab.node_simulator.promises.fairness import PROMISED_CELLS, Cell, check_cell
 from raftlab.node_simulator.promises.loop_files import watch_loop_files
 from raftlab.node_simulator.promises.ready import check_ready_is_true
 from raftlab.node_simulator.promises.retries import check_retries_are_bounded
@@ -71,7 +73,6 @@ WRITES = {
 }
 PROMISES = {
     "ready": check_ready_is_true,
-    "bystander": check_bystander_is_served,
     "retries": check_retries_are_bounded,
 }
 
@@ -96,6 +97,7 @@ class Plan(msgspec.Struct, frozen=True):
     settings: dict[str, Any]
     slow_followers: bool = False  # they apply slowly during the faults, so that a new leader starts with a backlog
     promises: tuple[str, ...] = ()  # keys of PROMISES, which are checked after the faults
+    cell: Cell | None = None  # of the fairness table, which is checked last
 
 
 class Result(msgspec.Struct):
@@ -131,7 +133,10 @@ def draw(seed: int, load: str = "") -> Plan:
 
     shares = FAULT_SHARES | STORE_FAULT_SHARES if load == "store" else FAULT_SHARES
     faults += tuple(kind for kind, share in shares.items() if rng.random() < share)
-    return Plan(seed, nodes, load, faults, fault_interval_s, client_timeout_s, settings, promises=tuple(PROMISES))
+    cell = rng.choice(PROMISED_CELLS)
+    return Plan(
+        seed, nodes, load, faults, fault_interval_s, client_timeout_s, settings, promises=tuple(PROMISES), cell=cell
+    )
 
 
 def run_seed(seed: int) -> Result:
@@ -223,15 +228,25 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
 
 
 def _check_promises(plan: Plan, finished: SimulatedCluster) -> None:
-    """The events of the new clusters continue the trace of the `finished` one."""
     for name in plan.promises:
-        with CostlyCluster(plan.seed, is_built_in=plan.seed % 2 == 0) as cluster:
-            try:
-                watch_loop_files(cluster)
-                PROMISES[name](cluster, cluster.random(name))
-            finally:
-                finished.scheduler.note("", f"a new cluster checks the promise: {name}")
-                finished.scheduler.trace += cluster.scheduler.trace
+        with _cluster_after(finished, name, is_built_in=plan.seed % 2 == 0) as cluster:
+            PROMISES[name](cluster, cluster.random(name))
+
+    if plan.cell:
+        with _cluster_after(finished, str(plan.cell), is_built_in=plan.cell.is_built_in) as cluster:
+            check_cell(cluster, plan.cell)
+
+
+@contextmanager
+def _cluster_after(finished: SimulatedCluster, promise: str, *, is_built_in: bool) -> Iterator[CostlyCluster]:
+    """A new cluster, whose events continue the trace of the `finished` one."""
+    with CostlyCluster(finished.seed, is_built_in) as cluster:
+        try:
+            watch_loop_files(cluster)
+            yield cluster
+        finally:
+            finished.scheduler.note("", f"a new cluster checks the promise: {promise}")
+            finished.scheduler.trace += cluster.scheduler.trace
 
 
 def _workloads(plan: Plan, model: Model) -> list[Workload]:

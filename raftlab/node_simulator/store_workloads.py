@@ -106,18 +106,27 @@ class LockHolders(Workload):
             )
 
     def _write(self, client: RaftClient, lock: Lock, last_writer: bytes | None) -> None:
-        """Bypass the client-side check, like a process that stalls right after passing it."""
-        has_passed_on = self._newest is not lock
-        writes = ((LAST_WRITER, b"%d" % lock.token),)
-        locks = ((LOCK, lock.token),)
-        expected = ((LAST_WRITER, last_writer),)
-        output = client.write(Transact(locks, expected, writes))
+        """Write under the lock, and check that the cluster rejects the write if the lock has a newer holder.
 
-        if output == LOCK:
+        `client.transact` would not send it once the lock has expired. A process can stall right after that check, so
+        this sends the command itself. `last_writer` is the value of LAST_WRITER that this holder expects.
+        """
+        has_newer_holder = self._newest is not lock  # before the write, during which the lock may change hands
+        transaction = Transact(
+            locks=((LOCK, lock.token),),
+            expected=((LAST_WRITER, last_writer),),
+            writes=((LAST_WRITER, b"%d" % lock.token),),
+        )
+
+        output = client.write(transaction)  # the name of a lost lock, or whether the expected value matched
+        was_fenced = output == LOCK
+        has_matched = output is True
+
+        if was_fenced:
             self.reached[situations.FENCED] += 1
-        elif has_passed_on:
+        elif has_newer_holder:
             raise InvariantError(f"a write with token {lock.token} was accepted after the lock changed hands")
-        elif output is not True:
+        elif not has_matched:
             raise InvariantError(f"another client wrote under the lock while token {lock.token} held it")
 
 

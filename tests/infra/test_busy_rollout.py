@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftlab.node_simulator.promises.bystander import APPLIES, APPLIES_PER_CONNECTION, WAIT_S
+from raftlab.node_simulator.promises.bounds import APPLIES, APPLIES_PER_CONNECTION, WAIT_S
 from raftlab.node_simulator.promises.ready import FAILOVER_S
 from raftlab.remote.kubernetes.objects import is_rolled_out
 from tests.infra.releases import CHART, empty_namespace, wait_for

@@ -25,21 +25,31 @@ class CostlyCluster(SimulatedCluster):
 
     def __init__(self, seed: int, is_built_in: bool = False) -> None:
         self.is_built_in = is_built_in
+        self.apply_s = 0.0  # added to each write
+        self.query_s = 0.0
         super().__init__(seed, machine=self._new_store, fault_injection=True)
 
     def _new_store(self) -> KeyValueStore:
         """The time is added to the instance, so that the node still recognizes the built-in class."""
         store = KeyValueStore() if self.is_built_in else _Subclass()
         execute = store.execute
+        query = store.query
 
-        def execute_slowly(operation: Operation) -> bytes:
-            if cost_s := _cost_s(operation):
+        def spend(cost_s: float) -> None:
+            if cost_s:
                 (host,) = (node.host for node in self if node.state_machine is store)
                 assert host is not None
                 host.sleep(cost_s)
+
+        def execute_slowly(operation: Operation) -> bytes:
+            spend(self.apply_s + _cost_s(operation))
             return execute(operation)
 
-        vars(store)["execute"] = execute_slowly
+        def query_slowly(encoded: bytes) -> bytes:
+            spend(self.query_s)
+            return query(encoded)
+
+        vars(store).update(execute=execute_slowly, query=query_slowly)
         return store
 
     def costing(self, cost_s: float) -> Write:
@@ -49,20 +59,22 @@ class CostlyCluster(SimulatedCluster):
             return lambda client: client.transact(expect=missing, put={b"done": b""})
         return lambda client: client.put(_PREFIX + b"%f" % cost_s, b"")
 
-    def start_import(self, *bursts: Sequence[Write]) -> SimulatedHost:
-        """From a new client, send the writes of each burst at once."""
+    def start_client(self, use: Callable[[AsyncClient], Awaitable[object]]) -> SimulatedHost:
+        """Run `use` with a new client, in a process of its own."""
         host = self.client_host()
 
-        async def write_all() -> None:
-            async with AsyncClient(self.client_config(), timeout_s=PATIENT_S, host=host) as client:
-                for burst in bursts:
-                    await asyncio.gather(*(write(client) for write in burst))
+        async def main() -> None:
+            await use(AsyncClient(self.client_config(), timeout_s=PATIENT_S, host=host))
 
-        host.start_thread("importer", lambda: host.new_loop().run(write_all()))
+        host.start_thread("client", lambda: host.new_loop().run(main()))
         return host
 
-    def wait_for_imports(self, *importers: SimulatedHost) -> None:
-        self.run_until(lambda: not any(host.process.threads for host in importers), "the imports to end", PATIENT_S)
+    def start_import(self, writes: Sequence[Write]) -> SimulatedHost:
+        """From a new client, send all writes at once."""
+        return self.start_client(lambda client: asyncio.gather(*(write(client) for write in writes)))
+
+    def wait_for_client(self, host: SimulatedHost) -> None:
+        self.run_until(lambda: not host.process.threads, "the client to finish", PATIENT_S)
 
 
 def _cost_s(operation: Operation) -> float:

@@ -41,7 +41,7 @@ def _miss_writes(cluster: CostlyCluster, late: str, absence: str, work_s: float)
     else:
         cluster.partition([late], [name for name in cluster.nodes if name != late])
 
-    cluster.wait_for_imports(cluster.start_import([cluster.costing(work_s / MISSED_WRITES)] * MISSED_WRITES))
+    cluster.wait_for_client(cluster.start_import([cluster.costing(work_s / MISSED_WRITES)] * MISSED_WRITES))
 
     cluster.heal()
     cluster.network.reset_connections(late)  # otherwise, TCP would take seconds to notice

@@ -6,6 +6,7 @@ for those seeds. `python -m tests.simulation.nodes.injected_bugs` updates the ta
 
 import math
 import pkgutil
+from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -18,6 +19,7 @@ from raft_zmq.errors import OutcomeUnknownError, StorageError
 from raft_zmq.requests.costs import UNKNOWN
 from raft_zmq.wire.client_messages import Write
 from raft_zmq.wire.commands import Put, SessionCommand, decode_client_command
+from raftlab.node_simulator.promises.fairness import Cell
 from raftlab.node_simulator.run import Plan, draw, run_plan
 from raftlab.simulator.known_bugs import write_table
 
@@ -33,6 +35,7 @@ class Bug(msgspec.Struct, frozen=True):
     faults: tuple[str, ...]
     load: str
     promises: tuple[str, ...] = ()
+    cell: Cell | None = None
 
     @property
     def name(self) -> str:
@@ -53,7 +56,9 @@ class Bug(msgspec.Struct, frozen=True):
             yield
 
     def plan(self, seed: int) -> Plan:
-        return msgspec.structs.replace(draw(seed, self.load), nodes=3, faults=self.faults, promises=self.promises)
+        return msgspec.structs.replace(
+            draw(seed, self.load), nodes=3, faults=self.faults, promises=self.promises, cell=self.cell
+        )
 
     def find(self, likely_seed: int = 1) -> tuple[int, str]:
         """A seed that fails with this bug, and its failure; (0, "") if there is none. The likely one is tried first."""
@@ -67,9 +72,11 @@ class Bug(msgspec.Struct, frozen=True):
 BUGS: list[Bug] = []
 
 
-def _bug(replaces: str, *faults: str, load: str = "light", promise: str = "") -> Callable[[Callable[..., Any]], None]:
+def _bug(
+    replaces: str, *faults: str, load: str = "light", promise: str = "", cell: Cell | None = None
+) -> Callable[[Callable[..., Any]], None]:
     promises = (promise,) if promise else ()
-    return lambda broken: BUGS.append(Bug(f"raft_zmq.{replaces}", broken, faults, load, promises))
+    return lambda broken: BUGS.append(Bug(f"raft_zmq.{replaces}", broken, faults, load, promises, cell))
 
 
 class _WithoutCall:
@@ -233,7 +240,7 @@ def ready_with_a_backlog(_original: Any, **_: Any) -> bool:
     return True
 
 
-@_bug("requests.turns.Turns.pop", "snapshot", promise="bystander")
+@_bug("requests.turns.Turns.pop", "snapshot", cell=Cell("a small write", "a slow apply", "fast"))
 def connections_share_one_queue(original: Any, turns: Any) -> Any:
     """Writes enter the log in the order of their arrival, so every client waits for an import."""
     name, connection = min(turns._connections.items(), key=lambda item: item[1].writes[0][0].arrived_s)
@@ -242,20 +249,31 @@ def connections_share_one_queue(original: Any, turns: Any) -> Any:
     return original(turns)
 
 
-@_bug("requests.turns.Turns._line_up", "snapshot", promise="bystander")
+@_bug("requests.turns.Turns._line_up", "snapshot", cell=Cell("a large write", "costly operations", "fast"))
 def turns_are_charged_by_bytes(original: Any, turns: Any, name: bytes, connection: Any, start_bytes: float) -> None:
     """A large write waits until every other connection has sent as many bytes."""
     original(turns, name, connection, start_bytes)
     connection.overdue_at = math.inf
 
 
-@_bug("requests.window.Window.room_us", "snapshot", promise="bystander")
+@_bug("requests.turns.Turns.begin_proposal", "snapshot", cell=Cell("concurrent writes", "a slow link", "slow"))
+def turns_count_writes_while_bytes_are_scarce(*_: Any) -> None:
+    """Only a few small writes enter the log for each large one."""
+
+
+@_bug("requests.waits.Watches._line_up", "snapshot", cell=Cell("few watchers", "rate-limited watchers", "fast"))
+def watchers_share_one_queue(_original: Any, watches: Any, *watcher: Any) -> None:
+    """At the rate limit, a watcher waits for all watchers of other connections."""
+    watches._ready.setdefault(b"", deque()).append(watcher)
+
+
+@_bug("requests.window.Window.room_us", "snapshot", cell=Cell("a lock renewal", "costly operations", "fast"))
 def window_trusts_cheap_writes(*_: Any) -> float:
     """After cheap writes, any number of costly ones enter the log at once."""
     return math.inf
 
 
-@_bug("requests.writes.cost_of", "snapshot", promise="bystander")
+@_bug("requests.writes.cost_of", "snapshot", cell=Cell("concurrent writes", "no load", "slow"))
 def only_puts_are_cheap(original: Any, operation: Any) -> Any:
     """The window holds as few deletes or increments as operations of an unknown state machine."""
     return original(operation) if type(operation) is Put else UNKNOWN

@@ -27,7 +27,6 @@ print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
 LIKELY_SEEDS = {
     "log_is_not_kept": 9,
-    "only_puts_are_cheap": 2,
 }  # they only shorten the search, which continues with the other seeds
 
 

@@ -3,6 +3,7 @@
 import msgspec
 import pytest
 
+from raft_zmq.requests.fair_queue import RESPONSE_BYTES_MAX
 from raft_zmq.requests.waits import FEED_IDLE_S, RESPONSES_IN_TURN, RESPONSES_PER_S
 from raft_zmq.wire.client_messages import AwaitLock, Changes, Done, GetHolder, Holder, Redirect, Watch, Write
 from raft_zmq.wire.commands import OWNER_SECRET_BYTES, Change, ClaimLock, Put, ReleaseLock
@@ -80,8 +81,19 @@ def test_a_waiting_watch_survives_the_removal_of_idle_prefixes(node):
     assert [response.request_id for response in responses] == [1, 7]
 
 
+def submit_due_watches(node, count, value=b"value", wait_s=5.0):
+    revision = node.commit_index
+    node.call(node.write(Put(b"key", value)))
+    node.submit(*(Watch(7, b"", revision, wait_s) for _ in range(count)))
+
+
+def test_watches_that_do_not_wait_count_toward_the_bytes_of_a_turn(node):
+    submit_due_watches(node, 20, value=bytes(RESPONSE_BYTES_MAX // 8), wait_s=0.0)
+    assert len(node.take_responses()) == 8
+
+
 def test_many_watchers_get_their_responses_over_several_turns(node):
-    node.submit(*(Watch(7, b"", node.commit_index, 0.0) for _ in range(RESPONSES_IN_TURN + 1)))
+    submit_due_watches(node, RESPONSES_IN_TURN + 1)
     assert (len(node.take_responses()), node.requests.has_work) == (RESPONSES_IN_TURN, True)
 
     node.turn()
@@ -137,14 +149,14 @@ def test_the_holder_is_reported_without_its_secret(node):
     assert node.call(GetHolder(1, b"job")) == [Done(1, encode(Holder(token, b"worker")))]
 
 
-def test_watchers_earn_no_responses_while_a_write_waits_for_its_commit(node):
-    node.submit(*(Watch(7, b"", node.commit_index, 0.0) for _ in range(RESPONSES_PER_S + 1)))
+def test_watchers_get_responses_while_a_write_waits_for_its_commit(node):
+    submit_due_watches(node, RESPONSES_PER_S + 1)
     while node.requests.has_work:
         node.turn()
     node.take_responses()
 
     node.submit(node.write(Put(b"key", b"value")))
-    node.wait(1.0)
+    node.wait(0.01)
     node.turn()
 
-    assert node.take_responses() == []
+    assert [response.request_id for response in node.take_responses()] == [7]

@@ -68,6 +68,40 @@ def test_write_of_any_size_waits_for_at_most_four_of_each_connection(size_bytes,
     pytest.fail("it still waits")
 
 
+def uploader_and_importer():
+    turns = Turns(64 * MIB)
+    for _ in range(10):
+        add(turns, b"large", MIB)
+    for _ in range(1000):
+        add(turns, b"small")
+    return turns
+
+
+def test_large_write_waits_for_the_next_proposal_while_bytes_are_scarce():
+    turns = uploader_and_importer()
+
+    turns.begin_proposal(room_bytes=MIB)
+    assert take(turns, 256) == [b"small"] * 256
+
+    turns.begin_proposal(room_bytes=MIB)
+    assert take(turns, 256) == [b"large"] + [b"small"] * 255
+
+
+def test_large_writes_share_a_proposal_that_has_room_for_all():
+    turns = uploader_and_importer()
+    turns.begin_proposal(room_bytes=10 * MIB)
+    assert take(turns, 100).count(b"large") == 10
+
+
+def test_overdue_writes_leave_their_connection_no_debt():
+    turns = uploader_and_importer()
+    for _ in range(100):
+        add(turns, b"large")
+
+    take(turns, 100)
+    assert take(turns, 20).count(b"large") == 10
+
+
 @pytest.mark.parametrize("sizes", [[1024] * 1000, [COMMAND_BYTES_MAX]], ids=["another import", "the largest command"])
 def test_import_leaves_space_for(sizes):
     turns = Turns(64 * MIB)

@@ -21,9 +21,9 @@ class Server:
         self.responses = Responses(Admission(10_000, 10_000), Counters())
         self.watches = Watches(self.log.replica, self.responses, lambda: self.now_s, lambda: "b")
 
-    def pending(self, request):
+    def pending(self, request, connection=b""):
         self.responses.admission.admit("client", 1)
-        return Pending(b"", "client", request, self.now_s), request
+        return Pending(connection, "client", request, self.now_s), request
 
     def watch(self, prefix, after, wait_s=2.0):
         self.watches.add(*self.pending(Watch(1, prefix, after, wait_s)))
@@ -65,9 +65,9 @@ def test_revision_that_does_not_exist_is_reported(server):
 def test_snapshot_ends_the_history(server):
     revision = server.write(Put(b"a", b"1"))
     server.log.replica.restore(list(server.log.replica.snapshot()))
-    server.watch(b"", revision - 1)
     server.watch(b"", revision, 0.0)
-    assert [found.compacted for found in server.sent()] == [True, False]
+    server.watch(b"", revision - 1)
+    assert [found.compacted for found in server.sent()] == [False, True]
 
 
 def test_writes_elsewhere_do_not_compact_a_watch(server):
@@ -76,9 +76,9 @@ def test_writes_elsewhere_do_not_compact_a_watch(server):
     server.write(Put(b"a", b"1"))
     server.write(Put(b"b", bytes(history.HISTORY_BYTES)))
     revision = server.write(Put(b"b", b""))
-    server.watch(b"a", 2)
     server.watch(b"a", 3, 0.0)
-    assert server.sent() == [Changes(revision, [], True, "b"), Changes(revision, [], False, "b")]
+    server.watch(b"a", 2)
+    assert server.sent() == [Changes(revision, [], False, "b"), Changes(revision, [], True, "b")]
 
 
 def test_responses_are_rate_limited_and_then_carry_more_changes(server):
@@ -100,32 +100,21 @@ def test_watchers_get_the_documented_responses_or_bytes_per_second(server, value
     assert len(server.sent()) == pytest.approx(min(1000, (64 << 10) / value_kib), rel=0.03)
 
 
-def test_busy_writers_get_most_of_a_slow_machine(server):
-    for _ in range(2 * waits.RESPONSES_PER_S):
-        server.watch(b"", 2)
-    server.write(Put(b"a", b"1"))
-    server.sent()
-    for _ in range(10 * waits.ENTRIES_PER_RESPONSE):
-        server.now_s += 0.01
-        server.write(Put(b"b", b"1"))
-        server.watches.run(writes_waited=True)
-    assert 5 <= len(server.responses.take()[b""]) <= 13
-
-
 def test_lone_watcher_keeps_up_with_large_values(server):
     value, revision = bytes(1 << 20), 2
     for _ in range(100):
         server.watch(b"", revision)
         server.now_s += 0.05
         revision = server.write(Put(b"a", value))
-        server.watches.run(writes_waited=True)
+        server.watches.run()
         assert len(server.responses.take()[b""]) == 1
 
 
 def exhaust(server, watchers):
     """So many more watchers are due than the rate limit allows."""
     for _ in range(waits.RESPONSES_PER_S + watchers):
-        server.watch(b"", 2, 0.0)
+        server.watch(b"", 2)
+    server.write(Put(b"a", b"1"))
     assert len(server.sent()) == waits.RESPONSES_PER_S
 
 
@@ -138,16 +127,20 @@ def test_the_rate_limit_refills_with_time(server):
         assert len(server.sent()) == waits.RESPONSES_PER_S / 8
 
 
-def test_an_idle_time_refills_the_rate_limit_for_a_time_with_writes(server):
-    exhaust(server, 0)
-    server.now_s += 1
+def test_connections_take_turns_at_the_rate_limit(server):
+    exhaust(server, 500)
+    server.watches.add(*server.pending(Watch(1, b"", 2, 2.0), connection=b"light"))
+
+    server.now_s += 2 / waits.RESPONSES_PER_S
     server.watches.run()
 
-    for _ in range(3):
-        server.watch(b"", 2, 0.0)
-    server.watches.run(writes_waited=True)
+    assert server.responses.take().keys() == {b"", b"light"}
 
-    assert len(server.responses.take()[b""]) == 3
+
+def test_a_request_that_does_not_wait_bypasses_the_rate_limit(server):
+    exhaust(server, 500)
+    server.watch(b"", 2, 0.0)
+    assert len(server.sent()) == 1
 
 
 def test_a_watcher_that_the_rate_limit_holds_too_long_is_told_to_retry(server):

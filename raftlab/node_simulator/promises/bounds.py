@@ -1,0 +1,88 @@
+"""How long a client may wait beside a load. The bounds follow from two rules, and from the simulated hardware.
+
+1. While the leader has time to spare, none of its limits delays anybody.
+2. When it has none, each connection gets a fair share of what is scarce.
+
+The watchers' rate limit breaks rule 1, because it also holds on an idle leader. Beyond it, only rule 2 is checked.
+
+The figures are the manual's (docs/reference/python-guarantees.md). They are not imported from the node, so that a
+change there cannot move a bound.
+"""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import msgspec
+
+from raftlab.node_simulator.promises.costly import CostlyCluster
+from raftlab.node_simulator.promises.loads import Load
+from raftlab.simulator.simulation import TooSlowError
+
+WAIT_S = 0.5  # for the work that a busy leader has already accepted
+APPLIES = 100  # that it accepts before it knows their cost
+APPLIES_PER_CONNECTION = 4
+BATCH_WRITES = 256  # they share a sync
+RESPONSES_PER_S = 1000  # to watchers
+
+MESSAGES = 4  # of a round trip: to the leader, to a follower, and back
+SYNCS = 4  # the request, its entry and the reply may each find a node in a sync, and the entry needs its own
+COPIES = 3  # of a value: to the leader, to a follower, and to the disks, which are faster
+WRITE_BYTES = 100  # of a small write, with its headers
+HEARTBEAT_S = 0.075
+
+
+class Demand(msgspec.Struct, frozen=True):
+    """What a client asks of the cluster."""
+
+    round_trips: int = 1  # one after the other
+    writes: int = 0
+    value_bytes: int = 0
+    responses: int = 0  # to watchers
+    other_s: float = 0.0  # work outside the leader's loop
+
+
+class Bounds:
+    """The bounds beside one load, on disks that sync within `sync_s`."""
+
+    def __init__(self, cluster: CostlyCluster, load: Load, sync_s: float) -> None:
+        self.load = load
+        self.sync_s = sync_s
+        self._cluster = cluster
+
+    @contextmanager
+    def check(self, demand: Demand) -> Iterator[None]:
+        """Raise TooSlowError if the block takes longer than the rules allow."""
+        begun_s = self._cluster.now_s
+        yield
+
+        took_s = self._cluster.now_s - begun_s
+        bound_s = self._own_s(demand) + self._others_s(demand)
+        if took_s > bound_s:
+            raise TooSlowError(f"the client waited {took_s:.3f} s, but the bound is {bound_s:.3f} s")
+
+    def _own_s(self, demand: Demand) -> float:
+        """Rule 1: the time that the hardware needs."""
+        round_trip_s = MESSAGES * max(self._cluster.network.latency_s) + SYNCS * self.sync_s
+        batches_s = demand.writes // BATCH_WRITES * self.sync_s
+        work_s = demand.writes * self.load.apply_s + COPIES * self._transfer_s(demand)
+        return demand.round_trips * round_trip_s + batches_s + work_s + demand.other_s
+
+    def _others_s(self, demand: Demand) -> float:
+        """Rule 2: the work that is already accepted, and for each other connection as much as the client takes."""
+        load = self.load
+        if load.scarce == "time":
+            applies = APPLIES_PER_CONNECTION * load.connections
+            queue_s = WAIT_S + applies * load.apply_s + (APPLIES + applies) * load.costly_s
+            return demand.round_trips * queue_s + load.connections * demand.writes * load.apply_s
+
+        if load.scarce == "bytes":  # a value cannot be split, so a whole one may precede each batch
+            batches = demand.round_trips + demand.writes // BATCH_WRITES
+            share_s = self._transfer_s(demand) + batches * load.value_bytes / load.link_bytes_per_s
+            return demand.round_trips * WAIT_S + load.connections * share_s
+
+        if load.scarce == "responses" and demand.responses:  # an idle leader sends them with its next heartbeat
+            return HEARTBEAT_S + (1 + load.connections) * demand.responses / RESPONSES_PER_S
+        return 0.0
+
+    def _transfer_s(self, demand: Demand) -> float:
+        return (demand.value_bytes + demand.writes * WRITE_BYTES) / self.load.link_bytes_per_s
