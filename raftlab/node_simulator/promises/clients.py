@@ -7,7 +7,8 @@ from itertools import cycle, islice
 
 import msgspec
 
-from raft_zmq.cli.backup_files import POLL_S, download
+from raft_zmq.cli.backup_files import download
+from raft_zmq.cli.backup_source import POLL_S
 from raft_zmq.client.async_client import AsyncClient
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.session import NONCE_BYTES
