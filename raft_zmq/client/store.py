@@ -18,11 +18,10 @@ from raft_zmq.client.checks import (
     output_of,
     size_of,
 )
-from raft_zmq.client.engine import Engine
-from raft_zmq.client.session import NONCE_BYTES, SharedSession, opening
 from raft_zmq.client.steps import Steps, body_of
 from raft_zmq.client.values import Values as Values
 from raft_zmq.client.values import conditions
+from raft_zmq.client.writer import Writer
 from raft_zmq.errors import LockLostError, NotDoneError, OperationError, PeerError, RejectedError
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire import commands
@@ -65,13 +64,8 @@ def _acquired(lock: HeldLock) -> HeldLock:
     return lock
 
 
-class Store:
+class Store(Writer):
     """One engine and its sessions. Any number of steps may run on it at the same time, in one thread."""
-
-    def __init__(self, engine: Engine) -> None:
-        self.engine = engine
-        self.now_s = engine.host.now_s
-        self._sessions: list[SharedSession] = []
 
     def query(self, query: commands.Query, timeout_s: float) -> Steps[Output]:
         check(query)
@@ -79,7 +73,7 @@ class Store:
 
     def write(self, operation: commands.Operation, timeout_s: float) -> Steps[Output]:
         check(operation)
-        return output_of((yield from self._apply_once(_encode(operation), timeout_s)))
+        return output_of((yield from self.apply_once(_encode(operation), timeout_s)))
 
     def read(self, query: bytes, timeout_s: float) -> Steps[bytes]:
         size_of("query", query, REQUEST_BYTES_MAX)
@@ -87,7 +81,7 @@ class Store:
 
     def execute(self, operation: bytes, timeout_s: float) -> Steps[bytes]:
         size_of("operation", operation, REQUEST_BYTES_MAX)
-        return custom_outcome((yield from self._apply_once(operation, timeout_s, is_custom=True)))
+        return custom_outcome((yield from self.apply_once(operation, timeout_s, is_custom=True)))
 
     def transact(
         self,
@@ -156,41 +150,6 @@ class Store:
         except msgspec.MsgspecError as error:
             raise PeerError(f"Cannot decode the lock holder that the leader sent: {error}") from error
         return holder
-
-    def close_sessions(self, timeout_s: float) -> Steps[None]:
-        """End the sessions, if the cluster responds in time."""
-        sessions, self._sessions = self._sessions, []
-        closing = (commands.CloseSession(session.session_id) for session in sessions if session.session_id)
-        yield from [self.engine.write(_encode(command), timeout_s) for command in closing]
-
-    def _apply_once(self, operation: bytes, timeout_s: float, *, is_custom: bool = False) -> Steps[bytes]:
-        """Write in a session. If the session expired before the first attempt, open a new one."""
-        engine, deadline_s = self.engine, self.now_s() + timeout_s
-        while True:
-            session = self._session()
-            number = session.begin()
-            try:
-                if not session.session_id:  # concurrent writes send the same nonce, so they get the same session
-                    opened = yield from body_of(engine.write(opening(session.nonce), self._left_s(deadline_s)))
-                    session.session_id = session.session_id or expect(output_of(opened), int)
-                write = partial(wire.Write, command=session.command(number, operation), is_custom=is_custom)
-                return (yield from body_of(engine.ask(write, self._left_s(deadline_s))))
-            except RejectedError as error:
-                if error.kind != "session_expired":
-                    raise
-                self._sessions = [other for other in self._sessions if other is not session]
-            finally:
-                session.end(number)
-
-    def _session(self) -> SharedSession:
-        for session in self._sessions:
-            if session.has_room:
-                return session
-        self._sessions.append(SharedSession(self.engine.host.random_bytes(NONCE_BYTES)))
-        return self._sessions[-1]
-
-    def _left_s(self, deadline_s: float) -> float:
-        return max(0.0, deadline_s - self.now_s())
 
 
 class ScanCursor:
