@@ -17,6 +17,7 @@ from tests.performance.rows import (
     release,
     size,
     soak,
+    watch_delay,
     watched,
     watchers,
 )
@@ -26,6 +27,7 @@ ROWS: dict[str, ModuleType] = {
     "libraries": libraries,
     "mixed": mixed,
     "watchers": watchers,
+    "watch_delay": watch_delay,
     "failover": failover,
     "minority": minority,
     "planned": planned,
