@@ -49,8 +49,10 @@ class Node:
         peer_port: int = 0,
         client_port: int = 0,
         cluster_id: str = "raft",
+        clock: Callable[[], float] = time.monotonic,
         **limits: int,
     ) -> None:
+        self.clock = clock
         self.settings = Settings(
             node_id=node_id,
             cluster_id=cluster_id,
@@ -78,6 +80,7 @@ class Node:
             self.rejections,
             AddressBook(Contact(node_id)),
             on_connection=lambda peer, connected: self.connections.append((peer, connected)),
+            clock=clock,
         )
         self.port = ClientPort(self.context, self.settings, self.ring, self.counters, self.rejections)
         self.poller = zmq.Poller()
@@ -94,7 +97,7 @@ class Node:
         self.poller.poll(2)
         if self.zap:
             self.zap.handle()
-        self.transport.check_connections(time.monotonic())
+        self.transport.check_connections(self.clock())
         self.received += [(header.sender, header.incarnation, message) for header, message in self.transport.receive()]
         self.batches += self.port.receive()
 
