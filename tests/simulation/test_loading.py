@@ -26,6 +26,13 @@ ONE_SERVER = """
         assert {starts} == [me]
         super().__init__(me, *arguments, **state)
 """
+LATE_IMPORT = """
+    def on_message(self, *arguments):
+        from {module} import starts
+        starts.append(self)
+        assert starts[0] is self and starts is {same_list}
+        super().on_message(*arguments)
+"""
 EARLY_SAVE = """
     def __init__(self, me, peers, node, **state):
         node.save()
@@ -47,6 +54,10 @@ STYLES = {
     "class variable": unusual(ONE_SERVER.format(starts="self.starts")),
     "global of a module": unusual(ONE_SERVER.format(starts="starts"), "from raft_globals import starts"),
     "global of a relative module": unusual(ONE_SERVER.format(starts="starts"), "from .raft_globals import starts"),
+    "import only in a method": unusual(LATE_IMPORT.format(module=".raft_globals", same_list="starts")),
+    "import repeated in a method": unusual(
+        LATE_IMPORT.format(module="raft_globals", same_list="raft_globals.starts"), "import raft_globals"
+    ),
     "save before the attributes are set": unusual(EARLY_SAVE),
     "timer that is no float": unusual(DECIMAL_TIMER),
     "method without a name": unusual("    on_timer = functools.partialmethod(MyRaft.on_timer)"),

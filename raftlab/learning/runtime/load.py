@@ -5,11 +5,9 @@ import os
 import sys
 import tokenize
 import traceback
-from collections.abc import Iterator
 from functools import partial
 from importlib.machinery import SourceFileLoader
 from importlib.util import module_from_spec, spec_from_loader
-from itertools import chain, repeat
 from pathlib import Path
 from types import ModuleType, TracebackType
 
@@ -19,12 +17,12 @@ from raft_zmq.text_file import HEAD_BYTES, encoding_of, read_text
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.languages import LANGUAGES, built
+from raftlab.learning.runtime.module_sets import IMPORTS, PACKAGE, CoreWithModules
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.sources import import_roots
 from raftlab.learning.runtime.watch import lines_of_learner
 from raftlab.texts import Text
 
-PACKAGE = "learners_folder"  # so that the file can use `from .log import …`
 MODULE = f"{PACKAGE}.raft"  # not the file's name, which could be random.py
 
 
@@ -34,39 +32,16 @@ def load_factory(file: Path) -> RaftFactory:
     An exception in the class crashes the node, and the last line of the node's log points to the offending line.
     """
     sys.excepthook = partial(_report, file)
-    copies = _copies(file)
-    first = next(copies)  # an unusable file is reported before any server starts
-    classes = chain([first], copies)
-    return lambda *arguments: factory(next(classes))(*arguments)
-
-
-def _copies(file: Path) -> Iterator[NewRaft]:
-    """A class for each start of a server, which shares no global or class variable with the others.
-
-    The grader gives each server a process, but a simulated experiment runs all of them in one.
-    """
     if file.suffix.lower() != ".py":
-        yield from repeat(load(file))  # a program has its own processes
+        return factory(load(file))  # a program has its own processes
 
-    roots = import_roots(file.resolve()) if file.is_file() else []
-    while True:
-        known = set(sys.modules) - {PACKAGE}
-        new_raft = load(file)
-        imported = [name for name in set(sys.modules) - known if _top_level(name) not in known]
-        yield new_raft
-
-        for name in imported:
-            if _is_students(_top_level(name), roots):
-                sys.modules.pop(name, None)
+    _load_copy(file)  # an unusable file is reported before any server starts
+    return lambda *arguments: CoreWithModules(factory(_load_copy(file))(*arguments))
 
 
-def _top_level(module: str) -> str:
-    return module.partition(".")[0]
-
-
-def _is_students(package: str, roots: list[Path]) -> bool:
-    """Libraries stay imported, because some of them cannot be imported twice."""
-    return package == PACKAGE or any((root / package).is_dir() or (root / f"{package}.py").is_file() for root in roots)
+def _load_copy(file: Path) -> NewRaft:
+    IMPORTS.start_over(import_roots(file.resolve()) if file.is_file() else [])
+    return load(file)
 
 
 def _report(file: Path, _kind: type[BaseException], error: BaseException, _trace: TracebackType | None) -> None:
