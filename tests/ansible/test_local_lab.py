@@ -174,3 +174,26 @@ def test_converging_run_keeps_the_data(play: Run, lab: dict[str, str], tmp_path:
         assert raftctl(folder, "get", "key") == "kept"
     finally:
         raftctl(folder, "local", "down", f"--dir={folder}")
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(900)
+def test_converging_run_notices_an_edited_module_of_a_raft(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
+    raft, module = tmp_path / "my_raft.py", tmp_path / "limits.py"
+    raft.write_text((ROOT / "examples" / "my_raft.py").read_text() + "import limits\n")
+    module.write_text("BATCH = 1")
+    settings = lab | {"lab_converge": "true", "lab_nodes": "1", "lab_raft": str(raft)}
+    folder = tmp_path / "build" / "local"
+
+    def would_restart() -> bool:
+        done = play("playbooks/deploy.yml", "--check", **settings)
+        assert done.returncode == 0, done.output
+        return "Would start" in done.output
+
+    try:
+        assert play("playbooks/deploy.yml", **settings).returncode == 0
+        assert not would_restart()
+        module.write_text("BATCH = 2")
+        assert would_restart()
+    finally:
+        raftctl(folder, "local", "down", f"--dir={folder}")

@@ -14,8 +14,9 @@
     images_chart: "{{ lookup('ansible.builtin.file', images_source_dir ~ '/chart/Chart.yaml') | from_yaml }}"
     images_settings: "{{ [images_chart.version, images_base, images_base_python, images_target_architecture] }}"
 
+- name: Hash your own Raft
+  ansible.builtin.import_tasks: hash_raft.yml
+
 - name: Add the hash of your own Raft
   ansible.builtin.set_fact:
     images_tag: "{{ images_source_tag }}{{ '-' ~ images_raft_hash if images_raft }}"
-  vars:
-    images_raft_hash: "{{ images_raft_sources.names | images_hash(images_raft_sources.folder) }}"

@@ -1,8 +1,10 @@
 ---
 - name: Hash your own Raft
-  ansible.builtin.stat:
-    path: "{{ local_cluster_implementation | realpath }}"
-  register: local_cluster_raft
+  ansible.builtin.include_role:
+    name: ../../roles/images
+    tasks_from: hash_raft
+  vars:
+    images_raft: "{{ local_cluster_implementation }}"
   when: local_cluster_implementation != ""
 
 - name: Mark the data as needed

@@ -7,4 +7,4 @@ local_cluster_disposable_file: "{{ local_cluster_dir }}/disposable"  # if it exi
 
 # Identifies the user's own Raft, which the nodes' version does not cover.
 local_cluster_raft_file: "{{ local_cluster_dir }}/own-raft"
-local_cluster_raft_hash: "{{ local_cluster_raft.stat.checksum | default('') }}"
+local_cluster_raft_hash: "{{ images_raft_hash if local_cluster_implementation else '' }}"
