@@ -32,8 +32,8 @@ class Cell(NamedTuple):
 
     @property
     def is_promised(self) -> bool:
-        """The leader cannot tell which custom operations are costly, so it shares the calls of `apply`, not time."""
-        return (self.client, self.load) != ("concurrent writes", "costly operations")
+        """The leader does not measure whose writes are costly, so it shares the calls of `apply`, not their time."""
+        return not (self.client == "concurrent writes" and LOADS[self.load].costly_s)
 
 
 TABLE = tuple(map(Cell._make, product(CLIENTS, LOADS, SYNCS_S)))

@@ -67,7 +67,8 @@ async def _get(_load: Load, _: CostlyCluster, client: AsyncClient) -> None:
 async def _cheap_then_costly(load: Load, cluster: CostlyCluster, client: AsyncClient) -> None:
     costly = cluster.costing(load.costly_s)
     await asyncio.gather(*(client.put(b"load", b"") for _ in range(COSTLY_WRITES)))
-    await asyncio.gather(*(costly(client) for _ in range(COSTLY_WRITES)))
+    while True:
+        await asyncio.gather(*(costly(client) for _ in range(COSTLY_WRITES)))
 
 
 LOADS = {
