@@ -336,6 +336,9 @@ func (r *Raft) onAppendReply(peer string, reply Message) {
 	if r.Role != "leader" || reply.Term != r.CurrentTerm {
 		return
 	}
+	if !slices.Contains(r.members, peer) {
+		return // a late reply must not bring back the progress of a removed server (§6)
+	}
 	r.lastRound[peer] = max(r.lastRound[peer], reply.Round)
 	r.respondToReads()
 	match := max(r.matchIndex[peer], reply.MatchIndex)

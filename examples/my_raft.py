@@ -202,6 +202,8 @@ class MyRaft:
         """On success, advance the commit index; otherwise, retry with earlier entries."""
         if self.role != "leader" or reply.term != self.current_term:
             return
+        if peer not in self.peers:
+            return  # a late reply must not bring back the progress of a removed server (§6)
         self.last_round[peer] = max(self.last_round.get(peer, 0), reply.round)
         self.respond_to_reads()
         match_index = self.match_index.get(peer, 0)
