@@ -2,6 +2,7 @@
 
 import hashlib
 from collections.abc import Callable, Iterator, Sequence
+from itertools import chain
 from typing import ParamSpec, Protocol
 
 from raft_zmq.core.config import KEPT_LOGS
@@ -49,6 +50,14 @@ def _view(server: CheckedServer, status: Status) -> View:
         status.commit_index,
         server.core.log.last_index,
     )
+
+
+def _unsynced_memberships(core: RaftCore) -> Iterator[Membership]:
+    """A leader that saves late (thesis 10.2.1) uses a configuration before any write contains it."""
+    log = core.log
+    for entry in log.entries(max(log.stable_index + 1, log.first_index), log.last_index):
+        if entry.kind == EntryKind.CONFIGURATION:
+            yield decode(entry.data)
 
 
 class ViolationError(InvariantError):
@@ -205,7 +214,8 @@ class InvariantChecker:
             index = after.commit_index
             term = log.term_at(index)
             durable = invariants.committed_is_durable
-            if all(any(durable(after.node_id, index, term, each, self.durable)) for each in used):
+            in_effect = chain(used, _unsynced_memberships(server.core))
+            if all(any(durable(after.node_id, index, term, each, self.durable)) for each in in_effect):
                 self._check(durable, after.node_id, index, term, used[0], self.durable)
 
     def written(self, server: CheckedServer, ready: Ready) -> None:
