@@ -178,15 +178,22 @@ def election_restriction(stage: Stage) -> None:
 
 
 def _servers_with_the_log(stage: Stage) -> Iterator[Peers]:
+    """Servers that have come to LOG in different ways, each of which can leave a stale last index or term."""
     yield stage.start()
     yield stage.in_role("candidate")
+    yield _after_an_overwrite(stage, snapshot_index=0)
+    yield _after_an_overwrite(stage, snapshot_index=len(LOG))
 
-    for is_compacted in (False, True):
-        peers = stage.start((1, 1, 2, 2, 2), term=2, trailing_entries=0)
-        peers.append("n2", 3, LOG, after=2, through=4, commit=4 if is_compacted else 0)
-        peers.compact()
-        peers.campaign()  # it no longer protects its leader
-        yield peers
+
+def _after_an_overwrite(stage: Stage, snapshot_index: int) -> Peers:
+    """A leader has replaced n1's longer log with LOG, and n1 has compacted it through this index."""
+    longer_log = (1, 1, 2, 2, 2)
+    peers = stage.start(longer_log, term=2, trailing_entries=0)
+    peers.append("n2", LOG[-1], LOG, after=2, through=len(LOG), commit=snapshot_index)
+    peers.compact()
+
+    peers.campaign()  # until its timeout, a follower may ignore all candidates (§6)
+    return peers
 
 
 def vote_counting(stage: Stage) -> None:

@@ -1,4 +1,4 @@
-"""The scenarios for a Raft of your own: the scripts for Figure 2, and the lessons' checks of safety."""
+"""The scenarios for a Raft of your own: the scripts for Figure 2, the lessons' scenarios, and random runs."""
 
 import contextlib
 import math
@@ -11,20 +11,18 @@ import msgspec
 
 from raft_zmq.core.interface import RaftFactory
 from raftlab import rules
-from raftlab.checker.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES
-from raftlab.learning import Entry
-from raftlab.learning.lessons import advice, attempts, explain, lab
+from raftlab.learning.lessons import attempts, explain, lab
 from raftlab.learning.lessons.grade import LESSONS
-from raftlab.learning.lessons.scenarios import election, membership, reads, recovery, replication, snapshots
-from raftlab.learning.lessons.solo import SAVES, Solo, append
+from raftlab.learning.lessons.solo import Solo
 from raftlab.learning.runtime.bootstrap import factory
-from raftlab.learning.runtime.failure import RuleBrokenError, StalledError, expect
+from raftlab.learning.runtime.failure import RuleBrokenError, StalledError
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.load import is_program
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.program import ProgramError
 from raftlab.rules import Rule
-from raftlab.safety import figure_2, progress
+from raftlab.safety import figure_2, from_lessons, mixed_faults, progress
+from raftlab.safety.every_call import Checked
 from raftlab.safety.scenario import (
     EXCUSES,
     NOT_SAFETY,
@@ -51,59 +49,6 @@ COUNTS = (rules.WON_BY_A_MAJORITY, rules.COMMITTED_IS_DURABLE)
 
 READS, SNAPSHOTS, MEMBERSHIP = 5, 6, 7  # the lessons about optional features
 FEATURES = {READS: "reads that bypass the log", SNAPSHOTS: "snapshots", MEMBERSHIP: "membership changes"}
-RANDOM_SEEDS = {4: (1, 2, 3), READS: (1,), SNAPSHOTS: (1,), MEMBERSHIP: (1,)}  # by lesson
-
-
-def snapshot_keeps_later_entries(fixtures: lab.Lab) -> None:
-    """Figure 13, step 6: the entries after a snapshot are kept. Unlike in lesson 6, a class may compact later."""
-    server = fixtures.server(1, 1, 2, 2, term=2)
-    server.receive("n2", append(2, (4, 2), commit=2))
-    server.node_has_snapshot(Entry(2, 1, server.raft.log[0].command))
-    problem = "n1 takes a snapshot up to entry 2, and deletes entry 4."
-    expect(server.raft.log[-1].index == 4, problem, decided="log", unsafe=True)
-
-
-def snapshot_replaces_a_conflict(fixtures: lab.Lab) -> None:
-    """Figure 13, step 7: a log that conflicts with the leader's snapshot is discarded."""
-    server = fixtures.server(1, 1, 1, 1, 1, 1, term=2)
-    server.install(Entry(5, 3, server.raft.log[0].command))
-    server.has_log("the log has a different term at index 5")
-
-
-# The lessons' scenarios for one server, with the rule that a wrong reaction in each one breaks. The scripts for
-# Figure 2 cover the cases of the lessons' other tables with far fewer processes.
-SINGLE_SERVER: dict[int, dict[Callable[[lab.Lab], None], Rule]] = {
-    1: {election.start_election: rules.ONE_VOTE_PER_TERM, election.count_votes: rules.WON_BY_A_MAJORITY},
-    2: {
-        replication.conflicting_entries: rules.LOG_MATCHING,
-        replication.append_command: rules.LOG_MATCHING,
-        replication.majority_commits: rules.COMMITTED_IS_DURABLE,
-        replication.try_earlier_entries: rules.LOG_MATCHING,
-        replication.late_replies: rules.COMMITTED_IS_DURABLE,
-    },
-    3: {recovery.use_stored_state: rules.STATE_SURVIVES_RESTARTS, recovery.save_as_leader: rules.COMMITTED_IS_DURABLE},
-    READS: dict.fromkeys(
-        (reads.confirm_leadership, reads.reply_before_the_read, reads.first_commit_of_the_term), rules.READ_IS_FRESH
-    ),
-    SNAPSHOTS: {
-        snapshot_keeps_later_entries: rules.SNAPSHOT_KEEPS_WHAT_MATCHES,
-        snapshot_replaces_a_conflict: rules.LOG_MATCHING,
-        snapshots.request_before_the_log: rules.LOG_MATCHING,
-    },
-    MEMBERSHIP: {
-        membership.latest_configuration: rules.LATEST_MEMBERSHIP_COUNTS,
-        membership.one_change_at_a_time: rules.ONE_CHANGE_AT_A_TIME,
-        membership.remove_leader: rules.LATEST_MEMBERSHIP_COUNTS,
-    },
-}
-# The checks in those scenarios that test another rule, by their advice
-CHECKS: dict[tuple[str, str] | None, Rule] = {
-    SAVES: rules.PROMISE_IS_DURABLE,
-    advice.DESCRIBES_LOG: rules.ELECTION_RESTRICTION,
-    advice.PREVIOUS_ENTRY: SENDS_ITS_OWN_ENTRIES,
-    advice.ONLY_REQUESTS: rules.RECOVERS_FROM_FAULTS,
-    advice.ONE_SERVER: rules.MAJORITIES_OVERLAP,
-}
 
 
 class OwnRaft:
@@ -114,7 +59,7 @@ class OwnRaft:
         executable = built(file)
         self._host = Host(executable, is_class=not is_program(executable), scratch=scratch)
         scale = USUAL_TIMEOUT_S / _election_timeout_s(self._host.program)
-        self._program: Any = type("Scaled", (self._host.program,), {"timer_scale": scale})
+        self._program: Any = type("Scaled", (Checked, self._host.program), {"timer_scale": scale})
 
         has = {
             READS: hasattr(self._program, "on_read"),
@@ -140,24 +85,34 @@ class OwnRaft:
         for script in figure_2.SCRIPTS:
             yield Scenario(name_of(script), partial(self._simulate, partial(_play, script), is_cluster=False))
 
-        for lesson, checks in SINGLE_SERVER.items():
-            for function, rule in checks.items() if lesson not in self._absent else ():
-                scenario = explain.scenario_of(function)
-                yield Scenario(scenario.name, partial(self._attempt, lesson, scenario, rule))
+        lessons = list(self._from_lessons())
+        yield from (scenario for scenario in lessons if not scenario.is_search)
 
         for size in (3, 4):
             run = partial(progress.healthy_majority, options=Options(servers=size), ignored=IGNORED)
             yield Scenario(f"HealthyMajority{size}", partial(self._simulate, run, is_cluster=True))
 
-        for lesson, seeds in RANDOM_SEEDS.items():
-            for seed in seeds if lesson not in self._absent else ():
-                scenario = next(LESSONS[lesson - 1].scenarios(only=f"Random{seed}"))
-                scenario = msgspec.structs.replace(scenario, brief=True, ignored=NOT_SAFETY, agree_s=COMMIT_S_MAX)
-                run = partial(self._attempt, lesson, scenario, rules.RECOVERS_FROM_FAULTS)
-                yield Scenario(f"Lesson{lesson}{scenario.name}", run)
+        yield from (scenario for scenario in lessons if scenario.is_search)
 
         for seed in progress.SEEDS:
             yield Scenario(f"BareMajority{seed}", partial(self.bare_majority, seed), is_search=True)
+
+        for seed in mixed_faults.SEEDS:
+            mixed = lab.Scenario(f"MixedFaults{seed}", rule="", hint="", run=self._mix_faults, seed=seed)
+            yield Scenario(mixed.name, partial(self._attempt, MEMBERSHIP, mixed), is_search=True)
+
+    def _from_lessons(self) -> Iterator[Scenario]:
+        for lesson in LESSONS:
+            if lesson.number in self._absent:
+                continue
+            for scenario in from_lessons.included(lesson):
+                run = partial(self._attempt, lesson.number, scenario)
+                yield Scenario(scenario.name, run, is_search=scenario.name not in from_lessons.ROOT_CAUSES)
+
+    def _mix_faults(self, fixtures: lab.Lab) -> None:
+        has_snapshots = SNAPSHOTS not in self._absent
+        changes_members = MEMBERSHIP not in self._absent
+        mixed_faults.MixedFaults(fixtures, has_snapshots=has_snapshots, changes_members=changes_members).play()
 
     def bare_majority(self, seed: int) -> None:
         options = progress.options_for(seed, has_snapshots=SNAPSHOTS not in self._absent)
@@ -165,7 +120,7 @@ class OwnRaft:
 
     def _changes_members(self) -> bool:
         fixtures = lab.Lab(self._program, MEMBERSHIP, LESSONS[MEMBERSHIP - 1].probe())
-        with contextlib.suppress(ProgramError, RuleBrokenError):
+        with contextlib.suppress(ProgramError, RuleBrokenError, ViolationError):
             return attempts.reconfigures(fixtures)
         return False
 
@@ -190,21 +145,24 @@ class OwnRaft:
             lines = lines[-2:]  # the handler that on_message called, not the helper that it passed a wrong value to
         return function_at(self._file, lines[0])
 
-    def _attempt(self, lesson: int, scenario: lab.Scenario, rule: Rule) -> None:
-        """Run a scenario of the lessons. A failure breaks `rule`, unless its check has a rule of its own."""
-        match error := explain.error_of(self._program, lesson, scenario):
+    def _attempt(self, lesson: int, scenario: lab.Scenario) -> None:
+        """Run a scenario with the lessons' fixtures, but with all safety rules, and with time for a slow design."""
+        scenario = msgspec.structs.replace(scenario, brief=True, ignored=NOT_SAFETY, agree_s=COMMIT_S_MAX)
+        fixtures = lab.Lab(self._program, lesson, scenario)
+        match error := explain.error_in(scenario, fixtures):
             case None:
                 return
             case ProgramError():
-                raise self._crashed(error, is_cluster=bool(scenario.seed))
+                raise self._crashed(error, is_cluster=fixtures.has_cluster)
             case _ if explain.is_inconclusive(error):
                 raise NotReachedError(explain.attempt(self._program, lesson, scenario).not_applicable or str(error))
             case ViolationError():
                 rule, causes = error.rule, error.violation.usual_causes
             case StalledError():
-                causes = error.usual_causes
+                rule, causes = rules.RECOVERS_FROM_FAULTS, error.usual_causes
             case RuleBrokenError() if not isinstance(error, EXCUSES):
-                rule, causes = CHECKS.get(error.rule, rule), error.rule[1:] if error.rule else ()
+                rule = from_lessons.broken_rule(scenario, error)
+                causes = from_lessons.usual_causes(scenario, error)
             case _:
                 raise error
 

@@ -50,7 +50,7 @@ class Scenario(msgspec.Struct, frozen=True):
 
     name: str
     run: Callable[[], object]
-    is_search: bool = False  # one of many random runs, which would only find the consequences of an earlier violation
+    is_search: bool = False  # a broad test, which would only find the consequences of an earlier violation
 
 
 class Outcome(msgspec.Struct, frozen=True):

@@ -5,7 +5,7 @@ import sys
 import pytest
 
 from raftlab.learning.runtime import endless, processes
-from raftlab.safety import progress
+from raftlab.safety import mixed_faults, progress
 from tests.waiting import TIMEOUT_S
 
 
@@ -25,11 +25,12 @@ def late_after_output(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 def few_majorities(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Only the first BareMajority seeds, which include five servers. All seeds take twice as long as everything else.
+    """Only the first seeds of BareMajority and MixedFaults, which include five servers.
 
     They run for the example, and in test_stalls.py.
     """
     monkeypatch.setattr(progress, "SEEDS", progress.SEEDS[:4])
+    monkeypatch.setattr(mixed_faults, "SEEDS", mixed_faults.SEEDS[:3])
 
 
 @pytest.fixture(autouse=True)

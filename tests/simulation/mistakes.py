@@ -144,7 +144,7 @@ MISTAKES = (
         "        self.become_follower()\n        self.restart_election_timer()\n",
         "        self.become_follower()\n        self.voted_for = None\n        self.restart_election_timer()\n",
         InLesson(1, "§5.2"),
-        InSafetyTests(rules.VOTE_NEVER_CHANGES, "on_request_vote", is_slow=False),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES, "on_append_entries", is_slow=False),
     ),
     Mistake(
         "forgets that it voted for itself when it steps down",
@@ -877,6 +877,74 @@ MISTAKES = (
         InLesson(7, "§6"),
     ),
     Mistake("keeps a removed server's next_index", "self.next_index.keys() - self.members", "()", InLesson(7, "§6")),
+    Mistake(
+        "ignores uncommitted configurations after a restart",
+        "        self.use_latest_configuration()\n        self.restart_election_timer()\n",
+        "        whole, self.log = self.log, self.log[:1]\n        self.use_latest_configuration()\n"
+        "        self.log = whole\n        self.restart_election_timer()\n",
+        InLesson(7, "§6", is_unsafe=True),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="In __init__", prefix="LatestConfiguration"),
+    ),
+    # -- for the random runs that mix all features, and for their rules about messages
+    Mistake(
+        "records a late reply from a removed server",
+        "if peer not in self.peers:",
+        "if peer not in self.peers and not reply.success:",
+        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="its entries do not reach", prefix="MixedFaults"),
+    ),
+    Mistake(
+        "sets no timer if it starts with a snapshot and no later entry",
+        "        self.restart_election_timer()\n\n    # -- rules",
+        "        if self.log[1:] or not self.log[0].index:\n"
+        "            self.restart_election_timer()\n\n    # -- rules",
+        InSafetyTests(rules.RECOVERS_FROM_FAULTS, prefix="SnapshotInit"),
+        InSafetyTests(rules.RECOVERS_FROM_FAULTS, prefix="MixedFaults"),
+    ),
+    Mistake(
+        "votes for any log if its own is fully compacted",
+        UP_TO_DATE,
+        f"len(self.log) == 1 or {UP_TO_DATE}",
+        InSafetyTests(rules.ELECTION_RESTRICTION, says="Its own log ends", prefix="MixedFaults"),
+    ),
+    Mistake(
+        "drops uncommitted entries when it compacts as a follower",
+        "if self.term_at(last.index) == last.term:",
+        'if self.term_at(last.index) == last.term and (self.role == "leader" or self.commit_index > last.index):',
+        InSafetyTests(rules.TRUNCATES_ONLY_A_CONFLICT, says="deleted it in the same term", prefix="MixedFaults"),
+    ),
+    Mistake(
+        "refuses its vote to a server outside its configuration",
+        " and up_to_date\n",
+        " and up_to_date and candidate in self.members\n",
+        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="The 2 connected servers", prefix="MixedFaults"),
+    ),
+    Mistake(
+        "serves no read until a client has written in its term",
+        'self.append_as_leader(b"")',
+        "self.send_to_all()",
+        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="served no read", prefix="MixedFaults"),
+    ),
+    Mistake(
+        "counts a snapshot as installed when it sends it",
+        "            self.node.snapshot(peer)\n",
+        "            self.node.snapshot(peer)\n"
+        "            self.match_index[peer], self.next_index[peer] = self.log[0].index, self.log[0].index + 1\n",
+        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="its entries do not reach", prefix="MixedFaults"),
+    ),
+    Mistake(
+        "acknowledges a conflicting entry",
+        "AppendReply(self.current_term, False, hint, request.round)",
+        "AppendReply(self.current_term, True, self.log[-1].index, request.round)",
+        InSafetyTests(rules.LOG_MATCHING, says="acknowledged its entry", prefix="MixedFaults"),
+    ),
+    Mistake(
+        "retries a rejected request after it was deposed",
+        "            case AppendReply():\n",
+        "            case AppendReply(success=False) if self.role == 'follower' and self.next_index:\n"
+        "                self.node.send(sender, AppendEntries(self.current_term, 0, 0, (), 0))\n"
+        "            case AppendReply():\n",
+        InSafetyTests(rules.ELECTION_SAFETY, says="whose leader is", prefix="MixedFaults"),
+    ),
     # -- one for each check that a situation of the fault scenario claims to test
     Mistake(
         "commits alone",

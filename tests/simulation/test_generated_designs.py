@@ -12,7 +12,7 @@ from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.observer import Observer
-from raftlab.safety import progress
+from raftlab.safety import mixed_faults, progress
 from raftlab.safety.run import outcome_of, run_tests, scenarios_for
 from raftlab.safety.scenario import Outcome
 from tests.simulation.generated_designs import CHOICES, IN_THE_MANUAL, name_of, pairwise_designs, write
@@ -52,8 +52,9 @@ def test_each_choice_of_the_manual_is_generated():
 @pytest.mark.slow
 @pytest.mark.parametrize("design", DESIGNS, ids=name_of)
 def test_correct_design_is_not_accused(design, tmp_path, monkeypatch):
-    """The designs share the seeds of the stall check, because those take most of the time."""
-    monkeypatch.setattr(progress, "SEEDS", [progress.SEEDS[DESIGNS.index(design) % len(progress.SEEDS)]])
+    """The designs share the seeds of the random runs, because those take most of the time."""
+    for runs in (progress, mixed_faults):
+        monkeypatch.setattr(runs, "SEEDS", [runs.SEEDS[DESIGNS.index(design) % len(runs.SEEDS)]])
     file = write(design, tmp_path)
     lessons = [lesson for lesson in LESSONS if design.get(OPTIONAL_LESSONS.get(lesson.number), True)]
 

@@ -13,7 +13,7 @@ from raftlab.learning.lessons.solo import ME, Solo, append
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
-from raftlab.safety import engine, figure_2, own_raft
+from raftlab.safety import engine, figure_2, from_lessons
 from raftlab.safety.peers import Peers
 from raftlab.safety.scenario import NOT_SAFETY
 from tests.simulation.generated_designs import write
@@ -23,12 +23,7 @@ ALL_LESSONS = {"HAS_READS": True, "HAS_SNAPSHOTS": True, "CHANGES_MEMBERS": True
 LESSON_SCRIPTS = {
     **{each.name: (lesson, each.run) for lesson in LESSONS for each in lesson.scenarios() if not each.seed},
     **{f"Attempts{lesson.number}": (lesson, lesson.probe().run) for lesson in LESSONS},
-    **{
-        script.__name__: (LESSONS[number - 1], script)
-        for number, scripts in own_raft.SINGLE_SERVER.items()
-        for script in scripts
-        if script.__module__ == own_raft.__name__
-    },
+    **{script.__name__: (LESSONS[5], script) for script in from_lessons.RELAXED.values()},
 }
 SAFETY_SCRIPTS = (*figure_2.SCRIPTS, figure_2.snapshot_from_the_leader, figure_2.late_replies_and_leases)
 

@@ -42,6 +42,10 @@ ECHOES_ROUND = (
     "§8: only replies to requests sent after the read arrived can confirm leadership.",
     "Copy `round` from each AppendEntries into its reply.",
 )
+RESTORES_CONFIGURATION = (
+    "§6: a server uses the latest configuration in its log, whether or not it is committed.",
+    "In __init__, search the whole log for the latest configuration, including the entries after commit_index.",
+)
 ONE_SERVER = (
     "Thesis 4.1: a membership change adds or removes only one server.",
     "Return False from on_command if the new members differ from the current ones by more than one server.",

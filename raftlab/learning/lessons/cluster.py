@@ -173,11 +173,12 @@ class Cluster(BaseCluster):
     def leader(self) -> str:
         """Wait until a majority follows one connected leader. Returns its name."""
         first_line = len(self.world.trace)
-        deadline_s = self.world.now_s + LEADER_S
+        limit_s = max(LEADER_S, self.agree_s)
+        deadline_s = self.world.now_s + limit_s
         template = "{0} of {1} servers are connected but did not elect a leader within {2} s."
         while True:
             if self.world.now_s >= deadline_s:
-                problem = Text(template, len(self._up()), len(self.names), LEADER_S)
+                problem = Text(template, len(self._up()), len(self.names), limit_s)
                 if self.leaders():  # the others have left its term
                     raise RuleBrokenError(problem, rule=advice.NEWER_TERM)
                 raise self._stalled(problem, first_line)
@@ -233,28 +234,35 @@ class Cluster(BaseCluster):
         return sum(server.replica.last_applied >= index for server in self.world.servers.values() if server.up)
 
     def one(self, servers: int, command: bytes | None = None) -> int:
+        """Propose again and again, because a leader may be deposed. Raises StalledError if the servers are stuck."""
         command = command or self.command()
-        missing = self._missing()
         first_line = len(self.world.trace)
+        fewest_missing = self._missing()
         deadline_s = self.world.now_s + self.agree_s
-        problem = "The {0} connected servers did not all apply a command within {1} s."
-        while True:
-            if self.world.now_s >= deadline_s:
-                raise self._stalled(Text(problem, servers, self.agree_s), first_line)
-            if self._missing() < missing:  # a leader may send one entry with each heartbeat
-                missing = self._missing()
+
+        while self.world.now_s < deadline_s:
+            # A leader may send only one entry per heartbeat, so followers that are catching up get more time.
+            if self._missing() < fewest_missing:
+                fewest_missing = self._missing()
                 deadline_s = self.world.now_s + self.agree_s
 
             index = self._start_at_leader(command)
             if not index:
-                self.wait(0.02)
-                continue
+                self.wait(0.02)  # for an election
+            elif self._is_applied_soon(index, command, servers):
+                return index
 
-            retry_at_s = self.world.now_s + RETRY_S
-            while self.world.now_s < retry_at_s:
-                if self.agreed(index, command) >= servers:
-                    return index
-                self.wait(0.005)
+        problem = "The {0} connected servers did not all apply a command within {1} s."
+        raise self._stalled(Text(problem, max(servers, len(self._up())), self.agree_s), first_line)
+
+    def _is_applied_soon(self, index: int, command: bytes, servers: int) -> bool:
+        """Wait for this many servers to apply the command, but only until it is time to propose it again."""
+        retry_at_s = self.world.now_s + RETRY_S
+        while self.world.now_s < retry_at_s:
+            if self.agreed(index, command) >= servers:
+                return True
+            self.wait(0.005)
+        return False
 
     def _start_at_leader(self, command: bytes) -> int:
         """The command's index; 0 if no leader accepts it."""
@@ -322,7 +330,11 @@ class Cluster(BaseCluster):
         """Add or remove one member, and wait until the change is committed."""
         self.note(Text("change the membership to {0}", ", ".join(names)))
         deadline_s = self.world.now_s + self.agree_s
+        retry_at_s = self.world.now_s + RETRY_S
         while True:
+            if self.world.now_s >= retry_at_s:  # without a no-op, a new leader commits nothing until it gets a command
+                self._start_at_leader(self.command())
+                retry_at_s += RETRY_S
             if leader := self.world.leader():
                 if self.members() != list(names):
                     self.propose_members(*names)

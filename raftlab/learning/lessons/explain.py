@@ -76,12 +76,7 @@ def scenario_of(function: Callable[[Lab], None]) -> Scenario:
 
 def fails(new_raft: NewRaft, lesson: int, scenario: Scenario) -> bool:
     """Run the scenario once, without an explanation."""
-    return error_of(new_raft, lesson, scenario) is not None
-
-
-def error_of(new_raft: NewRaft, lesson: int, scenario: Scenario) -> Exception | None:
-    """Run the scenario once, and return the error that ended it."""
-    return _run(scenario, Lab(as_program(new_raft), lesson, scenario))
+    return error_in(scenario, Lab(as_program(new_raft), lesson, scenario)) is not None
 
 
 def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | None = None) -> Result:
@@ -91,19 +86,19 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
     """
     lab = Lab(as_program(new_raft), lesson, scenario)
     result = Result(lesson=lesson, scenario=scenario.name)
-    error = _run(scenario, lab)
+    error = error_in(scenario, lab)
     first_skipped = lab.skipped
     if scenario.secret and not error and any(isinstance(made, Solo) for made in lab.made):
         lab = Lab(lab.program, lesson, msgspec.structs.replace(scenario, secret=""))  # a disguised log is never empty
-        error = _run(scenario, lab)
+        error = error_in(scenario, lab)
 
     if error and is_inconclusive(error):
         record_inconclusive(result, error)
     elif error:
-        alone = not any(isinstance(made, Cluster) for made in lab.made)
+        alone = not lab.has_cluster
         if not isinstance(error, ProgramError) and (alone or not scenario.brief):
             traced_lab = Lab(lab.program, lesson, lab.scenario, watched=True)
-            traced_error = _run(scenario, traced_lab)
+            traced_error = error_in(scenario, traced_lab)
             if not (traced_error and is_inconclusive(traced_error)):
                 lab = traced_lab
                 error = traced_error
@@ -138,7 +133,8 @@ def _grader_bug(error: Exception) -> Text:
     return Text("The grader raised {0}: {1}. This is a bug in raftlab; please report it.", type(error).__name__, error)
 
 
-def _run(scenario: Scenario, lab: Lab) -> Exception | None:
+def error_in(scenario: Scenario, lab: Lab) -> Exception | None:
+    """Run the scenario once, and return the error that ended it."""
     try:
         scenario.run(lab)
     except Exception as error:  # noqa: BLE001 - a class can also crash the simulator

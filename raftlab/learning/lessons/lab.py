@@ -106,6 +106,10 @@ class Lab:
         self._replicates = lesson >= COMMAND_LESSON
         self._save_always = lesson < SAVE_LESSON or SAVE_LESSON in scenario.helped
 
+    @property
+    def has_cluster(self) -> bool:
+        return any(isinstance(made, Cluster) for made in self.made)
+
     def close(self) -> None:
         """Drop the single servers made so far, which ends their processes."""
         while self.made:

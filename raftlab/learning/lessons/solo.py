@@ -113,15 +113,23 @@ class Solo:
         log = [Entry(0, 0, Configuration(names, b"")), *_entries(1, terms)]
         if snapshot:
             log = [Entry(snapshot, terms[snapshot - 1], log[0].command), *log[snapshot + 1 :]]
-        term = max(term, log[-1].term)
+        self._boot(list(names[1:]), max(term, log[-1].term), voted_for, log)
 
+    def reboot(self, peers: list[str]) -> None:
+        """Start again with the current term, vote and log. Only lesson 3 tests whether the class has saved them."""
+        raft = self.raft
+        self.events.append(Text("crash {0}", ME))
+        self._timer_s = math.inf
+        self._boot(peers, raft.current_term, raft.voted_for, list(raft.log))
+
+    def _boot(self, peers: list[str], term: int, voted_for: str | None, log: list[Entry]) -> None:
         started = Text("n1 starts in term {0} with {1}", term, _log(log))
         self.events.append(Text("{0}; it voted for {1}", started, voted_for) if voted_for else started)
         self.saved: tuple[int, str | None, list[Entry]] = (term, voted_for, list(log))
 
         self.raft = self._new_raft.__new__(self._new_raft)
         self.raft.__init__(  # type: ignore[misc]  # it may already call this node
-            ME, list(names[1:]), self, current_term=term, voted_for=voted_for, log=log
+            ME, peers, self, current_term=term, voted_for=voted_for, log=log
         )
 
         given = {"role": "follower", "current_term": term, "voted_for": voted_for, "commit_index": log[0].index}

@@ -25,7 +25,7 @@ class RuleBrokenError(RaftLabError):
 
 
 class SlowServerError(RuleBrokenError):
-    """A single server did not do its part when its script expected it. Another design may do it later, or otherwise."""
+    """A server did not do its part when its script expected it. Another design may do it later, or otherwise."""
 
 
 class StalledError(RuleBrokenError):
@@ -80,7 +80,7 @@ def expect(
 def expect_progress(
     condition: object, otherwise: str, *parts: object, decided: str = "", rule: tuple[str, str] | None = None
 ) -> None:
-    """Like `expect`, for what a single server must get done. It costs a point, but is not proof of a bug."""
+    """Like `expect`, for what a server must get done. It costs a point, but is not proof of a bug."""
     if not condition:
         raise SlowServerError(Text(otherwise, *parts) if parts else otherwise, decided, rule)
 

@@ -53,7 +53,7 @@ def _votes_again(server: Solo, _case: Case) -> None:
     if (server.raft.role, server.raft.current_term) == ("follower", NEWER):  # otherwise, see StepDown
         problem = "n1 has not voted in term {0} yet, but refuses to vote."
         last = server.raft.log[-1]
-        expect(server.grants_vote("n2", RequestVote(NEWER, last.index, last.term)), problem, NEWER)
+        expect_progress(server.grants_vote("n2", RequestVote(NEWER, last.index, last.term)), problem, NEWER)
 
 
 def _follows(server: Solo, case: Case) -> None:
@@ -256,7 +256,7 @@ def heartbeats(lab: Lab) -> None:
     server = lab.server()
     server.elect()
     is_prompt = server.wait(4 * server.tick_s, lambda: server.messages("n2", AppendEntries))
-    expect(is_prompt, "n1 does not send {0} to {1}.", "AppendEntries", "n2")
+    expect_progress(is_prompt, "n1 does not send {0} to {1}.", "AppendEntries", "n2")
 
     for _ in range(3):
         for peer in ("n2", "n3"):
@@ -281,6 +281,7 @@ def step_down(lab: Lab) -> None:
     server = lab.server(servers=5)
     server.elect()
     server.receive("n3", VoteReply(7, False))
+    server.is_now("n3 is in term 7", current_term=7)  # first, because it is safe to ignore this reply altogether
     server.is_now("n3 is in term 7", role="follower", current_term=7)
 
     server.time_out()
@@ -288,7 +289,7 @@ def step_down(lab: Lab) -> None:
         "After stepping down, n1 does not start an election within {0} s. Restart the election timer when a leader "
         "becomes a follower."
     )
-    expect(server.raft.current_term == 8, problem, ELECTION_S, decided="timer")
+    expect_progress(server.raft.current_term == 8, problem, ELECTION_S, decided="timer")
 
 
 def _isolated_leader_keeps_vote(lab: Lab) -> None:

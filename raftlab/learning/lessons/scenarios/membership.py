@@ -1,9 +1,9 @@
 """Lesson 7: membership changes, one server at a time (§6; Ongaro's thesis, chapter 4)."""
 
-from raftlab.learning import AppendEntries, Configuration, Entry
+from raftlab.learning import AppendEntries, Configuration, Entry, VoteReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import Solo, append
+from raftlab.learning.lessons.solo import REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import expect, expect_progress
 from raftlab.texts import Text
 
@@ -36,6 +36,24 @@ def latest_configuration(lab: Lab) -> None:
     server.acknowledge("n3", index)
     server.acknowledge("n4", index)
     server.is_now("all members have the entry", commit_index=index)
+
+    with advice.checking(advice.RESTORES_CONFIGURATION):
+        _restart_keeps_configuration(lab)
+
+
+def _restart_keeps_configuration(lab: Lab) -> None:
+    server = lab.server(1, term=1)
+    server.receive("n2", AppendEntries(1, 1, 1, (Entry(2, 1, _configuration(1, 2, 3, 4)),), 1))
+    server.wait(REACTION_S)
+    server.reboot(peers=["n2", "n3", "n4"])
+    if server.raft.log[-1].index != 2:
+        return  # lesson 2 or 3 reports why
+
+    server.time_out()
+    server.receive("n2", VoteReply(server.raft.current_term, True))
+    server.wait(REACTION_S)
+    server.is_now("n1 has restarted with four members in its log, and only n1 and n2 have voted", role="candidate")
+    _has_peers(server, "the log contains a configuration that includes n4", "n2", "n3", "n4")
 
 
 def removed_configuration(lab: Lab) -> None:

@@ -122,5 +122,9 @@ def clients(lab: Lab) -> None:
     cluster.wait()
 
     found = sum(isinstance(each, Done) for each in responses)
-    expect(found == 3, "Three clients read from {0} concurrently, but only {1} got a response.", leader, found)
+    problem = "Three clients read from {0} concurrently, but only {1} got a response."
+    if len(responses) < 3:  # a late response or a rejection costs the point, but only silence is a stall
+        cluster.wait(cluster.agree_s)
+    expect(len(responses) == 3, problem, leader, found)
+    expect_progress(found == 3, problem, leader, found)
     cluster.finish()

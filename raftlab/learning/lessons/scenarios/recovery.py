@@ -6,7 +6,7 @@ from raftlab.learning import AppendEntries, RequestVote, VoteReply
 from raftlab.learning.lessons.figure_2 import NEWER, TERM, Case, cases, check_all
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import REACTION_S, Solo, append
-from raftlab.learning.runtime.failure import expect
+from raftlab.learning.runtime.failure import expect, expect_progress
 from raftlab.texts import Text
 
 FIRST_TIMEOUT = (
@@ -114,7 +114,7 @@ def persist_1(lab: Lab) -> None:
     problem = Text(
         "{0} started an election immediately after restarting, even though the cluster has a leader.", follower
     )
-    expect(max(cluster.terms()) == term, problem, rule=FIRST_TIMEOUT)
+    expect_progress(max(cluster.terms()) == term, problem, rule=FIRST_TIMEOUT)
     cluster.one(3)
 
 

@@ -337,7 +337,7 @@ def concurrent_starts(lab: Lab) -> None:
     cluster.one(3)
     commands = [cluster.command() for _ in range(5)]
     indexes = [cluster.start(leader, command) for command in commands]
-    expect(
+    expect_progress(
         len(set(indexes) - {0}) == 5,
         "Five commands were assigned the indexes {0}; expected five different indexes.",
         indexes,
@@ -345,7 +345,8 @@ def concurrent_starts(lab: Lab) -> None:
 
     cluster.one(3)
     for index, command in zip(indexes, commands, strict=True):
-        expect(cluster.agreed(index, command) == 3, "The command at index {0} was not applied by all servers.", index)
+        problem = "The command at index {0} was not applied by all servers."
+        expect_progress(cluster.agreed(index, command) == 3, problem, index)
 
 
 def backup(lab: Lab) -> None:

@@ -6,7 +6,7 @@ from raftlab.learning import Entry
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import COPY_S, append
-from raftlab.learning.runtime.failure import expect
+from raftlab.learning.runtime.failure import expect, expect_progress
 from raftlab.texts import Text
 
 INTERVAL = 10  # number of applied entries between two snapshots
@@ -74,7 +74,7 @@ def send_snapshot(lab: Lab) -> None:
     server.elect()
     server.follow("n2", terms=())
     server.wait(COPY_S, lambda: server.snapshots)
-    expect("n2" in server.snapshots, "n2's log is empty, but n1 does not send it a snapshot.")
+    expect_progress("n2" in server.snapshots, "n2's log is empty, but n1 does not send it a snapshot.")
     server.copies_log("n2", "n2 has installed the snapshot through entry 3, but n1 does not send entries 4 and later.")
 
     server.follow("n3", terms=(1, 1))

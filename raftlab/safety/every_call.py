@@ -1,0 +1,86 @@
+"""The rules for Figure 2's persistent state. They hold after every call into a class, whatever the scenario."""
+
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from raftlab import rules
+from raftlab.learning import Entry
+from raftlab.learning.runtime.program import Program
+from raftlab.rules import Rule
+from raftlab.simulator.violated import violated
+
+
+class State(NamedTuple):
+    """A server between two calls."""
+
+    is_leader: bool
+    term: int
+    vote: str | None
+    log: list[Entry]
+    commit_index: int
+
+    def lacks(self, entry: Entry) -> bool:
+        """Whether the entry is neither in the log nor compacted."""
+        position = entry.index - self.log[0].index
+        return position >= len(self.log) or (position >= 0 and self.log[position].term != entry.term)
+
+
+class Checked(Program):
+    """A server that raises ViolationError from the call that breaks a rule."""
+
+    def __init__(self, me: str, *arguments: Any, **state: Any) -> None:
+        self._me = me
+        super().__init__(me, *arguments, **state)
+
+    def _ask(self, event: str, **fields: object) -> Any:
+        before = self._state()  # at the start, this is what the disk has
+        response = super()._ask(event, **fields)
+
+        check = broken_by_start if event == "start" else broken_by_call
+        for rule, what in check(before, self._state()):
+            raise violated(rule, f"{self._me} {what}.")
+        return response
+
+    def _state(self) -> State:
+        return State(self.role == "leader", self.current_term, self.voted_for, list(self.log), self.commit_index)
+
+
+def broken_by_start(stored: State, after: State) -> Iterator[tuple[Rule, str]]:
+    """A server may start an election at once, but it forgets nothing."""
+    rule = rules.STATE_SURVIVES_RESTARTS
+    if after.term < stored.term:
+        yield rule, f"started in term {after.term}, but its disk has term {stored.term}"
+    if _changes_vote(stored, after):
+        yield rule, f"started without its vote for {stored.vote} in term {stored.term}, which is on its disk"
+    if after.lacks(last := stored.log[-1]):
+        yield rule, f"started without entry {last.index} from term {last.term}, which is on its disk"
+
+
+def broken_by_call(before: State, after: State) -> Iterator[tuple[Rule, str]]:
+    if after.term < before.term:
+        yield rules.TERM_NEVER_GOES_BACK, f"went back from term {before.term} to term {after.term}"
+    if _changes_vote(before, after):
+        change = f"again for {after.vote}" if after.vote else "then cleared that vote"
+        yield rules.VOTE_NEVER_CHANGES, f"voted in term {after.term} for {before.vote} and {change}"
+    if after.log != before.log:
+        yield from _broken_by_new_log(before, after)
+
+
+def _changes_vote(before: State, after: State) -> bool:
+    return after.term == before.term and before.vote not in (None, after.vote)
+
+
+def _broken_by_new_log(before: State, after: State) -> Iterator[tuple[Rule, str]]:
+    for index, entry in enumerate(after.log, after.log[0].index):
+        if entry.index != index:
+            yield rules.LOG_MATCHING, f"put entry {entry.index} into its log directly after entry {index - 1}"
+
+    deleted = next(filter(after.lacks, before.log), None)
+    if deleted is None:
+        return
+
+    what = f"deleted entry {deleted.index} from term {deleted.term}"
+    if deleted.index <= before.commit_index:
+        yield rules.COMMITTED_ENTRIES_STAY, f"{what}, although its commit index was {before.commit_index}"
+    if after.is_leader and after.term == before.term:
+        yield rules.LEADER_APPEND_ONLY, f"{what} as the leader of term {after.term}"

@@ -1,0 +1,125 @@
+"""The safety tests run every scenario of the lessons, unless it is excluded here."""
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from raftlab import rules
+from raftlab.checker.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES
+from raftlab.learning import Entry
+from raftlab.learning.lessons import advice, explain, lab
+from raftlab.learning.lessons.grade import Lesson
+from raftlab.learning.lessons.scenarios import election, replication
+from raftlab.learning.lessons.solo import SAVES, append
+from raftlab.learning.runtime.failure import RuleBrokenError, expect
+from raftlab.rules import Rule
+
+EXCLUDED = {  # each with the reason; the name of a random run stands for all its seeds
+    "ElectionTimer": "Other rules for resetting the timer only make elections slower or more frequent.",
+    "InitialElection": "A needless election is only inefficient.",
+    "RPCBytes": "It measures traffic.",
+    "Count": "It measures traffic.",
+    "SnapshotBasic": "It measures the size of the log.",
+    "FollowerAmongBuiltInNodes": "It suppresses the timer of the class, so a stall proves nothing.",
+    "FollowerCopiesLog": "It suppresses the timer of the class, so a stall proves nothing.",
+    "Lesson1Random": "The random runs of lesson 4 include its faults.",
+    "Lesson2Random": "The random runs of lesson 4 include its faults.",
+    "Lesson3Random": "The random runs of lesson 4 include its faults.",
+}
+
+
+def snapshot_keeps_later_entries(fixtures: lab.Lab) -> None:
+    """Figure 13, step 6: the entries after a snapshot are kept. Unlike in lesson 6, a class may compact later."""
+    server = fixtures.server(1, 1, 2, 2, term=2)
+    server.receive("n2", append(2, (4, 2), commit=2))
+    server.node_has_snapshot(Entry(2, 1, server.raft.log[0].command))
+    problem = "n1 takes a snapshot up to entry 2, and deletes entry 4."
+    expect(server.raft.log[-1].index == 4, problem, decided="log", unsafe=True)
+
+
+def snapshot_replaces_a_conflict(fixtures: lab.Lab) -> None:
+    """Figure 13, step 7: a log that conflicts with the leader's snapshot is discarded."""
+    server = fixtures.server(1, 1, 1, 1, 1, 1, term=2)
+    server.install(Entry(5, 3, server.raft.log[0].command))
+    server.has_log("the log has a different term at index 5")
+
+
+# These scenarios demand immediate compaction, so a version without that demand runs in their place.
+RELAXED = {"Compact": snapshot_keeps_later_entries, "Install": snapshot_replaces_a_conflict}
+
+# The scenarios that point to one rule. They run first, because the others may show only a consequence.
+ROOT_CAUSES = {
+    "NewerTerm": rules.NEWER_TERM_IS_ADOPTED,
+    "OlderTerm": rules.OLDER_TERM_IS_REJECTED,
+    "OneVote": rules.ONE_VOTE_PER_TERM,
+    "StartElection": rules.ONE_VOTE_PER_TERM,
+    "CountVotes": rules.WON_BY_A_MAJORITY,
+    "StepDown": rules.NEWER_TERM_IS_ADOPTED,
+    "ConsistencyCheck": rules.LOG_MATCHING,
+    "ConflictingEntries": rules.LOG_MATCHING,
+    "LateRequest": rules.TRUNCATES_ONLY_A_CONFLICT,
+    "FollowerCommits": rules.COMMITS_WHAT_WAS_COMMITTED,
+    "UpToDateLog": rules.ELECTION_RESTRICTION,
+    "AppendCommand": rules.LOG_MATCHING,
+    "MajorityCommits": rules.COMMITTED_IS_DURABLE,
+    "TryEarlierEntries": rules.LOG_MATCHING,
+    "LateReplies": rules.COMMITTED_IS_DURABLE,
+    "UseStoredState": rules.STATE_SURVIVES_RESTARTS,
+    "SaveVote": rules.PROMISE_IS_DURABLE,
+    "SaveEntries": rules.PROMISE_IS_DURABLE,
+    "SaveAsLeader": rules.COMMITTED_IS_DURABLE,
+    "CommitOwnTerm": rules.LEADER_COMMITS_ITS_OWN_TERM,
+    "ConfirmLeadership": rules.READ_IS_FRESH,
+    "ReplyBeforeTheRead": rules.READ_IS_FRESH,
+    "FirstCommitOfTheTerm": rules.READ_IS_FRESH,
+    "SnapshotKeepsLaterEntries": rules.SNAPSHOT_KEEPS_WHAT_MATCHES,
+    "SnapshotReplacesAConflict": rules.LOG_MATCHING,
+    "RequestBeforeTheLog": rules.LOG_MATCHING,
+    "LatestConfiguration": rules.LATEST_MEMBERSHIP_COUNTS,
+    "RemovedConfiguration": rules.LATEST_MEMBERSHIP_COUNTS,
+    "OneChangeAtATime": rules.ONE_CHANGE_AT_A_TIME,
+    "RemoveLeader": rules.LATEST_MEMBERSHIP_COUNTS,
+}
+# The checks that test another rule than their scenario, by their advice
+CHECKS: dict[tuple[str, str] | None, Rule] = {
+    SAVES: rules.PROMISE_IS_DURABLE,
+    advice.DESCRIBES_LOG: rules.ELECTION_RESTRICTION,
+    advice.PREVIOUS_ENTRY: SENDS_ITS_OWN_ENTRIES,
+    advice.ONLY_REQUESTS: rules.RECOVERS_FROM_FAULTS,
+    advice.ONE_SERVER: rules.MAJORITIES_OVERLAP,
+    election.KEEPS_VOTE: rules.VOTE_NEVER_CHANGES,
+    replication.NEVER_DECREASES: rules.COMMIT_INDEX_NEVER_GOES_BACK,
+}
+
+
+def included(lesson: Lesson) -> Iterator[lab.Scenario]:
+    """The lesson's scenarios, with names that are unique among all lessons."""
+    for scenario in lesson.scenarios():
+        name = f"Lesson{lesson.number}Random" if scenario.seed else scenario.name
+        if name in RELAXED:
+            yield explain.scenario_of(RELAXED[name])
+        elif name not in EXCLUDED:
+            yield replace(scenario, name=f"{name}{scenario.seed or ''}")
+
+
+def usual_causes(scenario: lab.Scenario, error: RuleBrokenError) -> tuple[str, ...]:
+    """The hint of the failed check or of its scenario; none if the broken rule has its own list of causes."""
+    if error.rule:
+        return error.rule[1:]
+    return () if scenario.seed or scenario.name in ROOT_CAUSES else (scenario.hint,)
+
+
+def broken_rule(scenario: lab.Scenario, error: RuleBrokenError) -> Rule:
+    """The rule of the failed check or of its scenario, or else the lesson's own words."""
+    if known := CHECKS.get(error.rule) or ROOT_CAUSES.get(scenario.name):
+        return known
+    if scenario.seed:
+        return rules.RECOVERS_FROM_FAULTS
+
+    section, _, claim = scenario.rule.partition(": ")
+    return replace(
+        rules.SAFETY_TESTS,
+        section=section,
+        claim=claim[:1].upper() + claim[1:],
+        failure=f"the code broke the rule that {scenario.name} checks",
+    )

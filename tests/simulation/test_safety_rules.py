@@ -1,0 +1,63 @@
+"""The safety tests take their scenarios from the lessons, and check the persistent state after every call."""
+
+import pytest
+from msgspec.structs import replace
+
+from raftlab import rules
+from raftlab.learning import Entry
+from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.runtime.failure import expect
+from raftlab.safety import from_lessons, own_raft
+from raftlab.safety.every_call import State, broken_by_call, broken_by_start
+from raftlab.safety.run import run_tests
+from tests.simulation.designs import SOLUTION
+
+LOG = [Entry(0, 0), Entry(1, 1), Entry(2, 2)]
+LEADER = State(is_leader=True, term=2, vote="n1", log=LOG, commit_index=1)
+
+
+def test_new_scenario_of_a_lesson_is_included_by_itself(monkeypatch):
+    def born_leader(lab):
+        """§0: a server starts as the leader.
+
+        Hint: Lead.
+        """
+        expect(lab.server().raft.role == "leader", "n1 follows.")
+
+    monkeypatch.setattr(own_raft, "LESSONS", (replace(LESSONS[0], functions=(born_leader,)), *LESSONS[1:]))
+
+    (found,) = run_tests(SOLUTION, "BornLeader").violations
+
+    assert (found.what, found.claim) == ("n1 follows.", "A server starts as the leader.")
+    assert found.usual_causes == ("Lead.",)
+
+
+def test_tables_name_only_scenarios_that_exist():
+    in_lessons = {scenario.name for lesson in LESSONS for scenario in lesson.scenarios()}
+    random_runs = {f"Lesson{lesson.number}Random" for lesson in LESSONS}
+    included = {scenario.name for lesson in LESSONS for scenario in from_lessons.included(lesson)}
+
+    assert {*from_lessons.EXCLUDED, *from_lessons.RELAXED} <= in_lessons | random_runs
+    assert from_lessons.ROOT_CAUSES.keys() <= included
+
+
+@pytest.mark.parametrize(
+    ("change", "broken"),
+    [
+        ({"term": 1}, [rules.TERM_NEVER_GOES_BACK]),
+        ({"vote": None, "is_leader": False}, [rules.VOTE_NEVER_CHANGES]),
+        ({"vote": "n2"}, [rules.VOTE_NEVER_CHANGES]),
+        ({"log": [*LOG, Entry(4, 2)]}, [rules.LOG_MATCHING]),
+        ({"log": LOG[:2]}, [rules.LEADER_APPEND_ONLY]),
+        ({"log": LOG[:1], "is_leader": False}, [rules.COMMITTED_ENTRIES_STAY]),
+        ({"log": LOG[1:]}, []),
+        ({"log": LOG[:2], "is_leader": False, "term": 3, "vote": None}, []),
+    ],
+)
+def test_call_changes_the_state_only_as_in_figure_2(change, broken):
+    assert [rule for rule, _ in broken_by_call(LEADER, LEADER._replace(**change))] == broken
+
+
+@pytest.mark.parametrize("change", [{"term": 1}, {"vote": None}, {"log": LOG[:2]}])
+def test_start_forgets_nothing(change):
+    assert [rule for rule, _ in broken_by_start(LEADER, LEADER._replace(**change))] == [rules.STATE_SURVIVES_RESTARTS]
