@@ -454,6 +454,8 @@ class Adapter:
         self._heard_leader(sender, chunk.term)
         self._save_term()
         known = self.log.term_at(chunk.last_index) == chunk.last_term or chunk.last_index <= self._commit_index()
+        if known and self.log.saved_index < chunk.last_index and not self._acts_in_unsaved_term():
+            self.save()  # the class may have put that off, but the node's reply acknowledges these entries
         if not known and self._incoming.receive(sender, chunk):
             self._ready.snapshot_chunks.append(chunk)
         if not self._incoming.complete:
