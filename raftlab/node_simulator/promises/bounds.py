@@ -5,8 +5,8 @@
 
 The watchers' rate limit breaks rule 1, because it also holds on an idle leader. Beyond it, only rule 2 is checked.
 
-The figures are the manual's (docs/reference/python-guarantees.md). They are not imported from the node, so that a
-change there cannot move a bound.
+The promised figures are in docs/reference/python-guarantees.md. None is imported from the node, so that a change
+there cannot move a bound.
 """
 
 from collections.abc import Iterator
@@ -29,6 +29,7 @@ SYNCS = 4  # the request, its entry and the reply may each find a node in a sync
 COPIES = 3  # of a value: to the leader, to a follower, and to the disks, which are faster
 WRITE_BYTES = 100  # of a small write, with its headers
 HEARTBEAT_S = 0.075
+APPLY_SLICE_S = 0.01  # after this much work, a node reads its messages and syncs their entries
 
 
 class Demand(msgspec.Struct, frozen=True):
@@ -64,7 +65,7 @@ class Bounds:
         """Rule 1: the time that the hardware needs."""
         round_trip_s = MESSAGES * max(self._cluster.network.latency_s) + SYNCS * self.sync_s
         batches_s = demand.writes // BATCH_WRITES * self.sync_s
-        work_s = demand.writes * self.load.apply_s + COPIES * self._transfer_s(demand)
+        work_s = self._apply_s(demand) + COPIES * self._transfer_s(demand)
         return demand.round_trips * round_trip_s + batches_s + work_s + demand.other_s
 
     def _others_s(self, demand: Demand) -> float:
@@ -73,7 +74,7 @@ class Bounds:
         if load.scarce == "time":
             applies = APPLIES_PER_CONNECTION * load.connections
             queue_s = WAIT_S + applies * load.apply_s + (APPLIES + applies) * load.costly_s
-            return demand.round_trips * queue_s + load.connections * demand.writes * load.apply_s
+            return demand.round_trips * queue_s + load.connections * self._apply_s(demand)
 
         if load.scarce == "bytes":  # a value cannot be split, so a whole one may precede each batch
             batches = demand.round_trips + demand.writes // BATCH_WRITES
@@ -83,6 +84,12 @@ class Bounds:
         if load.scarce == "responses" and demand.responses:  # an idle leader sends them with its next heartbeat
             return HEARTBEAT_S + (1 + load.connections) * demand.responses / RESPONSES_PER_S
         return 0.0
+
+    def _apply_s(self, demand: Demand) -> float:
+        """One thread both applies and syncs."""
+        work_s = demand.writes * self.load.apply_s
+        syncs = min(demand.writes, work_s // APPLY_SLICE_S)
+        return work_s + syncs * self.sync_s
 
     def _transfer_s(self, demand: Demand) -> float:
         return (demand.value_bytes + demand.writes * WRITE_BYTES) / self.load.link_bytes_per_s
