@@ -13,6 +13,7 @@ from click.testing import CliRunner
 
 from raftlab.node_simulator import command
 from raftlab.node_simulator.node import SimulatedNode
+from raftlab.node_simulator.promises.fairness import Cell
 from raftlab.node_simulator.run import Plan, draw, run_plan, run_seed
 from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
@@ -32,7 +33,9 @@ LIKELY_SEEDS = {
 
 @pytest.mark.parametrize("load", sample(["light", "store", "large", "heavy", "filling", "minority"], first=2))
 def test_cluster_survives_random_faults(load):
-    result, trace = run_plan(draw(int(os.environ.get("RAFT_SEED", 3)), load))
+    plan = draw(int(os.environ.get("RAFT_SEED", 3)), load)
+    quick_cell = Cell("a small write", "a slow apply", "fast")  # test_fairness.py has the others
+    result, trace = run_plan(msgspec.structs.replace(plan, cell=quick_cell))
     print(*as_text(trace[-80:]), sep="\n")
     assert result.failure == ""
     assert any(name.startswith("fault ") for name in result.counts)
