@@ -19,7 +19,7 @@ from raftlab.safety.summary import summary
 def safety(file: Path | None, only: str, as_json: bool) -> None:
     """Run the lab's safety tests in the simulators.
 
-    They test the Raft in FILE, or else the built-in engine, and take a few seconds. A broken safety rule fails, and so
+    They test the Raft in FILE, or else the built-in engine, usually within a minute. A broken safety rule fails, and so
     does a healthy majority that commits nothing. The exit code is 1 unless the tests pass.
     """
     tests = run_tests(file, only)

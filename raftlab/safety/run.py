@@ -24,7 +24,7 @@ from raftlab.simulator.checker import ViolationError
 
 JOBS = 2
 SCENARIO_CPU_S_MAX = 20.0  # a scenario needs about a second
-TESTS_S_MAX = 300.0  # in real time; all scenarios together need about 15 s
+TESTS_S_MAX = 300.0  # in real time; all scenarios together need about 20 s
 
 
 class _OutOfTimeError(BaseException):
