@@ -10,15 +10,15 @@ import click
 from raft_zmq.client.command_line import CommandGroup
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.drills.companion import STATE
-from raftlab.drills.kubernetes import KubernetesSituation
-from raftlab.drills.local import LocalSituation
-from raftlab.drills.situation import DrillState, Situation, load_state, own_files
+from raftlab.drills.kubernetes import KubernetesDrillCluster
+from raftlab.drills.local import LocalDrillCluster
+from raftlab.drills.situation import DrillCluster, DrillState, load_state, own_files
 from raftlab.drills.table import DRILLS, Drill
 from raftlab.remote.kubernetes.release import lab_context
 
 FOLDER = Path("build") / "drill"
 NAMESPACE = "drill"
-PLACES: dict[str, type[Situation]] = {"local": LocalSituation, "kubernetes": KubernetesSituation}
+PLACES: dict[str, type[DrillCluster]] = {"local": LocalDrillCluster, "kubernetes": KubernetesDrillCluster}
 
 _dir_option = click.option(
     "--dir", "directory", type=click.Path(path_type=Path, file_okay=False), default=FOLDER, help="Drill directory."
@@ -62,19 +62,19 @@ def start(name: str, place: str, namespace: str, directory: Path) -> None:
     state = DrillState(name, time.time())
     if place == "kubernetes":
         state.context, state.namespace = lab_context(), namespace
-    situation = _situation(directory, state)
+    cluster = _cluster(directory, state)
     click.echo("Starting the cluster …")
-    situation.claim()
+    cluster.claim()
     directory.mkdir(parents=True, exist_ok=True)
-    situation.save()
-    situation.start()
-    situation.wait_for_orders()
+    cluster.save()
+    cluster.start()
+    cluster.wait_for_orders()
     click.echo("Injecting the problem …")
-    chosen.prepare(situation)
-    situation.state.started_s = time.time()
-    situation.save()
-    click.echo(f"\n{_wrap(_fill(chosen.sees, situation))}\n")
-    click.echo(situation.first_steps())
+    chosen.prepare(cluster)
+    cluster.state.started_s = time.time()
+    cluster.save()
+    click.echo(f"\n{_wrap(_fill(chosen.sees, cluster))}\n")
+    click.echo(cluster.first_steps())
     click.echo(f"When you are done: raftlab drill check{_option(directory)}")
 
 
@@ -85,33 +85,33 @@ def check(directory: Path) -> None:
 
     Exits with code 1 if it is not solved yet. Otherwise, the drill ends and its nodes are stopped.
     """
-    situation = _load(directory)
-    chosen = _find(situation.state.drill, _place(situation.state))
-    if problems := _problems(chosen, situation):
+    cluster = _load(directory)
+    chosen = _find(cluster.state.drill, _place(cluster.state))
+    if problems := _problems(chosen, cluster):
         click.echo("Not solved yet:\n")
         for problem in problems:
             click.echo(_wrap(f"  {problem}"))
         raise SystemExit(1)
-    minutes, seconds = divmod(round(time.time() - situation.state.started_s), 60)
-    lost, total = len(situation.lost_orders()), len(situation.orders())
+    minutes, seconds = divmod(round(time.time() - cluster.state.started_s), 60)
+    lost, total = len(cluster.lost_orders()), len(cluster.orders())
     click.echo(f"Solved in {minutes} min {seconds} s.\n")
-    click.echo(f"  The longest outage lasted {situation.longest_wait_s():.1f} s.")
+    click.echo(f"  The longest outage lasted {cluster.longest_wait_s():.1f} s.")
     click.echo(_wrap(f"  {lost} of {total} acknowledged writes were lost{_because(chosen, lost)}."))
-    click.echo(f"  Solution: {_fill(chosen.ways[_place(situation.state)], situation)}")
-    situation.end()
+    click.echo(f"  Solution: {_fill(chosen.ways[_place(cluster.state)], cluster)}")
+    cluster.end()
 
 
 @drill.command()
 @_dir_option
 def stop(directory: Path) -> None:
     """Give up on the drill and show its solution."""
-    situation = _load(directory)
-    place = _place(situation.state)
-    click.echo(f"Solution: {_fill(_find(situation.state.drill, place).ways[place], situation)}")
-    situation.end()
+    cluster = _load(directory)
+    place = _place(cluster.state)
+    click.echo(f"Solution: {_fill(_find(cluster.state.drill, place).ways[place], cluster)}")
+    cluster.end()
 
 
-def _find(name: str, place: str) -> Drill[Situation]:
+def _find(name: str, place: str) -> Drill[DrillCluster]:
     """The drill with this name. Raises SettingsError."""
     possible = {each.name: each for each in DRILLS if place in each.ways}
     if name not in possible:
@@ -119,12 +119,12 @@ def _find(name: str, place: str) -> Drill[Situation]:
     return possible[name]
 
 
-def _load(directory: Path) -> Situation:
+def _load(directory: Path) -> DrillCluster:
     """Resume the drill in this directory. Raises SettingsError."""
-    return _situation(directory, load_state(directory))
+    return _cluster(directory, load_state(directory))
 
 
-def _situation(directory: Path, state: DrillState) -> Situation:
+def _cluster(directory: Path, state: DrillState) -> DrillCluster:
     return PLACES[_place(state)](directory, state)
 
 
@@ -132,24 +132,24 @@ def _place(state: DrillState) -> str:
     return "kubernetes" if state.namespace else "local"
 
 
-def _problems(chosen: Drill[Situation], situation: Situation) -> list[str]:
+def _problems(chosen: Drill[DrillCluster], cluster: DrillCluster) -> list[str]:
     try:
-        return [*situation.unhealthy(), *chosen.check(situation)]
+        return [*cluster.unhealthy(), *chosen.check(cluster)]
     except RaftLabError as error:
         return [str(error)]
 
 
-def _because(chosen: Drill[Situation], lost: int) -> str:
+def _because(chosen: Drill[DrillCluster], lost: int) -> str:
     if not lost:
         return ""
     return ": those made after the backup" if chosen.may_lose else ". A different repair would have preserved them"
 
 
-def _fill(text: str, situation: Situation) -> str:
+def _fill(text: str, cluster: DrillCluster) -> str:
     facts = {
-        "dir": shlex.quote(str(situation.directory)),
-        "namespace": situation.state.namespace,
-        **situation.state.facts,
+        "dir": shlex.quote(str(cluster.directory)),
+        "namespace": cluster.state.namespace,
+        **cluster.state.facts,
     }
     for name, value in facts.items():
         text = text.replace(f"{{{name}}}", value)

@@ -19,7 +19,7 @@ from raft_zmq.keys import key_folder
 from raft_zmq.settings import Settings
 from raft_zmq.waiting import wait
 from raftlab.drills.customer import HISTORY, Order, read_orders
-from raftlab.drills.situation import POLL_S, DrillState, Situation
+from raftlab.drills.situation import POLL_S, DrillCluster, DrillState
 from raftlab.remote import programs
 from raftlab.remote.kubernetes import chart, helm
 from raftlab.remote.kubernetes.pod_logs import log_text
@@ -50,7 +50,7 @@ POD_S = 120.0  # time for a pod to show the drill's symptom
 DELETED_S = 180.0
 
 
-class KubernetesSituation(Situation):
+class KubernetesDrillCluster(DrillCluster):
     """The pods raft-0, raft-1 and raft-2 of a release."""
 
     names = (f"{RELEASE}-0", f"{RELEASE}-1", f"{RELEASE}-2")

@@ -20,12 +20,12 @@ from raft_zmq.local import folder
 from raft_zmq.local.ports import HOST
 from raft_zmq.waiting import wait
 from raftlab.drills.customer import HISTORY, Order, read_orders
-from raftlab.drills.situation import Situation
+from raftlab.drills.situation import DrillCluster
 
 EXPORT_LOCK = "export.lock"
 
 
-class LocalSituation(Situation):
+class LocalDrillCluster(DrillCluster):
     """The nodes n1, n2 and n3, which are processes."""
 
     names = ("n1", "n2", "n3")

@@ -43,7 +43,7 @@ class DrillState(msgspec.Struct):
     namespace: str = ""
 
 
-class Situation:
+class DrillCluster:
     """A cluster of three nodes, and a customer who writes to it."""
 
     names: Sequence[str]  # of the nodes

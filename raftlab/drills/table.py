@@ -1,6 +1,6 @@
 """All drills: what the operator sees, which fault is injected, and when the problem counts as solved.
 
-Only the fault and the solution depend on the platform. The faults are methods of the situation classes in `local.py`
+Only the fault and the solution depend on the platform. The faults are methods of the cluster classes in `local.py`
 and `kubernetes.py`.
 """
 
@@ -11,9 +11,9 @@ from typing import Any, Generic, TypeVar
 import msgspec
 
 from raft_zmq.errors import NotDoneError
-from raftlab.drills.kubernetes import KubernetesSituation
-from raftlab.drills.local import LocalSituation
-from raftlab.drills.situation import LEAKED, Situation
+from raftlab.drills.kubernetes import KubernetesDrillCluster
+from raftlab.drills.local import LocalDrillCluster
+from raftlab.drills.situation import LEAKED, DrillCluster
 
 VOTER_MISSING = "Alert RaftVoterMissing: Voters not responding to the leader: 1."
 NO_LEADER = "Alert RaftNoLeader: The cluster has no leader, so it cannot serve reads or writes."
@@ -25,7 +25,7 @@ RESTART_WAIT_S = 2.0
 MEMORY_SHARE_MAX = 0.65  # as in the alert
 
 Problems = Iterator[str]
-Place = TypeVar("Place", bound=Situation)  # Situation itself for a drill that runs on every platform
+Place = TypeVar("Place", bound=DrillCluster)  # DrillCluster itself for a drill that runs on every platform
 
 
 class Drill(msgspec.Struct, Generic[Place], frozen=True, kw_only=True):
@@ -40,62 +40,62 @@ class Drill(msgspec.Struct, Generic[Place], frozen=True, kw_only=True):
     may_lose: bool = False  # whether writes after the last backup may be missing
 
 
-def _nothing_was_restarted(situation: Situation) -> Problems:
+def _nothing_was_restarted(cluster: DrillCluster) -> Problems:
     now_s = time.time()
-    for node in situation.survey():
-        if node.status and node.status.uptime_s < now_s - situation.state.started_s:
+    for node in cluster.survey():
+        if node.status and node.status.uptime_s < now_s - cluster.state.started_s:
             yield f"{node.node_id} was restarted, although it had no problem."
 
 
-def _all_were_restarted(situation: Situation) -> Problems:
+def _all_were_restarted(cluster: DrillCluster) -> Problems:
     now_s = time.time()
-    for node in situation.survey():
-        if node.status and node.status.uptime_s > now_s - situation.state.started_s:
+    for node in cluster.survey():
+        if node.status and node.status.uptime_s > now_s - cluster.state.started_s:
             yield f"{node.node_id} has not been restarted since the kernel update."
-    if (waited_s := situation.longest_wait_s()) > RESTART_WAIT_S:
+    if (waited_s := cluster.longest_wait_s()) > RESTART_WAIT_S:
         yield f"Requests stalled for {waited_s:.1f} s. A rolling restart should cause under a second of downtime."
 
 
-def _shop_has_no_access(situation: Situation) -> Problems:
+def _shop_has_no_access(cluster: DrillCluster) -> Problems:
     """Try the leaked key. A timeout could also mean slow nodes, so require an explicit rejection."""
-    with situation.client(LEAKED) as client:
+    with cluster.client(LEAKED) as client:
         try:
             client.get(b"order-1")
         except NotDoneError:
             view = client.engine.view
-            if not any(map(view.rejection_by, view.addresses())) and not _has_new_secret(situation):
+            if not any(map(view.rejection_by, view.addresses())) and not _has_new_secret(cluster):
                 yield "No node responded to client shop in time, so it may still have access. Check again."
         else:
             yield "The client shop can still read the orders."
 
 
-def _has_new_secret(situation: Situation) -> bool:
+def _has_new_secret(cluster: DrillCluster) -> bool:
     """Whether the nodes' keys have changed since the leak. If so, they cannot even decrypt the shop's requests."""
-    with situation.client() as admin, situation.client(LEAKED) as shop:
+    with cluster.client() as admin, cluster.client(LEAKED) as shop:
         now, before = admin.config.keys, shop.config.keys
     return bool(now and before and set(now.servers).isdisjoint(before.servers))
 
 
-def _export_has_ended(situation: Situation) -> Problems:
-    if situation.export_runs():
-        yield f"The disk on {situation.state.facts['node']} is still slow."
+def _export_has_ended(cluster: DrillCluster) -> Problems:
+    if cluster.export_runs():
+        yield f"The disk on {cluster.state.facts['node']} is still slow."
 
 
-def _three_members(situation: Situation) -> Problems:
-    voters = next((node.status.voters for node in situation.survey() if node.status), ())
+def _three_members(cluster: DrillCluster) -> Problems:
+    voters = next((node.status.voters for node in cluster.survey() if node.status), ())
     if "n4" in voters:
         yield "n4 still counts toward the quorum."
 
 
-def _memory_is_enough(situation: Situation) -> Problems:
+def _memory_is_enough(cluster: DrillCluster) -> Problems:
     """A new leader can accept a few more orders, so those prove nothing."""
-    for status in (node.status for node in situation.survey() if node.status):
+    for status in (node.status for node in cluster.survey() if node.status):
         if status.memory_limit_bytes and status.memory_bytes > MEMORY_SHARE_MAX * status.memory_limit_bytes:
             yield f"{status.node_id} uses {status.memory_bytes / status.memory_limit_bytes:.0%} of its memory limit."
 
 
 DRILLS: tuple[Drill[Any], ...] = (
-    Drill[Situation](
+    Drill[DrillCluster](
         name="failed-node",
         title="A node has failed",
         sees=VOTER_MISSING,
@@ -104,18 +104,18 @@ DRILLS: tuple[Drill[Any], ...] = (
             "kubernetes": f"`kubectl logs` shows the corrupt file. {NEW_DISK}: with an empty disk, the node catches up "
             "from its peers.",
         },
-        prepare=lambda situation: situation.fail(situation.follower()),
+        prepare=lambda cluster: cluster.fail(cluster.follower()),
     ),
-    Drill[LocalSituation](
+    Drill[LocalDrillCluster](
         name="hanging-node",
         title="A node hangs",
         sees=f'A customer writes: "Your shop froze for a moment."\n{VOTER_MISSING}',
         ways={
             "local": "raftctl local stop --dir {dir} NODE, then start it: a hung process keeps its port until it exits."
         },
-        prepare=lambda situation: situation.pause(situation.leader()),
+        prepare=lambda cluster: cluster.pause(cluster.leader()),
     ),
-    Drill[Situation](
+    Drill[DrillCluster](
         name="slow-disk",
         title="A disk is slow",
         sees="Alert RaftSlowDisk: Syncs on {node} take 300ms. Every write waits for a sync.",
@@ -123,10 +123,10 @@ DRILLS: tuple[Drill[Any], ...] = (
             "local": "Find the program that is using the disk with `ps ax | grep export`, and stop it with `kill`.",
             "kubernetes": "Stop the program that is using the disk: kubectl delete pod nightly-export -n {namespace}",
         },
-        prepare=lambda situation: situation.slow_the_disk(situation.follower()),
+        prepare=lambda cluster: cluster.slow_the_disk(cluster.follower()),
         check=_export_has_ended,
     ),
-    Drill[Situation](
+    Drill[DrillCluster](
         name="lost-disk",
         title="A disk has failed",
         sees=f'{VOTER_MISSING}\nThe data center writes: "A disk failed, so we disposed of it."',
@@ -134,9 +134,9 @@ DRILLS: tuple[Drill[Any], ...] = (
             "local": f"{START}: with an empty disk, the node catches up from its peers.",
             "kubernetes": NEW_DISK,
         },
-        prepare=lambda situation: situation.lose_disks([situation.follower()]),
+        prepare=lambda cluster: cluster.lose_disks([cluster.follower()]),
     ),
-    Drill[Situation](
+    Drill[DrillCluster](
         name="lost-majority",
         title="Two of three disks are destroyed",
         sees=f'{NO_LEADER}\nThe data center writes: "A fire destroyed the disks of {{machines}}."',
@@ -145,9 +145,9 @@ DRILLS: tuple[Drill[Any], ...] = (
             "kubernetes": "kubectl exec -it POD -n {namespace} -- raftctl recover, using the surviving pod. Then, "
             f"for the others: {NEW_DISK}",
         },
-        prepare=Situation.lose_a_majority,
+        prepare=DrillCluster.lose_a_majority,
     ),
-    Drill[Situation](
+    Drill[DrillCluster](
         name="lost-everything",
         title="All data is lost, and there is a backup",
         sees=f"{NO_LEADER}\n{{news}}\nThe last backup is {{dir}}/monday.backup.",
@@ -157,10 +157,10 @@ DRILLS: tuple[Drill[Any], ...] = (
             "Once all pods are running: kubectl exec -i raft-0 -n {namespace} -- raftctl restore - "
             "< {dir}/monday.backup",
         },
-        prepare=Situation.lose_everything,
+        prepare=DrillCluster.lose_everything,
         may_lose=True,
     ),
-    Drill[Situation](
+    Drill[DrillCluster](
         name="leaked-key",
         title="A key has leaked",
         sees='Someone writes: "I found {dir}/shop.yaml on a public page. Thought you should know."',
@@ -168,25 +168,25 @@ DRILLS: tuple[Drill[Any], ...] = (
             "local": "In {dir}/keys/clients.yaml, give shop the role none. The nodes reload it within a second.",
             "kubernetes": f"{UPGRADE} --set auth.clients.shop.role=none. The nodes apply it within two minutes.",
         },
-        prepare=Situation.leak_a_key,
+        prepare=DrillCluster.leak_a_key,
         check=_shop_has_no_access,
     ),
-    Drill[LocalSituation](
+    Drill[LocalDrillCluster](
         name="wrong-secret",
         title="A reinstalled node does not join",
         sees=f'{VOTER_MISSING}\nA colleague writes: "I reinstalled {{node}}. It is up, but never joins."',
         ways={"local": "Copy {dir}/keys/cluster.secret to {dir}/{node}-keys. Never create new keys for one node."},
-        prepare=lambda situation: situation.give_another_secret(situation.follower()),
+        prepare=lambda cluster: cluster.give_another_secret(cluster.follower()),
     ),
-    Drill[LocalSituation](
+    Drill[LocalDrillCluster](
         name="sold-machine",
         title="A machine is gone for good",
         sees=f'{VOTER_MISSING}\nThe purchasing department writes: "We sold the machine that ran n4 last week."',
         ways={"local": "raftctl --config {dir}/client.yaml members remove n4"},
-        prepare=lambda situation: situation.sell_a_machine("n4"),
+        prepare=lambda cluster: cluster.sell_a_machine("n4"),
         check=_three_members,
     ),
-    Drill[Situation](
+    Drill[DrillCluster](
         name="new-leader",
         title="The leader has changed",
         sees='A colleague writes: "A different node was the leader yesterday! Should we restart something?"',
@@ -194,10 +194,10 @@ DRILLS: tuple[Drill[Any], ...] = (
             ("local", "kubernetes"),
             "Do nothing. `raftctl status` shows a healthy cluster, and any node may be the leader.",
         ),
-        prepare=Situation.change_the_leader,
+        prepare=DrillCluster.change_the_leader,
         check=_nothing_was_restarted,
     ),
-    Drill[LocalSituation](
+    Drill[LocalDrillCluster](
         name="kernel-update",
         title="Every machine needs a restart",
         sees='The security team writes: "Restart all machines today. Customers must not notice."',
@@ -208,7 +208,7 @@ DRILLS: tuple[Drill[Any], ...] = (
         prepare=lambda _: None,  # nothing is broken
         check=_all_were_restarted,
     ),
-    Drill[KubernetesSituation](
+    Drill[KubernetesDrillCluster](
         name="pending-node",
         title="A pod cannot be scheduled",
         sees=f'{VOTER_MISSING}\nA colleague writes: "Our nodes run on SSDs now, as you asked!"',
@@ -216,9 +216,9 @@ DRILLS: tuple[Drill[Any], ...] = (
             "kubernetes": "`kubectl events` shows that no machine has the label disk=ssd. "
             f"{UPGRADE} --set nodeSelector.disk=null"
         },
-        prepare=lambda situation: situation.ask_for_missing_machines(),
+        prepare=lambda cluster: cluster.ask_for_missing_machines(),
     ),
-    Drill[KubernetesSituation](
+    Drill[KubernetesDrillCluster](
         name="stuck-upgrade",
         title="An upgrade is stuck",
         sees=f'{VOTER_MISSING}\nA colleague writes: "The upgrade took forever, so I closed my laptop."',
@@ -226,10 +226,10 @@ DRILLS: tuple[Drill[Any], ...] = (
             "kubernetes": "kubectl delete secret -l owner=helm,name=raft,status=pending-upgrade -n {namespace}. Then "
             f"upgrade with the old image: {UPGRADE}"
         },
-        prepare=lambda situation: situation.interrupt_an_upgrade(),
-        check=lambda situation: situation.unfinished_upgrade(),
+        prepare=lambda cluster: cluster.interrupt_an_upgrade(),
+        check=lambda cluster: cluster.unfinished_upgrade(),
     ),
-    Drill[KubernetesSituation](
+    Drill[KubernetesDrillCluster](
         name="full-disk",
         title="A disk is full",
         sees="Alert RaftDiskNearlyFull: The disk on {node} has 0% free space.",
@@ -237,15 +237,15 @@ DRILLS: tuple[Drill[Any], ...] = (
             "kubernetes": "`kubectl exec {node} -n {namespace} -- du -a /var/lib/raft` shows an old core dump. Delete "
             "it with `rm`."
         },
-        prepare=lambda situation: situation.fill_the_disk(situation.follower()),
+        prepare=lambda cluster: cluster.fill_the_disk(cluster.follower()),
     ),
-    Drill[KubernetesSituation](
+    Drill[KubernetesDrillCluster](
         name="memory-limit",
         title="The memory limit is wrong",
         sees="Alert RaftMemoryNearlyFull: raft-0 is using 75% of its memory limit.\n"
         'A customer writes: "I cannot place orders!"',
         ways={"kubernetes": f"{UPGRADE} --set resources.limits.memory=1Gi"},
-        prepare=lambda situation: situation.fill_the_memory(),
+        prepare=lambda cluster: cluster.fill_the_memory(),
         check=_memory_is_enough,
     ),
 )

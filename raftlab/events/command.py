@@ -12,7 +12,7 @@ from click.core import ParameterSource
 
 from raft_zmq.errors import SettingsError
 from raftlab.checker.explaining.fault_words import faults_of
-from raftlab.checker.explaining.situations import Situation, situations_of, zero_ts
+from raftlab.checker.explaining.situations import Chapter, situations_of, zero_ts
 from raftlab.checker.facts import Run
 from raftlab.checker.reading.gather import EXPERIMENT_FILE, gather
 from raftlab.checker.times import seconds, to_unix_s
@@ -151,7 +151,7 @@ def _lines(run: Run, events: list[Event], selection: Selection, wanted: str, sin
     return chain(columns.lines(shown, selected, zero_s if is_like_report else None), footer)
 
 
-def _heading(number: int, situation: Situation, zero_s: float) -> Event:
+def _heading(number: int, situation: Chapter, zero_s: float) -> Event:
     text = f"Situation {number}: {situation.title} (at {seconds(to_unix_s(situation.begin) - zero_s)})"
     what = situation.action or " ".join(claim.text for claim in situation.claims)
     about = f"{what} {situation.duty}"

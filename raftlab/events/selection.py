@@ -8,7 +8,7 @@ from typing import NamedTuple
 from raft_zmq import events as logged
 from raft_zmq.errors import SettingsError
 from raft_zmq.wire.commands import describe_bytes
-from raftlab.checker.explaining.situations import NEVER, Situation
+from raftlab.checker.explaining.situations import NEVER, Chapter
 from raftlab.checker.times import DAY_S, to_unix_s
 from raftlab.checker.words import in_order, utc
 from raftlab.events.sources import Event
@@ -117,7 +117,7 @@ def check_key(key: str, events: Sequence[Event]) -> None:
     )
 
 
-def find_situation(wanted: str, situations: Mapping[int, Situation]) -> Situation:
+def find_situation(wanted: str, situations: Mapping[int, Chapter]) -> Chapter:
     """`wanted` is a number or a part of the title. Raises SettingsError."""
     if not situations:
         raise SettingsError("This log has no situations and no faults. Select a time span with --from and --to.")
@@ -133,7 +133,7 @@ def find_situation(wanted: str, situations: Mapping[int, Situation]) -> Situatio
     return next(iter(found.values()))
 
 
-def listing(situations: Mapping[int, Situation]) -> str:
+def listing(situations: Mapping[int, Chapter]) -> str:
     return "\n".join(f"{number:4}  {situation.title}" for number, situation in situations.items())
 
 

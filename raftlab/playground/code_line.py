@@ -5,7 +5,7 @@ from typing import Any
 
 from raft_zmq.core.interface import Role
 from raftlab.playground.run import AGREEMENT_S, Run
-from raftlab.playground.situations import Situation
+from raftlab.playground.situations import QuizQuestion
 
 QUESTIONS = {  # by class attribute: the question, and the rule behind its answer
     "role": (
@@ -24,7 +24,7 @@ QUESTIONS = {  # by class attribute: the question, and the rule behind its answe
 }
 
 
-class CodeLine(Situation):
+class CodeLine(QuizQuestion):
     """A new leader has been elected and has committed a command. The servers run the class in `file`."""
 
     def __init__(self, run: Run, file: Path) -> None:

@@ -36,12 +36,12 @@ def old_leader_returns(run: Run) -> None:
 
 def figure_8(run: Run) -> None:
     """An entry from an earlier term reaches a majority, and then a server without it wins an election."""
-    situation = Figure8(run)
+    figure_8 = Figure8(run)
     run.wait_for(lambda: run.server("n1").core.status().commit_index >= 2)
     run.cluster.act("cut", "n1")  # entry 3 is lost in flight
     run.kill(["n1"])
     run.wait(ELECTION_S / 3)
-    situation.let_n5_win(run)
+    figure_8.let_n5_win(run)
 
 
 def crash_during_the_sync(run: Run) -> None:

@@ -14,7 +14,7 @@ from raftlab.learning.runtime.load import describe, load
 from raftlab.playground.code_line import CodeLine
 from raftlab.playground.run import NoLeaderError, Run
 from raftlab.playground.sheet import sheet
-from raftlab.playground.situations import SHEET, Situation
+from raftlab.playground.situations import SHEET, QuizQuestion
 from raftlab.texts import LANGUAGES, Text, for_terminal, language_of_terminal
 
 QUESTIONS = 5
@@ -70,13 +70,13 @@ def _check_unchanged(path: Path, starts: tuple[bytes, ...]) -> None:
         raise SettingsError(f"{path} already exists and has been edited. Rename or delete it.")
 
 
-def draw(file: Path, seed: int = 0) -> Iterator[Situation]:
+def draw(file: Path, seed: int = 0) -> Iterator[QuizQuestion]:
     """Generate the questions. The same file and seed always produce the same questions."""
     new_raft = load(file)
     make_raft = factory(new_raft)
     random = Random(f"{seed} {zlib.crc32(file.read_bytes())}")
     has_lines = file.suffix.lower() == ".py"
-    for situation in random.sample(SHEET, QUESTIONS - has_lines):
-        yield situation(Run.start(random, make_raft))
+    for question in random.sample(SHEET, QUESTIONS - has_lines):
+        yield question(Run.start(random, make_raft))
     if has_lines:
         yield CodeLine(Run.start(random, factory(as_program(new_raft).with_record(watched=True))), file)

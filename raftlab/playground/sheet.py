@@ -6,7 +6,7 @@ from functools import partial
 from raftlab.experiments.show import table
 from raftlab.playground.code_line import CodeLine
 from raftlab.playground.run import Run
-from raftlab.playground.situations import Situation
+from raftlab.playground.situations import QuizQuestion
 from raftlab.texts import Text, translate
 
 COLUMNS = Text("server | state | term | voted for | committed up to | log")
@@ -19,7 +19,7 @@ INTRODUCTION = Text(
 Say = Callable[[str], str]  # translates into the reader's language
 
 
-def sheet(questions: Sequence[tuple[Situation, list[str]]], file: str, language: str, *, answers: bool) -> str:
+def sheet(questions: Sequence[tuple[QuizQuestion, list[str]]], file: str, language: str, *, answers: bool) -> str:
     """One student's sheet, with or without the answers."""
     say = partial(translate, language=language)
     parts = [f"# {say(Text('Questions about {file}', file=file))}"]
@@ -39,7 +39,7 @@ def sheet(questions: Sequence[tuple[Situation, list[str]]], file: str, language:
     return "\n\n".join(parts) + "\n"
 
 
-def _answer(question: Situation, answer: list[str], say: Say) -> str:
+def _answer(question: QuizQuestion, answer: list[str], say: Say) -> str:
     if isinstance(question, CodeLine):
         line, *callers = answer
         return ", ".join([f"`{line}`", *(say(Text("called by line {line}", line=f"`{caller}`")) for caller in callers)])

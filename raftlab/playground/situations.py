@@ -14,7 +14,7 @@ LATER_S = 2.0  # "two seconds later" in the questions
 YES, NO = Text("yes"), Text("no")
 
 
-class Situation:
+class QuizQuestion:
     """Drives a cluster into a state. Placeholders in the messages are filled in from `parts`."""
 
     know = ""  # background for a student who is new to Raft
@@ -30,12 +30,12 @@ class Situation:
         self.prepare()
 
     @classmethod
-    def for_course(cls) -> "Situation":
-        """The situation with the built-in Raft, which is deterministic."""
+    def for_course(cls) -> "QuizQuestion":
+        """The question with the built-in Raft, which is deterministic."""
         return cls(Run(Playground(Plan(servers=cls.servers))))
 
     def prepare(self) -> None:
-        """Drive the cluster into the situation."""
+        """Drive the cluster into the state that the question is about."""
         self.run.elect()
 
     def choices(self) -> Sequence[str]:
@@ -57,7 +57,7 @@ class Situation:
 # -- elections ---------------------------------------------------------------------------------------------------------
 
 
-class FirstLeader(Situation):
+class FirstLeader(QuizQuestion):
     """Nobody has voted yet."""
 
     know = (
@@ -79,7 +79,7 @@ class FirstLeader(Situation):
         return [copy.leader()]
 
 
-class Votes(Situation):
+class Votes(QuizQuestion):
     """The leader fails."""
 
     know = (
@@ -130,7 +130,7 @@ class FourthServer(Votes):
         return "1", "2", "3", "4"
 
 
-class ShorterLogs(Situation):
+class ShorterLogs(QuizQuestion):
     """Some servers were partitioned while the leader received commands. Then it fails, and the partition heals."""
 
     def prepare(self) -> None:
@@ -194,7 +194,7 @@ class WhoVotes(ShorterLogs):
 # -- commitment --------------------------------------------------------------------------------------------------------
 
 
-class IsCommitted(Situation):
+class IsCommitted(QuizQuestion):
     """A leader that can reach only some servers receives a command."""
 
     ask = "{leader} has just added {command} to its log. Will {leader} commit it if the network stays as it is?"
@@ -262,7 +262,7 @@ class LeaderAlone(IsCommitted):
         self.run.cluster.act("cut", leader)
 
 
-class MayBeLost(Situation):
+class MayBeLost(QuizQuestion):
     """A leader fails after replicating its commands to only some servers."""
 
     ask = (
@@ -297,7 +297,7 @@ class MayBeLost(Situation):
 # -- two leaders -------------------------------------------------------------------------------------------------------
 
 
-class TwoLeaders(Situation):
+class TwoLeaders(QuizQuestion):
     """The leader is on the smaller side of a partition."""
 
     know = "A leader learns of a newer term only from a message."
@@ -345,7 +345,7 @@ class ThreeDown(TwoLeaders):
         )
 
 
-class TwoLogs(Situation):
+class TwoLogs(QuizQuestion):
     """An old leader has unreplicated commands, and the new leader has different ones."""
 
     know = (
@@ -412,7 +412,7 @@ class OldRead(TwoLogs):
 # -- Figure 8 ----------------------------------------------------------------------------------------------------------
 
 
-class Figure8(Situation):
+class Figure8(QuizQuestion):
     """Figure 8 (c): n1 is leader in term 3 and replicates entry 2, from term 1, to a majority."""
 
     know = (
@@ -497,8 +497,8 @@ class Figure8Safe(Figure8):
         return [YES if copy.leads("n5") else NO]
 
 
-COURSE: tuple[type[Situation], ...] = (
+COURSE: tuple[type[QuizQuestion], ...] = (
     FirstLeader, Votes, TwoDown, LeaderAlone, TwoLeaders, TwoLogs, WhoCanWin, ThreeDown, OldRead, Figure8, Figure8Safe,
     FourthServer,
 )  # fmt: skip
-SHEET: tuple[type[Situation], ...] = (WhoCanWin, WhoVotes, IsCommitted, TwoLogs, MayBeLost)
+SHEET: tuple[type[QuizQuestion], ...] = (WhoCanWin, WhoVotes, IsCommitted, TwoLogs, MayBeLost)

@@ -13,7 +13,7 @@ from raftlab.checker.explaining.broken_rules import first_violation
 from raftlab.checker.explaining.episodes.episode import Claim
 from raftlab.checker.explaining.fault_words import describe, faults_before, faults_of
 from raftlab.checker.explaining.outcomes import Outcomes
-from raftlab.checker.explaining.situations import CLIENT_SCENARIO, NEVER, Situation, situations_of
+from raftlab.checker.explaining.situations import CLIENT_SCENARIO, NEVER, Chapter, situations_of
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import has
 from raftlab.checker.node_logs.gaps import describe_gap
@@ -118,52 +118,52 @@ class _Narrator:
     def untimed_story(self, title: str, proof: str) -> Story:
         return Story(capitalized(title), "passed" if self._verdict.ok else "", "", "", self._sentence(proof))
 
-    def story(self, situation: Situation) -> Story:
-        end = max(situation.begin, min(situation.end, self._ts(self._timeline.end)))
-        situation = situation._replace(end=end)
+    def story(self, chapter: Chapter) -> Story:
+        end = max(chapter.begin, min(chapter.end, self._ts(self._timeline.end)))
+        chapter = chapter._replace(end=end)
 
-        noticed = [found for found in self._verdict.violations if situation.begin <= found.ts <= end]
-        broken = [found for found in noticed if not situation.is_cut_short or found.rule_id in situation.tests]
+        noticed = [found for found in self._verdict.violations if chapter.begin <= found.ts <= end]
+        broken = [found for found in noticed if not chapter.is_cut_short or found.rule_id in chapter.tests]
         story = Story(
-            situation.title,
+            chapter.title,
             result="failed" if broken else "passed" if self._verdict.ok else "",
-            action=self._in_run_time(situation.action),
-            duty=situation.duty or self._general_duty(),
+            action=self._in_run_time(chapter.action),
+            duty=chapter.duty or self._general_duty(),
             outcome="",
-            period=self._period(situation),
+            period=self._period(chapter),
         )
 
         failure = list(self._failure(broken or noticed, "Failed" if broken else "Noticed in these seconds"))
-        tell = self._scripted if situation.is_scripted else self._unscripted
-        return tell(story, situation, failure)
+        tell = self._scripted if chapter.is_scripted else self._unscripted
+        return tell(story, chapter, failure)
 
-    def _unscripted(self, story: Story, situation: Situation, failure: list[Claim]) -> Story:
+    def _unscripted(self, story: Story, chapter: Chapter, failure: list[Claim]) -> Story:
         """People remember what they did by the time of day, not by the seconds since the first log line."""
-        outcome, quotes = self._told([*failure, *situation.claims], without_milliseconds)
+        outcome, quotes = self._told([*failure, *chapter.claims], without_milliseconds)
         quotes = [quote._replace(clock=clock(self._ts(quote.at))) for quote in quotes]
         return story._replace(
             outcome=outcome,
-            picture=draw(self._timeline, self._period(situation), quotes, None, has_time_of_day=True),
+            picture=draw(self._timeline, self._period(chapter), quotes, None, has_time_of_day=True),
             quotes=tuple(quotes),
-            gaps=self._gaps(situation.begin, situation.end),
+            gaps=self._gaps(chapter.begin, chapter.end),
         )
 
-    def _scripted(self, story: Story, situation: Situation, failure: list[Claim]) -> Story:
-        begin, end = situation.begin, situation.end
-        claims = [*failure, *self._claims(situation)]
+    def _scripted(self, story: Story, chapter: Chapter, failure: list[Claim]) -> Story:
+        begin, end = chapter.begin, chapter.end
+        claims = [*failure, *self._claims(chapter)]
         outcome, quotes = self._told(claims, self._in_run_time)
-        shown = self._until_last(quotes, self._period(situation))
+        shown = self._until_last(quotes, self._period(chapter))
         if not self._run.logs:
-            shown = self._period(situation)
+            shown = self._period(chapter)
             account = server_story.tell(self._run, self._verdict, self._timeline, shown)
             outcome = " ".join([outcome, *account.sentences]).strip()
             quotes = sorted([*quotes, *account.quotes], key=lambda quote: quote.at)
 
         has_deletion = any(has(line, LogTruncated) for claim in claims for line in claim.lines)
-        is_about_logs = situation.title in ABOUT_LOGS if self._run.fault_scenario else has_deletion
+        is_about_logs = chapter.title in ABOUT_LOGS if self._run.fault_scenario else has_deletion
         return story._replace(
             outcome=outcome,
-            faults=self._active_faults(situation),
+            faults=self._active_faults(chapter),
             picture=draw(self._timeline, shown, quotes, None),
             quotes=tuple(quotes),
             logs=reported_logs.before_and_after(self._run, self._verdict, begin, end) if is_about_logs else (),
@@ -172,7 +172,7 @@ class _Narrator:
             results=tuple(self._results()) if self._run.zero_ts else (),
         )
 
-    def violation_story(self, violation: Violation, found: list[Situation]) -> Story:
+    def violation_story(self, violation: Violation, found: list[Chapter]) -> Story:
         """The text, the picture and the lines are all about this one violation."""
         what = self._in_run_time(violation.what)
         story = Story(f"First violation: {violation.rule}", "failed", "", violation.claim, what, violation=violation)
@@ -181,19 +181,19 @@ class _Narrator:
 
         at = self._at(violation.ts)
         action = " ".join(faults_before(self._run, violation.ts))
-        lead_in = Situation("", self._ts(max(at - LEAD_IN_S, 0)), violation.ts, action)
-        situation = next((each for each in found if each.begin <= violation.ts <= each.end), lead_in)
+        lead_in = Chapter("", self._ts(max(at - LEAD_IN_S, 0)), violation.ts, action)
+        chapter = next((each for each in found if each.begin <= violation.ts <= each.end), lead_in)
 
-        quotes = self._quotes_of_violation(violation, situation)
+        quotes = self._quotes_of_violation(violation, chapter)
         times = [at, *(quote.at for quote in quotes)]
-        begin = min(self._at(situation.begin), *times)
+        begin = min(self._at(chapter.begin), *times)
         end = max(*times, min(max(times) + AFTERMATH_S, self._timeline.end))
 
         simulated = side_by_side(self._run.simulated.logs if self._run.simulated else ())
         table = simulated or reported_logs.at_violation(self._run, self._verdict, violation)
         return story._replace(
-            action=self._in_run_time(situation.action),
-            faults="" if situation is lead_in else self._active_faults(situation._replace(end=violation.ts)),
+            action=self._in_run_time(chapter.action),
+            faults="" if chapter is lead_in else self._active_faults(chapter._replace(end=violation.ts)),
             period=(begin, end),
             picture=draw(self._timeline, (begin, end), quotes, at),
             quotes=tuple(quotes),
@@ -201,12 +201,12 @@ class _Narrator:
             gaps=self._in_run_time(self._gaps(self._ts(begin), self._ts(end))),
         )
 
-    def _quotes_of_violation(self, violation: Violation, situation: Situation) -> list[Quote]:
+    def _quotes_of_violation(self, violation: Violation, chapter: Chapter) -> list[Quote]:
         """Its own evidence. If no node has logged it, also that of the situation in which it occurred."""
         own = self._outcomes.of_violation(violation)
-        _, quotes = self._told([own] if own.lines else [own, *self._claims(situation)], self._in_run_time)
+        _, quotes = self._told([own] if own.lines else [own, *self._claims(chapter)], self._in_run_time)
         if not self._run.logs:
-            quotes += server_story.tell(self._run, self._verdict, self._timeline, self._period(situation)).quotes
+            quotes += server_story.tell(self._run, self._verdict, self._timeline, self._period(chapter)).quotes
         return sorted(quotes, key=lambda quote: quote.at)
 
     # -- claims --------------------------------------------------------------------------------------------------------
@@ -217,26 +217,26 @@ class _Narrator:
             first = self._outcomes.of_violation(violations[0])
             yield first._replace(text=f"{heading}: {names}. {first.text}")
 
-    def _claims(self, situation: Situation) -> Iterator[Claim]:
-        if situation.title == CLIENT_SCENARIO:
+    def _claims(self, chapter: Chapter) -> Iterator[Claim]:
+        if chapter.title == CLIENT_SCENARIO:
             details = (check.detail for check in self._verdict.checks if check.rule_id == rules.CLIENT_SCENARIO.id)
-            yield from (Claim(situation.begin, detail.removeprefix("passed, "), ()) for detail in details)
+            yield from (Claim(chapter.begin, detail.removeprefix("passed, "), ()) for detail in details)
         if self._run.logs:
-            yield from self._outcomes.of_situation(situation)
-            yield from self._same_leader(situation)
-        if situation.is_cut_short:
-            yield Claim(situation.end, "The scenario stopped here.", ())
+            yield from self._outcomes.of_chapter(chapter)
+            yield from self._same_leader(chapter)
+        if chapter.is_cut_short:
+            yield Claim(chapter.end, "The scenario stopped here.", ())
 
-    def _same_leader(self, situation: Situation) -> Iterator[Claim]:
+    def _same_leader(self, chapter: Chapter) -> Iterator[Claim]:
         """No line can show that nothing changed, so this needs complete logs."""
-        elections = [line for line in self._elections if line.ts <= situation.end]
-        if not elections or elections[-1].ts > situation.begin or self._gaps(situation.begin, situation.end):
+        elections = [line for line in self._elections if line.ts <= chapter.end]
+        if not elections or elections[-1].ts > chapter.begin or self._gaps(chapter.begin, chapter.end):
             return
 
         won = elections[-1]
-        states = (lane.state_at(self._at(situation.end)) for lane in self._timeline.nodes if lane.name == won.node)
+        states = (lane.state_at(self._at(chapter.end)) for lane in self._timeline.nodes if lane.name == won.node)
         if any(state.role == "leader" for state in states):
-            yield Claim(situation.begin, f"{won.node} led term {won.term} throughout.", (won,))
+            yield Claim(chapter.begin, f"{won.node} led term {won.term} throughout.", (won,))
 
     def _told(self, claims: Sequence[Claim], with_times: Callable[[str], str]) -> tuple[str, list[Quote]]:
         shown, omitted = claims[:CLAIMS_MAX], claims[CLAIMS_MAX:]
@@ -257,10 +257,10 @@ class _Narrator:
         claims = (check.claim for check in self._verdict.checks if check.rule_id != rules.EXPECTATION.id)
         return self._lesson or (_RAFTS_DUTY if self._run.logs else " ".join(claims))
 
-    def _active_faults(self, situation: Situation) -> str:
-        end = situation.fault.end_ts or NEVER if situation.fault else situation.end
-        active = (fault for fault in self._faults if fault.ts < end and situation.begin < (fault.end_ts or NEVER))
-        sentences = [text for text in map(describe, active) if text not in situation.action]
+    def _active_faults(self, chapter: Chapter) -> str:
+        end = chapter.fault.end_ts or NEVER if chapter.fault else chapter.end
+        active = (fault for fault in self._faults if fault.ts < end and chapter.begin < (fault.end_ts or NEVER))
+        sentences = [text for text in map(describe, active) if text not in chapter.action]
         if omitted := sentences[FAULTS_MAX:]:
             sentences[FAULTS_MAX:] = [f"The timeline shows {counted(len(omitted), 'more fault')}."]
         return self._in_run_time(" ".join(sentences))
@@ -290,8 +290,8 @@ class _Narrator:
 
     # -- times ---------------------------------------------------------------------------------------------------------
 
-    def _period(self, situation: Situation) -> Period:
-        return self._at(situation.begin), self._at(situation.end)
+    def _period(self, chapter: Chapter) -> Period:
+        return self._at(chapter.begin), self._at(chapter.end)
 
     def _until_last(self, quotes: Sequence[Quote], period: Period) -> Period:
         """The picture ends with the evidence, even if that comes after the period."""

@@ -11,7 +11,7 @@ from raftlab.playground import own_raft
 from raftlab.playground.experiment_file import experiment_file
 from raftlab.playground.plan import ActionName, Plan
 from raftlab.playground.recording import Playground, Records
-from raftlab.playground.situations import COURSE, Situation
+from raftlab.playground.situations import COURSE, QuizQuestion
 from raftlab.texts import Text, to_json
 
 _encode = msgspec.json.Encoder(enc_hook=to_json).encode
@@ -54,7 +54,7 @@ class Bridge:
     def __init__(self) -> None:
         self._make_raft: RaftFactory = Raft
         self._playground = Playground(Plan())
-        self._task: Situation | None = None
+        self._task: QuizQuestion | None = None
 
     def start(self, plan: str, until_s: float) -> str:
         """Start a new run and simulate it up to `until_s`. Raises msgspec.ValidationError."""

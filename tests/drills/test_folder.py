@@ -5,14 +5,14 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.drills.local import LocalSituation
+from raftlab.drills.local import LocalDrillCluster
 from raftlab.drills.situation import DrillState
 
 pytestmark = pytest.mark.smoke
 
 
 def test_printed_commands_work_with_a_space_in_the_folder():
-    steps = LocalSituation(Path("my drill"), DrillState("failed-node", 0.0)).first_steps()
+    steps = LocalDrillCluster(Path("my drill"), DrillState("failed-node", 0.0)).first_steps()
     assert "my drill/client.yaml" in shlex.split(steps.splitlines()[0])
     assert shlex.split(steps.splitlines()[1])[-1] == "my drill"
 
@@ -23,9 +23,9 @@ def test_notes_of_the_operator_stay(tmp_path):
         (folder / name).mkdir(parents=True)
     for name in ("n1.log", "n1.yaml", "client.yaml", "cluster.yaml", "drill.json", "customer.jsonl", "notes.md"):
         (folder / name).touch()
-    situation = LocalSituation(folder, DrillState("failed-node", 0.0))
-    situation.delete_files()
+    cluster = LocalDrillCluster(folder, DrillState("failed-node", 0.0))
+    cluster.delete_files()
     assert [path.name for path in folder.iterdir()] == ["notes.md"]
     (folder / "notes.md").unlink()
-    situation.delete_files()
+    cluster.delete_files()
     assert not folder.exists()

@@ -7,7 +7,7 @@ from raftlab.cli import raftlab
 from raftlab.playground.code_line import CodeLine
 from raftlab.playground.questions import draw
 from raftlab.playground.run import Run
-from raftlab.playground.situations import IsCommitted, MayBeLost, Situation, TwoLogs, WhoCanWin, WhoVotes
+from raftlab.playground.situations import IsCommitted, MayBeLost, QuizQuestion, TwoLogs, WhoCanWin, WhoVotes
 from raftlab.playground.story import may_win
 from raftlab.texts import LANGUAGES, translate
 from tests.sampling import sample
@@ -31,7 +31,7 @@ def text_of(variant: str) -> str:
     return source
 
 
-def expected(question: Situation) -> set[str]:
+def expected(question: QuizQuestion) -> set[str]:
     """The answer by the rules of the paper, without trying."""
     run, parts = question.run, question.parts
     winners = [name for name in run.running() if may_win(run.cluster.world, (), run.server(name))]

@@ -13,7 +13,7 @@ from raftlab.checker.explaining.episodes.members import member_changes
 from raftlab.checker.explaining.episodes.restarts import returns
 from raftlab.checker.explaining.fault_words import faults_of
 from raftlab.checker.explaining.finding_text import operations_of
-from raftlab.checker.explaining.situations import NEVER, Situation, recovered_ts
+from raftlab.checker.explaining.situations import NEVER, Chapter, recovered_ts
 from raftlab.checker.facts import Fault, Run
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.times import to_utc
@@ -49,13 +49,13 @@ class Outcomes:
         notes = tuple(responses.noted(operation, self._to_utc) for operation in operations)
         return Claim(violation.ts, violation.what, lines, notes)
 
-    def of_situation(self, situation: Situation) -> list[Claim]:
+    def of_chapter(self, chapter: Chapter) -> list[Claim]:
         """The situation's own proof, unless other claims say the same, and then the rest in chronological order."""
-        found = self._of_fault(situation.fault) if situation.fault else self._of_period(situation.begin, situation.end)
+        found = self._of_fault(chapter.fault) if chapter.fault else self._of_period(chapter.begin, chapter.end)
         others = list(_with_first_deletions(sorted(found, key=lambda each: each.ts)))
 
         quoted = [line.raw for each in others for line in each.lines]
-        proofs = [proof for proof in situation.claims if not _adds_nothing(proof, quoted)]
+        proofs = [proof for proof in chapter.claims if not _adds_nothing(proof, quoted)]
         proven = [line.raw for proof in proofs for line in proof.lines]
         return [*proofs, *(each for each in others if not _adds_nothing(each, proven))]
 

@@ -26,9 +26,10 @@ CLIENT_SCENARIO = "The client's scenario"
 WITHOUT_FAULTS = "Without faults"
 
 
-class Situation(NamedTuple):
-    """A period from `begin` to `end`, which can be NEVER. Most other fields are those of `Reached`.
+class Chapter(NamedTuple):
+    """A part of a run that has its own story: a situation, a fault or an episode. Users see each as "Situation N".
 
+    It lasts from `begin` to `end`, which can be NEVER. Most other fields are those of `Reached`.
     Its `claims` prove that it occurred. Unless it `is_scripted`, the lab did not cause it, and they tell all of it.
     """
 
@@ -50,7 +51,7 @@ def zero_ts(run: Run) -> str:
     return run.zero_ts or scenario_begin or (run.period.begin if run.period else "")
 
 
-def situations_of(run: Run) -> list[Situation]:
+def situations_of(run: Run) -> list[Chapter]:
     """Those of the lab, one for each fault of an experiment, and otherwise what the logs show. Numbers begin at 1.
 
     Runs of 0.4.0 and earlier did not record the times of the lab's situations.
@@ -58,14 +59,14 @@ def situations_of(run: Run) -> list[Situation]:
     faults = faults_of(run)
     if run.fault_scenario and (found := list(_of_the_lab(run, run.fault_scenario))):
         later = [found[-1], *_after_the_lab(run, run.fault_scenario, found[-1])]
-        return [*found[:-1], *sorted(later, key=lambda situation: situation.begin)]
+        return [*found[:-1], *sorted(later, key=lambda chapter: chapter.begin)]
     if run.logs and not run.is_scripted:
         return _of_the_logs(run)
 
     operations = run.histories.operations
     if operations and not faults:
         action = f"Clients sent {counted(len(operations), 'request')}."
-        return [Situation(WITHOUT_FAULTS, *_span(run, operations), action, claims=tuple(last_agreement(run)))]
+        return [Chapter(WITHOUT_FAULTS, *_span(run, operations), action, claims=tuple(last_agreement(run)))]
     return [_of_fault(fault) for fault in faults]
 
 
@@ -73,16 +74,16 @@ def recovered_ts(fault: Fault) -> str:
     return utc(to_unix_s(fault.end_ts) + RECOVERY_S) if fault.end_ts else NEVER
 
 
-def _of_the_lab(run: Run, scenario: FaultScenario) -> Iterator[Situation]:
+def _of_the_lab(run: Run, scenario: FaultScenario) -> Iterator[Chapter]:
     timed = [found for found in scenario.reached if found.begin]
     for found in timed:
         proof = Claim(found.begin, found.proof, _recorded_lines(found), found.notes)
         title = capitalized(found.title)
-        yield Situation(title, found.begin, found.end, found.action, found.duty, found.tests, claims=(proof,))
+        yield Chapter(title, found.begin, found.end, found.action, found.duty, found.tests, claims=(proof,))
 
     if (last := scenario.stopped_in) and last.begin:  # the lab may not have done all that it had planned
         title, end = capitalized(last.title), last.end or NEVER
-        yield Situation(
+        yield Chapter(
             title, last.begin, end, "Began to set up this situation.", last.duty, last.tests, is_cut_short=True
         )
 
@@ -92,7 +93,7 @@ def _of_the_lab(run: Run, scenario: FaultScenario) -> Iterator[Situation]:
     if timed and later and run.client is not None:
         begin, end = _span(run, later)
         action = "Ran the steps in the client log."
-        yield Situation(CLIENT_SCENARIO, begin, end, action, "Every step gets the response that the client expects.")
+        yield Chapter(CLIENT_SCENARIO, begin, end, action, "Every step gets the response that the client expects.")
 
 
 def _recorded_lines(found: Reached) -> tuple[Line[Event], ...]:
@@ -104,7 +105,7 @@ def _recorded_lines(found: Reached) -> tuple[Line[Event], ...]:
     return tuple(filter(None, lines))
 
 
-def _after_the_lab(run: Run, scenario: FaultScenario, last: Situation) -> list[Situation]:
+def _after_the_lab(run: Run, scenario: FaultScenario, last: Chapter) -> list[Chapter]:
     """What somebody did with the cluster later. An upgrade replaces the client, whose scenario can thus come last."""
     later = chronicle(run, since=scenario.end or NEVER, recorded=(last.begin, last.end))
     if run.repeat and later and later[-1].title == ALL_NODES_STOP:  # the end of a local run
@@ -112,20 +113,20 @@ def _after_the_lab(run: Run, scenario: FaultScenario, last: Situation) -> list[S
     return [_of_episode(found) for found in later if not last.begin <= found.begin <= last.end]
 
 
-def _of_the_logs(run: Run) -> list[Situation]:
+def _of_the_logs(run: Run) -> list[Chapter]:
     client = recorded_writes(run)
     episodes = [client, *chronicle(run, recorded=(client.begin, client.end))] if client else chronicle(run)
-    return sorted(map(_of_episode, episodes), key=lambda situation: situation.begin)
+    return sorted(map(_of_episode, episodes), key=lambda chapter: chapter.begin)
 
 
-def _of_episode(episode: Episode) -> Situation:
+def _of_episode(episode: Episode) -> Chapter:
     end = utc(to_unix_s(episode.end) + LAST_LINE_S)
-    return Situation(episode.title, episode.begin, end, "", episode.duty, claims=episode.claims, is_scripted=False)
+    return Chapter(episode.title, episode.begin, end, "", episode.duty, claims=episode.claims, is_scripted=False)
 
 
-def _of_fault(fault: Fault) -> Situation:
+def _of_fault(fault: Fault) -> Chapter:
     effect = f" Effect: {fault.effect}." if fault.effect else ""
-    return Situation(
+    return Chapter(
         capitalized(fault_label(fault)), fault.ts, recovered_ts(fault), describe(fault) + effect, fault=fault
     )
 

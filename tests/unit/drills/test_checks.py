@@ -8,7 +8,7 @@ import pytest
 
 from raft_zmq.errors import NotDoneError
 from raftlab.drills.command import PLACES
-from raftlab.drills.situation import Situation
+from raftlab.drills.situation import DrillCluster
 from raftlab.drills.table import DRILLS
 
 
@@ -30,15 +30,15 @@ def test_silence_alone_revokes_no_leaked_key(rejection, server_key, solved):
         engine, config = SimpleNamespace(view=view), SimpleNamespace(keys=keys)
         return nullcontext(SimpleNamespace(get=get, engine=engine, config=config))
 
-    situation = SimpleNamespace(client=client)
+    cluster = SimpleNamespace(client=client)
     (drill,) = (drill for drill in DRILLS if drill.name == "leaked-key")
-    assert (not [*drill.check(situation)]) == solved
+    assert (not [*drill.check(cluster)]) == solved
 
 
 @pytest.mark.parametrize("place", PLACES)
 def test_each_place_can_prepare_its_drills(place):
     """mypy compares `prepare` with the type of its drill, but not with the places in `ways`."""
-    situation = create_autospec(PLACES[place], instance=True)
+    cluster = create_autospec(PLACES[place], instance=True)
     for drill in DRILLS:
-        if place in drill.ways and drill.prepare not in vars(Situation).values():
-            drill.prepare(situation)
+        if place in drill.ways and drill.prepare not in vars(DrillCluster).values():
+            drill.prepare(cluster)
