@@ -169,7 +169,9 @@ class Search:
         # Most likely next: an operation whose response depends on the state, then the one with the earliest response.
         matching.sort(key=lambda pair: (self.required[pair[0]].is_blind, self.required[pair[0]].end))
         for number, state in matching:
-            yield from self.unless_dead_end(placed, number, placed.used, state)
+            longer = placed.with_required(number, placed.used, state)
+            if not self.is_dead_end(placed, longer):
+                yield longer
 
         if self.classes:
             matches = {number for number, _ in matching}
@@ -177,11 +179,9 @@ class Search:
                 if number not in matches or _hides_state(self.required[number]):
                     yield from self.helped_orders(placed, number, deadline)
 
-    def unless_dead_end(self, placed: Placed, number: int, used: int, state: State) -> Iterator[Placed]:
-        """Yield the order with `number` appended, unless rule 4 shows a dead end."""
-        longer = placed.with_required(number, used, state)
-        if not self.observed_values.is_dead_end(placed.state, longer.base, longer.ahead, used, state):
-            yield longer
+    def is_dead_end(self, placed: Placed, longer: Placed) -> bool:
+        """Whether the step to `longer` overwrites for good a value that a remaining operation must see (rule 4)."""
+        return self.observed_values.is_dead_end(placed.state, longer.base, longer.ahead, longer.used, longer.state)
 
     def candidates(self, placed: Placed) -> tuple[list[int], float]:
         """Return the required operations that may come next, and the earliest response time among them."""
@@ -219,7 +219,9 @@ class Search:
                 after, output = effect(state, operation)
                 matches = output == operation.output
                 if matches:
-                    yield from self.unless_dead_end(placed, number, used, after)
+                    longer = placed.with_required(number, used, after)
+                    if not self.is_dead_end(placed, longer):
+                        yield longer
                 if (not matches or _hides_state(operation)) and self.may_lead_to(state, operation):
                     waiting.append((state, used))
         self._free_bytes += reserved_bytes
