@@ -11,7 +11,7 @@ from raftlab.checker.words import utc
 from raftlab.report.page import render
 from raftlab.report.situations import stories_of
 from raftlab.report.timeline import build_timeline
-from tests.unit.checker.logged import event, truncates
+from tests.unit.checker.logged import event, started, truncates
 from tests.unit.checker.used_cluster import UsedCluster
 
 NO_FOLDER = Path("no-such-run")
@@ -120,6 +120,22 @@ def test_majority_is_that_of_the_voters_at_the_time(cluster):
         cluster.scale_down(node)
 
     assert "For 10 s, no majority was running" in told(cluster.collected())["a, b and c restart"].outcome
+
+
+def test_voters_that_join_while_a_node_is_down_count_toward_the_majority(cluster):
+    cluster.wait()
+    cluster.stop("c")
+    for node in "de":
+        cluster.logs(node, started())
+        cluster.running.append(node)
+    cluster.configure("abcde")
+
+    cluster.wait()
+    cluster.stop("b")
+    for node in "bc":
+        cluster.start(node)
+
+    assert "no majority" not in told(cluster.collected())["b and c restart"].outcome
 
 
 def test_configuration_that_was_rolled_back_changes_no_member(cluster):

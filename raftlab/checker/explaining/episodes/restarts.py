@@ -1,7 +1,7 @@
 """Nodes that stopped, and what they had when they returned."""
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 from raft_zmq.events import Event, FaultInjected, NodeStarted, NodeStopped
 from raftlab.actions import action_named
@@ -21,11 +21,14 @@ ALL_NODES_STOP = "All nodes stop"
 def restarts(run: Run) -> Iterator[Episode]:
     """One episode for the nodes that were down at the same time."""
     changes = configurations(run)
+
+    def voters_at(ts: str) -> set[str]:
+        earlier = [line.event.voters for line in changes if line.ts <= ts]
+        return set(earlier[-1]) if earlier else {log.node for log in run.logs}
+
     for group in _groups(run):
         claims = [told for downtime in group for told in _claims(downtime)]
-        earlier = [line.event.voters for line in changes if line.ts <= claims[0].ts]
-        voters = set(earlier[-1]) if earlier else {log.node for log in run.logs}
-        yield episode(_title(group, voters), DUTY, [*claims, *_without_majority(group, voters)])
+        yield episode(_title(group, voters_at(claims[0].ts)), DUTY, [*claims, *_without_majority(group, voters_at)])
 
 
 def returns(run: Run) -> Iterator[Claim]:
@@ -59,19 +62,20 @@ def _title(group: Sequence[Downtime], voters: set[str]) -> str:
     return f"{'All nodes' if voters.issubset(nodes) else listed(nodes)} {verb}"
 
 
-def _without_majority(group: Sequence[Downtime], voters: set[str]) -> Iterator[Claim]:
+def _without_majority(group: Sequence[Downtime], voters_at: Callable[[str], set[str]]) -> Iterator[Claim]:
     """The times in which the logs prove that at least half of the voters were down."""
-    changes: list[tuple[Line[Event], int]] = []
+    changes: list[tuple[Line[Event], str]] = []  # each with the node that stops or starts
     for downtime in group:
         ended = downtime.exit or downtime.lost
-        if ended and downtime.node in voters and not downtime.has_gap:
-            changes += [(ended, 1), (downtime.start, -1)] if downtime.start else [(ended, 1)]
+        if ended and not downtime.has_gap:
+            changes += [(line, downtime.node) for line in (ended, downtime.start) if line]
 
-    down = 0
+    down: set[str] = set()
     since = None
-    for line, change in sorted(changes, key=lambda pair: pair[0].ts):
-        down += change
-        if 2 * down >= len(voters):
+    for line, node in sorted(changes, key=lambda pair: pair[0].ts):
+        down = down - {node} if isinstance(line.event, NodeStarted) else down | {node}
+        voters = voters_at(line.ts)
+        if 2 * len(down & voters) >= len(voters):
             since = since or line
         elif since:
             lasted = _duration(unix_s(line) - unix_s(since))
