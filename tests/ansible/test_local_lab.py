@@ -96,6 +96,21 @@ def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_pa
         raftctl(folder, "local", "down", f"--dir={folder}")
 
 
+@pytest.mark.slow
+def test_restore_does_not_delete_its_own_backup(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
+    folder = tmp_path / "build" / "local"
+    backup = folder / "monday.backup"
+    assert play("playbooks/deploy.yml", lab_nodes="1", **lab).returncode == 0
+    try:
+        raftctl(folder, "backup", str(backup))
+        done = play("playbooks/restore.yml", backup=str(backup), lab_nodes="1", **lab)
+        assert backup.exists()
+        assert "Move the file to another directory" in done.error()
+    finally:
+        if (folder / "cluster.yaml").exists():
+            raftctl(folder, "local", "down", f"--dir={folder}")
+
+
 def test_scenario_without_nodes_is_rejected(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     log = tmp_path / "build" / "local" / "client.log"
     log.parent.mkdir(parents=True)

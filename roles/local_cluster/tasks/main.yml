@@ -1,4 +1,13 @@
 ---
+- name: Check that the backup is not deleted with the old nodes
+  ansible.builtin.assert:
+    that: not (local_cluster_backup | realpath).startswith((local_cluster_dir | realpath) ~ '/')
+    fail_msg: >-
+      The restore replaces {{ local_cluster_dir }}, which contains the backup. Move the file to another directory, and
+      try again.
+    quiet: true
+  when: local_cluster_backup != ""
+
 - name: Hash your own Raft
   ansible.builtin.include_role:
     name: ../../roles/images
