@@ -12,6 +12,7 @@ Output = str | int | bool | UnsetType | None
 Int64 = Annotated[int, msgspec.Meta(ge=-(2**63), le=2**63 - 1)]
 
 SERVICE = "service/"  # prefix of `node` for an operation that any node may have served
+PROBE = "probe-"  # prefix of a `client` that asks only the node whose name follows, which the lab has usually cut off
 
 
 class Operation(msgspec.Struct, frozen=True, kw_only=True, gc=False, omit_defaults=True):

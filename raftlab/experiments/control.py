@@ -29,7 +29,7 @@ from raft_zmq.wire.invocations import Invocation, to_wire
 from raftlab import steady_clock
 from raftlab.checker.reading.gather import HISTORY
 from raftlab.experiments.background import Background
-from raftlab.experiments.judging.situations import PROBE
+from raftlab.history import PROBE
 from raftlab.remote.calls import open_input, serve
 from raftlab.remote.tail import lines_since
 from raftlab.workload.clients import Keys, Workload, run

@@ -25,7 +25,7 @@ from raft_zmq.wire.invocations import Invocation, to_wire
 from raftlab import steady_clock
 from raftlab.experiments.background import Background
 from raftlab.experiments.control import OPERATION_S, Control, main
-from raftlab.experiments.judging.situations import PROBE
+from raftlab.history import PROBE
 from raftlab.workload.history import to_history
 from raftlab.workload.loop import Loop, Requests, Steps, output_of_call
 

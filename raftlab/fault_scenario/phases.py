@@ -10,12 +10,12 @@ from raft_zmq.wire.client_messages import NodeStatus
 from raftlab import rules
 from raftlab.checker.words import listed
 from raftlab.experiments.judging.majority import check_majority
-from raftlab.experiments.judging.situations import PROBE
 from raftlab.experiments.plan.targets import Fault
 from raftlab.fault_scenario import proofs, situations
 from raftlab.fault_scenario.driver import SITUATION_S, Driver, MissedError
 from raftlab.fault_scenario.proofs import Proof
 from raftlab.fault_scenario.situations import Situation
+from raftlab.history import PROBE
 
 PAUSE_S = 1.2  # at least, so that a client also finds the new leader
 PAUSE_ELECTIONS = 2.5  # in election timeouts; longer than a failover

@@ -3,9 +3,8 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from raftlab.checker.explaining.episodes.responses import PROBE
 from raftlab.checker.words import counted
-from raftlab.history import Operation
+from raftlab.history import PROBE, Operation
 from raftlab.report.latency import duration
 
 _Request = tuple[Operation, float | None]  # with its wait

@@ -18,9 +18,8 @@ from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import counted, listed, shortened
 from raftlab.experiments.plan.experiment_format import SHAPES
 from raftlab.experiments.plan.targets import Fault
-from raftlab.history import SERVICE, Operation
+from raftlab.history import PROBE, SERVICE, Operation
 
-PROBE = "probe-"  # name prefix of a client that reads from a single node; the node's name follows
 PENDING_S = 1.0  # minimum time before a client gives up on a request
 SYNCED_S = 10.0  # a node that acknowledges writes and uses its data directory has synced within this time
 RIGHT_AFTER_S = 0.1

@@ -11,10 +11,11 @@ from raftlab.actions import ACTIONS
 from raftlab.checker.facts import Histories
 from raftlab.checker.words import counted
 from raftlab.experiments.judging.expectations import Evidence
-from raftlab.experiments.judging.situations import PROBE, Election, Install, Seen
+from raftlab.experiments.judging.situations import Election, Install, Seen
 from raftlab.experiments.plan.experiment_format import Step, seconds
 from raftlab.experiments.plan.targets import Effect, Fault, Link, power_lost
 from raftlab.experiments.steps import Cluster
+from raftlab.history import PROBE
 from raftlab.simulator.clients import Client
 from raftlab.simulator.server import Server
 from raftlab.simulator.world import World

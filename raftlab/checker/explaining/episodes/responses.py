@@ -11,9 +11,8 @@ from raftlab.checker.explaining.episodes.episode import Claim
 from raftlab.checker.facts import Note
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import clock, counted
-from raftlab.history import Operation
+from raftlab.history import PROBE, Operation
 
-PROBE = "probe-"  # a client with this prefix asks only the node whose name follows, which the lab has usually cut off
 HISTORY = "history"  # as the source of a note
 
 
