@@ -1,4 +1,4 @@
-# The server image of 0.1.0 (commit ea85944) or 0.3.0 (a38d18e7): the current image with the programs of the old wheel.
+# The server image of a released version: the current image with the programs of the old wheel.
 ARG SERVER
 FROM ${SERVER}
 ARG RELEASE

@@ -39,11 +39,11 @@ HERE = Path(__file__).parent
 CLUSTERS = ("ec09934-cluster", "ec09934-large-values", "ea85944-cluster", "23e9ff46-cluster")
 CLUSTERS += ("ab6bd159-cluster", "a38d18e7-cluster", "a5a3668f-cluster", "a5a3668f-cluster/restored")
 CLUSTERS += ("fb44c36f-cluster", "fb44c36f-cluster/restored", "15bab09a-cluster", "15bab09a-cluster/restored")
-CLUSTERS += ("c456ef61-cluster", "c456ef61-cluster/restored")
+CLUSTERS += ("c456ef61-cluster", "c456ef61-cluster/restored", "75d97a4b-cluster", "75d97a4b-cluster/restored")
 
 
 class OldVersion:
-    """Programs of version 0.1.0 (commit ea85944) or 0.3.0 (a38d18e7), from its wheel, which includes `client`."""
+    """Programs of 0.1.0 (commit ea85944), 0.3.0 (a38d18e7) or 0.7.0 (75d97a4b), from its wheel, with `client`."""
 
     def __init__(self, directory: Path, version: str = "0.1.0") -> None:
         self._directory = directory

@@ -60,6 +60,7 @@ def test_sound_run_passes(tmp_path: Path, kubectl_stamps: bool) -> None:
         ("fb44c36f", 15),
         ("15bab09a", 16),
         ("c456ef61", 16),
+        ("75d97a4b", 16),
     ],
 )
 def test_run_of_a_released_version_passes(tmp_path: Path, version: str, checks: int) -> None:
