@@ -5,6 +5,7 @@ import json
 import re
 import runpy
 import shutil
+import sys
 from pathlib import Path
 
 import pytest
@@ -102,7 +103,8 @@ def test_environment_overrides_each_setting_of_a_copied_inventory(play, checkout
 @pytest.mark.slow
 def test_inventory_can_name_the_connection_of_0_5_0(play, checkout):
     own_play = {"hosts": "lab", "gather_facts": False, "tasks": [{"ansible.builtin.command": "true"}]}
-    inventory = {"lab": {"hosts": {"localhost": {"ansible_connection": "lab_local"}}}}
+    host = {"ansible_connection": "lab_local", "ansible_python_interpreter": sys.executable}
+    inventory = {"lab": {"hosts": {"localhost": host}}}
     write(checkout, {"my/hosts.yml": inventory, "mine.yml": [own_play]})
 
     assert "changed=1" in play("-imy", "mine.yml", checkout=checkout).output

@@ -9,7 +9,7 @@ import yaml
 
 from tests.chart.conftest import CHART, NAMESPACE, pod_spec
 
-KUBERNETES_VERSIONS = ("1.27", "1.34")  # the oldest supported version, and the lab's own
+KUBERNETES_VERSIONS = ("1.27", "1.37")  # the oldest supported version, and the lab's own
 POLICY = {("NetworkPolicy", "raft"), ("NetworkPolicy", "raft-clients")}
 CLIENT = {("Pod", "client"), ("Service", "client"), ("Job", "raft-pull-images"), ("ServiceAccount", "raft-pull-images")}
 SECRET = {("Secret", "raft-secret")}
