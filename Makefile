@@ -43,6 +43,9 @@ QUICK_SIMULATIONS := $(addprefix tests/simulation/,test_golden.py test_regressio
 WITHOUT_NODES := tests/unit tests/simulation tests/chart
 # The first folder has the longest tests. At the end, the last of them would run alone.
 WITH_NODES := $(addprefix tests/,machines ansible drills infra integration)
+# These tests change the lab's own release or its images, or create a second cluster, so they run one at a time.
+ALONE_ON_KIND := $(addprefix tests/,infra/test_pods.py infra/test_images.py infra/test_lab_guide.py \
+  infra/test_experiments.py ansible machines)
 VENV := .venv/installed
 DEV := .venv/installed-dev
 BIOME := .venv/biome/installed
@@ -60,7 +63,7 @@ UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || e
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z.-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-lab: $(VENV) ## run the lab; takes LAB_NAME= (any setting), SKIP_TAGS=, V=1
+lab: $(VENV) ## run the lab; takes settings like LAB_NODES=5, SKIP_TAGS=, V=1
 	@ansible-playbook site.yml $(SETTINGS) $(if $(SKIP_TAGS),--skip-tags '$(SKIP_TAGS)') $(if $(V),-v)
 
 destroy: $(VENV) ## remove the lab and nothing else; artifacts/ keeps the logs
@@ -100,8 +103,14 @@ test-on-kind:
 	pytest -q -n 3 -m "kind and not slow" tests/infra/test_pods.py tests/infra/test_images.py
 	pytest -q -m "kind and not slow" tests/infra/test_experiments.py
 
-test-kind-more: $(DEV) ## run every test for kind in the running lab (hours)
-	pytest -m kind tests
+# On two cores, the pods of three tests fit only on a worker, because the control plane requests half of its machine.
+test-kind-more: export LAB_CLUSTER_WORKERS := 1
+test-kind-more: $(DEV) ## replace the lab, and run the other tests for kind
+	ansible-playbook site.yml -e lab_platform=kind
+	status=0; \
+	pytest -n 3 --dist loadfile -m kind tests \
+	  $(addprefix --ignore=,$(ALONE_ON_KIND) tests/infra/test_afternoon.py) || status=1; \
+	pytest -m kind $(ALONE_ON_KIND) && exit $$status
 
 test-servers: $(DEV) ## run all experiments with other servers (30 minutes)
 	pytest -m "not kind" tests/servers

@@ -21,7 +21,7 @@ jobs:
       fail-fast: false
       matrix:
         system: [ubuntu-latest]
-        target: [lab test-kind-more LAB_PLATFORM=kind, test, --keep-going test-rest, test-root]
+        target: [test-kind-more, test, --keep-going test-rest, test-root]
         include:
           - {system: macos-latest, target: lab LAB_PLATFORM=local}
     steps:

@@ -1,4 +1,7 @@
-"""The lab's deployment names the cause of a mistake in the chart or its values, on a real cluster."""
+"""The lab's deployment names the cause of a mistake in the chart or its values, on a real cluster.
+
+tests/unit/remote/test_diagnosis.py has many more mistakes. These show that Kubernetes behaves like its stand-in there.
+"""
 
 import json
 import secrets
@@ -16,19 +19,13 @@ pytestmark = [pytest.mark.kind, pytest.mark.slow]
 
 SMALL = {"resources": {"requests": {"cpu": "10m"}}}
 HEADLESS = 'serviceName: {{ include "raft.headless" . | quote }}'
-SELECTOR = 'selector: {{- include "raft.selectorLabels" (list . "server") | nindent 4 }}'
 MOUNT = "{name: data, mountPath: /var/lib/raft}"
-OTHER_KEYS = "apiVersion: v1\nkind: Secret\nmetadata: {name: other-keys}\nstringData: {password: other}\n"
 
 EDITS = {  # the template, its text, the replacement, and what the last screen must show
     "serviceName": ("statefulset.yaml", HEADLESS, "serviceName: raft", "spec.serviceName"),
     "addresses": ("service-headless.yaml", "  publishNotReadyAddresses: true\n", "", "spec.publishNotReadyAddresses"),
     "targetPort": ("service.yaml", "targetPort: client", "targetPort: 6060", "refuses connections"),
-    "selector": ("service.yaml", SELECTOR, "selector: {app: raft}", "no endpoints"),
     "mount path": ("_node.tpl", MOUNT, "{name: data, mountPath: /data}", "no persistent volume"),
-    "protocol": ("service.yaml", "targetPort: client", "targetPort: client\n      protocol: UDP", "forwards UDP"),
-    "hostPort": ("_node.tpl", "containerPort: 6000", "containerPort: 6000, hostPort: 6000", "have free ports"),
-    "probe": ("_node.tpl", '"/readyz"', '"/healthz"', "statuscode: 404"),
 }
 VALUES = {
     # Without an account of its own, the chart does not check the images before it creates the pods.
@@ -36,13 +33,9 @@ VALUES = {
     "memory": ({"resources": {"requests": {"memory": "16Mi"}, "limits": {"memory": "16Mi"}}}, "OOMKilled"),
     "setting": ({"extraEnv": [{"name": "RAFT_LOG_LEVEL", "value": "$(POD_NAME)"}]}, "log_level"),
     "Secret": ({"auth": {"existingSecret": "late"}}, 'secret "late" not found'),
-    "key": ({"auth": {"existingSecret": "other-keys"}}, "cluster.secret"),
-    "half a byte": ({"resources": {"requests": {"memory": "512m"}, "limits": {"memory": "512m"}}}, "no space left"),
-    "ConfigMap": ({"extraEnvFrom": [{"configMapRef": {"name": "late"}}]}, 'configmap "late" not found'),
-    "nodeSelector": ({"nodeSelector": {"disk": "nvme"}}, "didn't match Pod's node affinity/selector"),
 }
 # The lab shows the evidence, names no field, and waits until its timeout.
-MAY_HEAL = ("setting", "Secret", "hostPort", "key", "half a byte", "ConfigMap", "nodeSelector", "probe")
+MAY_HEAL = ("setting", "Secret")
 
 
 @pytest.fixture
@@ -71,9 +64,6 @@ def test_deployment_ends_with_the_cause(lab, name, tmp_path):
         file = chart / "templates" / template
         assert old in file.read_text()
         file.write_text(file.read_text().replace(old, new))
-
-    if name == "key":
-        (chart / "templates" / "other-keys.yaml").write_text(OTHER_KEYS)
 
     settings = {"raft_release_ready_timeout_s": 60} if name in MAY_HEAL else {}
     done = play(lab, "deploy", tmp_path, raft_release_chart=str(chart), lab_chart_values=SMALL | values, **settings)

@@ -159,7 +159,8 @@ def registry():
     folder = f"/etc/containerd/certs.d/{address}"
     write = f"mkdir -p {folder} && cat > {folder}/hosts.toml"
     hosts = f'[host."http://{name}:5000"]\n'
-    run("docker", "exec", "--interactive", f"{cluster}-control-plane", "sh", "-c", write, text=hosts)
+    for machine in run("kind", "get", "nodes", f"--name={cluster}").split():
+        run("docker", "exec", "--interactive", machine, "sh", "-c", write, text=hosts)
     yield f"{address}/team"
     run("docker", "rm", "--force", "--volumes", name)
 
