@@ -1,13 +1,18 @@
-"""The rules for Figure 2's persistent state. They hold after every call into a class, whatever the scenario."""
+"""The rules for Figure 2's persistent state and for reads. They hold after every call into a class."""
 
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from raftlab import rules
-from raftlab.learning import Entry
-from raftlab.learning.runtime.program import Program
+from raftlab.learning import Entry, Message
+from raftlab.learning.runtime.program import Program, RespondToRead, Send, SendSnapshot
 from raftlab.rules import Rule
+from raftlab.safety.every_read import PendingRead, latest_members
 from raftlab.simulator.violated import violated
+
+UNCONFIRMED_READ = replace(rules.READ_IS_FRESH, failure="a read can return a stale value")
 
 
 class State(NamedTuple):
@@ -30,16 +35,53 @@ class Checked(Program):
 
     def __init__(self, me: str, *arguments: Any, **state: Any) -> None:
         self._me = me
+        self._reads: dict[int, PendingRead] = {}
         super().__init__(me, *arguments, **state)
 
-    def _ask(self, event: str, **fields: object) -> Any:
+    def on_message(self, sender: str, message: Message) -> None:
+        for read in self._reads.values():
+            read.received_from(sender)
+        super().on_message(sender, message)
+
+    def _ask(self, event: str, **fields: Any) -> Any:
+        if event == "read":
+            self._reads[fields["read"]] = PendingRead(self._me)
+        self._note_members()
+
         before = self._state()  # at the start, this is what the disk has
         response = super()._ask(event, **fields)
 
         check = broken_by_start if event == "start" else broken_by_call
         for rule, what in check(before, self._state()):
             raise violated(rule, f"{self._me} {what}.")
+        self._check_reads(response.actions)
         return response
+
+    def _note_members(self) -> None:
+        if self._reads:
+            members = latest_members(self.log)
+            for read in self._reads.values():
+                read.uses(members)
+
+    def _check_reads(self, actions: list[object]) -> None:
+        self._note_members()
+        for action in actions:
+            if isinstance(action, Send | SendSnapshot):
+                for read in self._reads.values():
+                    read.sent_to(action.to)
+            elif isinstance(action, RespondToRead) and action.read in self._reads:
+                self._check_served(self._reads.pop(action.read))
+
+        if self.role != "leader":
+            self._reads.clear()  # the node rejects them
+
+    def _check_served(self, read: PendingRead) -> None:
+        if not read.is_confirmed():
+            raise violated(
+                UNCONFIRMED_READ,
+                f"{self._me} served a read, but only {', '.join(sorted(read.confirmed_by))} had confirmed its "
+                f"leadership since the read arrived. The members are {', '.join(sorted(latest_members(self.log)))}.",
+            )
 
     def _state(self) -> State:
         return State(self.role == "leader", self.current_term, self.voted_for, list(self.log), self.commit_index)

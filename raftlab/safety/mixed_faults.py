@@ -7,11 +7,13 @@ import contextlib
 from collections import defaultdict
 from collections.abc import Callable
 from random import Random
+from typing import Any
 
 from raft_zmq.core.inputs import Received
 from raft_zmq.core.interface import Role
 from raft_zmq.core.messages import PeerMessage
 from raft_zmq.wire.client_messages import Done, Response
+from raftlab import rules
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.scenarios.reads import QUERY
 from raftlab.learning.runtime.failure import expect
@@ -19,8 +21,11 @@ from raftlab.safety.every_message import Claims
 from raftlab.simulator.network import NORMAL, Conditions, split
 from raftlab.simulator.server import STAGES, Server
 from raftlab.simulator.simulation import Steps, TooSlowError
+from raftlab.simulator.violated import violated
 
-SEEDS = range(1, 13)
+SEEDS = range(1, 12)
+LOST_ENTRIES_SEEDS = (3, 4, 8)  # one for each size of cluster
+LOST_TERMS = 4
 ROUNDS = 2  # in each, every fault occurs, and the cluster must then recover
 MEMBERS_MIN = 3  # many sound designs cannot run with fewer
 PAUSES_S = (0.0, 0.004, 0.02, 0.15)  # from less than a message's latency to more than a heartbeat interval
@@ -44,6 +49,8 @@ class MixedFaults:
         self._sent: dict[str, list[Received]] = defaultdict(list)  # by receiver
         self._roles: dict[str, Role] = {}
         self._is_recovering = False
+        self._has_snapshots = has_snapshots
+        self._changes_members = changes_members
 
         self._faults = [self._replace_leader] * 4 + [self._heal, self._heal, self._crash_in_a_call, self._restart_some]
         self._last_faults = []  # these need a healthy cluster
@@ -81,6 +88,19 @@ class MixedFaults:
         self._restart([leader.node_id for leader in self._cluster.leaders()])
         self._demand_read()
 
+    def lose_entries(self) -> None:
+        """A short run in which every leader loses entries, starting with the first entry of the log."""
+        self._replace_leader()
+        self._recover()
+
+        for _ in range(LOST_TERMS):
+            self._replace_leader(proposes_change=self._changes_members)
+            self._send_requests()
+            self._cluster.wait(HEARTBEATS_S)
+            if self._has_snapshots and self._rng.random() < 0.7:
+                self._compact(self._cluster.names)
+            self._demand_known_members(self._recover())
+
     # -- clients and the network ---------------------------------------------------------------------------------------
 
     def _send_requests(self) -> None:
@@ -116,10 +136,12 @@ class MixedFaults:
 
     # -- faults --------------------------------------------------------------------------------------------------------
 
-    def _replace_leader(self) -> None:
+    def _replace_leader(self, *, proposes_change: bool = False) -> None:
         """The leader gets commands that only a minority can store, until the others have elected its successor."""
         if leader := self._await_leader():
             self._isolate(leader.node_id)
+            if proposes_change:
+                self._add_or_remove_member()
             self._send_requests()
             self._wait(lambda: self.world.leader() not in (None, leader))
 
@@ -260,6 +282,14 @@ class MixedFaults:
         self._connect_only(set(members))
         self._cluster.one(len(members))
         return members
+
+    def _demand_known_members(self, members: list[str]) -> None:
+        """They have all applied the latest configuration. A class may also keep former members as peers."""
+        for name in members:
+            core: Any = self.world.servers[name].core
+            if unknown := sorted(set(members) - {name, *core.learner.peers}):
+                what = f"{name}'s peers lack {', '.join(unknown)}, unlike the latest configuration in its log."
+                raise violated(rules.LATEST_MEMBERSHIP_COUNTS, what)
 
     def _demand_read(self) -> None:
         """A client retries a read, and nobody writes."""

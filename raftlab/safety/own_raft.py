@@ -2,7 +2,7 @@
 
 import contextlib
 import math
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -23,6 +23,7 @@ from raftlab.learning.runtime.program import ProgramError
 from raftlab.rules import Rule
 from raftlab.safety import figure_2, from_lessons, mixed_faults, progress
 from raftlab.safety.every_call import Checked
+from raftlab.safety.mixed_faults import MixedFaults
 from raftlab.safety.scenario import (
     EXCUSES,
     NOT_SAFETY,
@@ -97,8 +98,12 @@ class OwnRaft:
         for seed in progress.SEEDS:
             yield Scenario(f"BareMajority{seed}", partial(self.bare_majority, seed), is_search=True)
 
-        for seed in mixed_faults.SEEDS:
-            mixed = lab.Scenario(f"MixedFaults{seed}", rule="", hint="", run=self._mix_faults, seed=seed)
+        yield from self._mixed_runs("MixedFaults", MixedFaults.play, mixed_faults.SEEDS)
+        yield from self._mixed_runs("LostEntries", MixedFaults.lose_entries, mixed_faults.LOST_ENTRIES_SEEDS)
+
+    def _mixed_runs(self, name: str, play: Callable[[MixedFaults], None], seeds: Iterable[int]) -> Iterator[Scenario]:
+        for seed in seeds:
+            mixed = lab.Scenario(f"{name}{seed}", rule="", hint="", run=partial(self._mix_faults, play), seed=seed)
             yield Scenario(mixed.name, partial(self._attempt, MEMBERSHIP, mixed), is_search=True)
 
     def _from_lessons(self) -> Iterator[Scenario]:
@@ -109,10 +114,10 @@ class OwnRaft:
                 run = partial(self._attempt, lesson.number, scenario)
                 yield Scenario(scenario.name, run, is_search=scenario.name not in from_lessons.ROOT_CAUSES)
 
-    def _mix_faults(self, fixtures: lab.Lab) -> None:
+    def _mix_faults(self, play: Callable[[MixedFaults], None], fixtures: lab.Lab) -> None:
         has_snapshots = SNAPSHOTS not in self._absent
         changes_members = MEMBERSHIP not in self._absent
-        mixed_faults.MixedFaults(fixtures, has_snapshots=has_snapshots, changes_members=changes_members).play()
+        play(MixedFaults(fixtures, has_snapshots=has_snapshots, changes_members=changes_members))
 
     def bare_majority(self, seed: int) -> None:
         options = progress.options_for(seed, has_snapshots=SNAPSHOTS not in self._absent)

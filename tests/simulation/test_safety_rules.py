@@ -9,8 +9,10 @@ from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.failure import expect
 from raftlab.safety import from_lessons, own_raft
 from raftlab.safety.every_call import State, broken_by_call, broken_by_start
+from raftlab.safety.every_read import PendingRead
 from raftlab.safety.run import run_tests
 from tests.simulation.designs import SOLUTION
+from tests.simulation.mistakes import Mistake
 
 LOG = [Entry(0, 0), Entry(1, 1), Entry(2, 2)]
 LEADER = State(is_leader=True, term=2, vote="n1", log=LOG, commit_index=1)
@@ -61,3 +63,51 @@ def test_call_changes_the_state_only_as_in_figure_2(change, broken):
 @pytest.mark.parametrize("change", [{"term": 1}, {"vote": None}, {"log": LOG[:2]}])
 def test_start_forgets_nothing(change):
     assert [rule for rule, _ in broken_by_start(LEADER, LEADER._replace(**change))] == [rules.STATE_SURVIVES_RESTARTS]
+
+
+@pytest.mark.parametrize(
+    ("members", "asked", "is_confirmed"),
+    [("abc", "b", True), ("abc", "c", False), ("abcd", "b", True), ("bcd", "b", False), ("a", "c", True)],
+)
+def test_read_needs_round_trips_to_half_of_the_members(members, asked, is_confirmed):
+    read = PendingRead("a")
+    read.uses(frozenset(members))
+    read.sent_to(asked)
+    read.received_from("b")
+
+    assert read.is_confirmed() == is_confirmed
+
+
+def result_with(old, new, scenario, directory):
+    return run_tests(Mistake(scenario, old, new).write(directory), scenario)
+
+
+@pytest.mark.slow
+def test_read_that_joins_an_earlier_round_fails(tmp_path):
+    old = "self.send_to_all()\n            self.reads[read]"
+    (found,) = result_with(old, f"self.reads or {old}", "Clients", tmp_path).violations
+    assert "had confirmed its leadership" in found.what
+
+
+@pytest.mark.slow
+def test_first_entry_that_is_never_replaced_fails(tmp_path):
+    old = "not self.matches(entry.index, entry.term)"
+    assert result_with(
+        old, f"{old} and not entry.index == 1 <= self.log[-1].index", "LostEntries3", tmp_path
+    ).violations
+
+
+@pytest.mark.slow
+def test_configuration_that_outlives_a_snapshot_fails(tmp_path):
+    old = "last.index)\n        self.use_latest_configuration()"
+    (found,) = result_with(old, "last.index)", "LostEntries8", tmp_path).violations
+    assert "peers lack" in found.what
+
+
+@pytest.mark.slow
+def test_leader_that_refuses_its_own_removal_is_not_accused(tmp_path):
+    old = "len(self.members.symmetric_difference"
+    result = result_with(old, f"self.me in new.members and {old}", "ChangeEveryServer", tmp_path)
+
+    assert not result.violations
+    assert "The change was not committed" in result.not_tested[0]

@@ -12,7 +12,13 @@ from raft_zmq.core.messages import EntryKind
 from raft_zmq.core.raft import Raft
 from raftlab.checker.facts import Fault
 from raftlab.learning.lessons import advice
-from raftlab.learning.runtime.failure import RuleBrokenError, StalledError, TooManyMessagesError, expect
+from raftlab.learning.runtime.failure import (
+    RuleBrokenError,
+    StalledError,
+    TooManyMessagesError,
+    expect,
+    expect_progress,
+)
 from raftlab.simulator.liveness import diagnose
 from raftlab.simulator.network import Conditions, one_way, split
 from raftlab.simulator.run import check_linearizable, final_reads
@@ -340,7 +346,11 @@ class Cluster(BaseCluster):
                     self.propose_members(*names)
                 elif self.world.checker.seen.commit_index >= leader.core.log.last_index:
                     return  # without a no-op, a new leader does not know yet what its predecessor has committed
-            expect(self.world.now_s < deadline_s, "The change was not committed within {0} s.", self.agree_s)
+
+            # A safe design may refuse to remove its leader.
+            keeps_itself = leader and leader.node_id in set(self.members()) - set(names)
+            demand = expect_progress if keeps_itself else expect
+            demand(self.world.now_s < deadline_s, "The change was not committed within {0} s.", self.agree_s)
             self.wait(0.05)
 
     # -- budgets -------------------------------------------------------------------------------------------------------
