@@ -66,7 +66,7 @@ NODE_PLANS: dict[str, dict[str, Any]] = {  # by scenario: the fields that differ
     # For reads at a new leader. Many transfers are needed, because a follower with a long backlog gets none.
     "NodesWithSlowApply": {"faults": ("transfer",), "fault_interval_s": 0.05, "slow_followers": True},
 }
-NODE_SEED = 1
+NODE_SEEDS = (1, 2)  # one seed in five has no read that would show a new leader's backlog
 BARE_MAJORITY_SEEDS = range(4, 10)  # each variant with three servers, twice, and with five
 
 
@@ -124,6 +124,7 @@ def _run_core(plan: Plan) -> None:
 
 def _run_nodes(fields: dict[str, Any]) -> None:
     """Run whole nodes, because the core's simulator has neither their storage nor their order of syncs and replies."""
-    drawn = nodes.draw(NODE_SEED, "light")
-    plan = replace(drawn, nodes=3, settings=drawn.settings | TIMEOUTS, **fields)
-    nodes.check_plan(plan, ignored=NOT_SAFETY)
+    for seed in NODE_SEEDS:
+        drawn = nodes.draw(seed, "light")
+        plan = replace(drawn, nodes=3, settings=drawn.settings | TIMEOUTS, **fields)
+        nodes.check_plan(plan, ignored=NOT_SAFETY)

@@ -18,10 +18,8 @@ IN_THE_MANUAL = {
     "SENDS_ENTRIES": "hold new entries until the next heartbeat",
     "ENTRIES": "You can also send a list",
     "REJECTS_WITH": "The default of 0 is always correct but slow",
-    "PRE_VOTE": "send a `RequestVote` with term 0, which changes no term or vote. Reply to it only if you would vote, "
-    "and count any reply, whatever its `term` and `vote_granted`. While you wait for replies, your role can be "
-    "follower or candidate",
-    "PRE_VOTE_REPLY": "Reply with `VoteReply(0, True)` or `VoteReply(current_term, False)`",
+    "PRE_VOTE": "sends a `RequestVote` with term 0. While it waits, its role can be follower or candidate",
+    "PRE_VOTE_REPLY": "replies with `VoteReply(0, True)` or `VoteReply(current_term, False)`",
     "CHECKS_QUORUM": "the leader to step down when it loses its quorum",
     "COUNTS_TICKS": "count ticks of a 10 ms timer",
     "HEARTBEAT_S": "a heartbeat interval of 0.05 s",
