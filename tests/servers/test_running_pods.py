@@ -90,10 +90,10 @@ def describe(folder: Path, name: str) -> None:
 
 
 def guests() -> str:
-    """What the lab has started."""
-    return run(
-        *KUBECTL, "get", "jobs,pods,namespaces,networkpolicies", SELECTOR, "--all-namespaces", "--output=name"
-    ).strip()
+    """What the lab has started in this namespace, and in its own beside it. Other tests run at the same time."""
+    columns = "--output=custom-columns=:.metadata.namespace,:.kind,:.metadata.name"
+    listed = run(*KUBECTL, "get", "jobs,pods,namespaces,networkpolicies", SELECTOR, "--all-namespaces", columns)
+    return "\n".join(line for line in listed.splitlines() if NAMESPACE in line)
 
 
 @pytest.fixture
@@ -130,7 +130,7 @@ def test_killed_lab_leaves_no_policy(tmp_path, tenant):
     command = [sys.executable, "-m", "raftlab.cli", "experiment", "run", "leader-isolated", *tenant, "--yes"]
     with subprocess.Popen(command, cwd=tmp_path) as lab:
         try:
-            wait_until(lambda: lab.poll() is not None or "networkpolicy" in guests(), "the cut", timeout_s=START_S)
+            wait_until(lambda: lab.poll() is not None or "NetworkPolicy" in guests(), "the cut", timeout_s=START_S)
             assert lab.poll() is None
         finally:
             lab.kill()
