@@ -43,7 +43,7 @@ CLUSTERS += ("c456ef61-cluster", "c456ef61-cluster/restored", "75d97a4b-cluster"
 
 
 class OldVersion:
-    """Programs of 0.1.0 (commit ea85944), 0.3.0 (a38d18e7) or 0.7.0 (75d97a4b), from its wheel, with `client`."""
+    """Programs of version 0.1.0 (commit ea85944) or 0.3.0 (a38d18e7), from its wheel, which includes `client`."""
 
     def __init__(self, directory: Path, version: str = "0.1.0") -> None:
         self._directory = directory
