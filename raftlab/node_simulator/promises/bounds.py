@@ -19,7 +19,7 @@ from raftlab.node_simulator.promises.loads import Load
 from raftlab.simulator.simulation import TooSlowError
 
 WAIT_S = 0.5  # for the work that a busy leader has already accepted
-APPLIES = 100  # that it accepts before it knows their cost
+APPLIES = 100  # that it accepts on trust after cheap entries, such as those that open sessions
 APPLIES_PER_CONNECTION = 4
 BATCH_WRITES = 256  # they share a sync
 RESPONSES_PER_S = 1000  # to watchers
@@ -72,8 +72,8 @@ class Bounds:
         """Rule 2: the work that is already accepted, and for each other connection as much as the client takes."""
         load = self.load
         if load.scarce == "time":
-            applies = APPLIES_PER_CONNECTION * load.connections
-            queue_s = WAIT_S + applies * load.apply_s + (APPLIES + applies) * load.costly_s
+            applies = APPLIES + APPLIES_PER_CONNECTION * load.connections
+            queue_s = WAIT_S + applies * (load.apply_s + load.costly_s)
             return demand.round_trips * queue_s + load.connections * self._apply_s(demand)
 
         if load.scarce == "bytes":  # a value cannot be split, so a whole one may precede each batch

@@ -44,6 +44,7 @@ def check_cell(cluster: CostlyCluster, cell: Cell) -> None:
     """Raises TooSlowError. The load keeps running, so each cell needs a new cluster."""
     for node in cluster:
         node.disk.sync_s = SYNCS_S[cell.disk]
+    cluster.apply_s = LOADS[cell.load].apply_s  # a property of the state machine, also before the load starts
     cluster.scheduler.play(_check_nodes_stay_ready(cluster))
 
     bounds = Bounds(cluster, LOADS[cell.load], max(SYNCS_S[cell.disk]))

@@ -32,7 +32,6 @@ class Load(msgspec.Struct, frozen=True):
     costly_s: float = 0.0  # for the load's costly writes, which the leader cannot foresee
 
     def start(self, cluster: CostlyCluster) -> None:
-        cluster.apply_s = self.apply_s
         cluster.query_s = self.query_s
         for name in cluster.nodes:
             cluster.set_bandwidth(name, self.link_bytes_per_s)
