@@ -140,7 +140,7 @@ case "${{0##*/}} $*" in
   "docker image inspect"* | "docker manifest inspect"*) exit 1 ;;
   "kind version") echo kind v0.33.0 ;;
   "helm version"*) echo v3.22.0 ;;
-  "helm template"*) echo '{{"kind": "ConfigMap", "data": {{"raft.yaml": "{{members: a=a:1:2, auth: none}}"}}}}' ;;
+  "helm"*" template"*) echo '{{"kind": "ConfigMap", "data": {{"raft.yaml": "{{members: a=a:1:2, auth: none}}"}}}}' ;;
   "kubectl"*"--dry-run=server"*) ;;
   "kubectl version"*) echo v1.37.1 ;;
   "kubectl"*"get secrets --all-namespaces"*) echo demo/shop raft/raft raft/raft ;;

@@ -1,4 +1,4 @@
-"""The columns of the fairness table (fairness.py): what other clients do meanwhile, without end."""
+"""The columns of the fairness table (fairness.py): what other clients keep doing meanwhile."""
 
 import asyncio
 from collections.abc import Awaitable, Callable
