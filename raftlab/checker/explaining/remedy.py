@@ -48,7 +48,7 @@ def _for_release(manifest: Manifest, repeat: str) -> tuple[Remedy, ...]:
 
     release = manifest.context, manifest.namespace, manifest.release
     if down and not manifest.period:  # only a running pod can read the lines on its volume
-        found.append(Remedy("Once they run, collect the logs again", check_command(*release, COLLECT)))
+        found.append(Remedy("Once all nodes run, collect the logs again", check_command(*release, COLLECT)))
     found.append(Remedy("Check the release with new evidence", check_command(*release)))
     if repeat and not manifest.period:
         found.append(Remedy("Or repeat the whole run, which deletes the lab's data unless it converges", repeat))
