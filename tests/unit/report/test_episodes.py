@@ -11,7 +11,7 @@ from raftlab.checker.words import utc
 from raftlab.report.page import render
 from raftlab.report.situations import stories_of
 from raftlab.report.timeline import build_timeline
-from tests.unit.checker.logged import event, started, truncates
+from tests.unit.checker.logged import event, logs, started, truncates
 from tests.unit.checker.used_cluster import UsedCluster
 
 NO_FOLDER = Path("no-such-run")
@@ -122,6 +122,20 @@ def test_majority_is_that_of_the_voters_at_the_time(cluster):
     assert "For 10 s, no majority was running" in told(cluster.collected())["a, b and c restart"].outcome
 
 
+@pytest.mark.parametrize(("voters", "is_lost"), [("abc", True), ("abd", False)])
+def test_node_that_never_returns_is_missing_from_the_majority_until_it_is_replaced(cluster, voters, is_lost):
+    cluster.wait()
+    cluster.stop("c")
+    cluster.add("d")
+    cluster.configure(voters)
+
+    for step in (cluster.stop, cluster.start):
+        cluster.wait()
+        step("b")
+
+    assert ("For 10 s, no majority was running" in told(cluster.collected())["b restarts"].outcome) == is_lost
+
+
 def test_voters_that_join_while_a_node_is_down_count_toward_the_majority(cluster):
     cluster.wait()
     cluster.stop("c")
@@ -161,6 +175,14 @@ def test_what_follows_the_lab_is_told_after_its_situations(cluster):
     cluster.delete_leaders_pod("c")
 
     assert list(told(replace(cluster.collected(), fault_scenario=scenario))) == ["Pod deleted", "b restarts"]
+
+
+@pytest.mark.parametrize("nodes", ["a", "abc"])
+def test_end_of_a_local_run_is_not_a_story(nodes):
+    run = logs(**{node: [started(), event("node_stopped", 0, reason="SIGTERM", at_s=9)] for node in nodes})
+    scenario = FaultScenario(utc(2), utc(3), [Reached("slow syncs", "proof", (), utc(2), utc(3))])
+
+    assert list(told(replace(run, fault_scenario=scenario, repeat="make lab"))) == ["Slow syncs"]
 
 
 def test_report_keeps_the_latest_stories_and_says_what_it_leaves_out(cluster):

@@ -26,9 +26,13 @@ def restarts(run: Run) -> Iterator[Episode]:
         earlier = [line.event.voters for line in changes if line.ts <= ts]
         return set(earlier[-1]) if earlier else {log.node for log in run.logs}
 
+    gone: set[str] = set()  # the nodes of earlier episodes that never returned
     for group in _groups(run):
         claims = [told for downtime in group for told in _claims(downtime)]
-        yield episode(_title(group, voters_at(claims[0].ts)), DUTY, [*claims, *_without_majority(group, voters_at)])
+        claims += _without_majority(group, gone, voters_at)
+        yield episode(_title(group, voters_at(claims[0].ts)), DUTY, claims)
+
+        gone |= {downtime.node for downtime in group if not downtime.after and not downtime.has_gap}
 
 
 def returns(run: Run) -> Iterator[Claim]:
@@ -57,12 +61,16 @@ def _title(group: Sequence[Downtime], voters: set[str]) -> str:
     nodes = in_order(returned or {downtime.node for downtime in group})
     verb = "restart" if returned else "stop" if any(downtime.exit for downtime in group) else "disappear"
 
+    if verb == "stop" and voters.issubset(nodes):  # even a single one, because this title marks the end of a local run
+        return ALL_NODES_STOP
     if len(nodes) == 1:
         return f"{nodes[0]} {verb}s"
     return f"{'All nodes' if voters.issubset(nodes) else listed(nodes)} {verb}"
 
 
-def _without_majority(group: Sequence[Downtime], voters_at: Callable[[str], set[str]]) -> Iterator[Claim]:
+def _without_majority(
+    group: Sequence[Downtime], gone: set[str], voters_at: Callable[[str], set[str]]
+) -> Iterator[Claim]:
     """The times in which the logs prove that at least half of the voters were down."""
     changes: list[tuple[Line[Event], str]] = []  # each with the node that stops or starts
     for downtime in group:
@@ -70,7 +78,7 @@ def _without_majority(group: Sequence[Downtime], voters_at: Callable[[str], set[
         if ended and not downtime.has_gap:
             changes += [(line, downtime.node) for line in (ended, downtime.start) if line]
 
-    down: set[str] = set()
+    down = gone
     since = None
     for line, node in sorted(changes, key=lambda pair: pair[0].ts):
         down = down - {node} if isinstance(line.event, NodeStarted) else down | {node}
