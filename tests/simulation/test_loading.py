@@ -1,5 +1,7 @@
 """Whatever the grader accepts also runs in experiments, which load a class as real nodes do."""
 
+import importlib
+import pickle
 import sys
 
 import pytest
@@ -81,6 +83,17 @@ def test_style_that_the_grader_accepts_elects_a_leader(style, tmp_path):
     world.run(until_s=2)
 
     assert world.leader()
+
+
+def test_lone_server_leaves_the_module_of_its_state_machine_imported(tmp_path):
+    """A real node loads its Raft, then its state machine, and then starts the Raft. Pickle looks up the module."""
+    (tmp_path / "pickled_bank.py").write_text("class Account: ...", encoding="utf-8")
+    make_raft = load_factory(write({}, tmp_path))
+    bank = importlib.import_module("pickled_bank")
+
+    World.cluster(1, 1, make_raft).run(until_s=1)
+
+    assert type(pickle.loads(pickle.dumps(bank.Account()))) is bank.Account
 
 
 def test_image_gets_the_modules_that_a_class_imports_and_no_others(tmp_path):

@@ -10,6 +10,7 @@ from importlib.machinery import SourceFileLoader
 from importlib.util import module_from_spec, spec_from_loader
 from pathlib import Path
 from types import ModuleType, TracebackType
+from typing import Any
 
 from raft_zmq.core.interface import RaftFactory
 from raft_zmq.errors import SettingsError
@@ -17,7 +18,7 @@ from raft_zmq.text_file import HEAD_BYTES, encoding_of, read_text
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.languages import LANGUAGES, built
-from raftlab.learning.runtime.module_sets import IMPORTS, PACKAGE, CoreWithModules
+from raftlab.learning.runtime.module_sets import IMPORTS, PACKAGE, CoreWithModules, ModuleSet
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.sources import import_roots
 from raftlab.learning.runtime.watch import lines_of_learner
@@ -35,13 +36,20 @@ def load_factory(file: Path) -> RaftFactory:
     if file.suffix.lower() != ".py":
         return factory(load(file))  # a program has its own processes
 
-    _load_copy(file)  # an unusable file is reported before any server starts
-    return lambda *arguments: CoreWithModules(factory(_load_copy(file))(*arguments))
+    unused = [_load_copy(file)]  # an unusable file is reported before any server starts
+
+    def start(*arguments: Any) -> CoreWithModules:
+        """A real node needs no second copy, which would unload a state machine from the same folder."""
+        new_raft, modules = unused.pop() if unused else _load_copy(file)
+        IMPORTS.switch_to(modules)
+        return CoreWithModules(factory(new_raft)(*arguments))
+
+    return start
 
 
-def _load_copy(file: Path) -> NewRaft:
+def _load_copy(file: Path) -> tuple[NewRaft, ModuleSet]:
     IMPORTS.start_over(import_roots(file.resolve()) if file.is_file() else [])
-    return load(file)
+    return load(file), IMPORTS.current
 
 
 def _report(file: Path, _kind: type[BaseException], error: BaseException, _trace: TracebackType | None) -> None:
