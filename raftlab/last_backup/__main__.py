@@ -30,6 +30,9 @@ class Saver:
     timeout_s: float
 
     def local(self, directory: Path) -> None:
+        if not any(directory.iterdir()):
+            return
+
         raftctl = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={directory / 'client.yaml'}"]
         with suppress(RaftLabError):
             file = Path(f"{self.prefix}-local.backup")

@@ -179,3 +179,11 @@ def test_local_nodes_are_copied_even_without_their_settings(tmp_path):
 
     with tarfile.open(tmp_path / "now-local.volumes.tar.gz") as archive:
         assert "local/raft-0" in archive.getnames()
+
+
+def test_empty_directory_gets_no_copy(tmp_path):
+    (tmp_path / "local").mkdir()
+
+    Saver(tmp_path / "now", "restore", timeout_s=60).local(tmp_path / "local")
+
+    assert list(tmp_path.glob("now-*")) == []
