@@ -212,3 +212,17 @@ def test_converging_run_notices_an_edited_module_of_a_raft(play: Run, lab: dict[
         assert would_restart()
     finally:
         raftctl(folder, "local", "down", f"--dir={folder}")
+
+
+@pytest.mark.slow
+def test_converging_run_needs_the_list_of_nodes(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
+    folder = tmp_path / "build" / "local"
+    raftctl(folder, "local", "up", "--nodes=1", f"--dir={folder}")
+    moved = (folder / "cluster.yaml").rename(tmp_path / "cluster.yaml")
+    try:
+        done = play("playbooks/deploy.yml", lab_converge="true", lab_nodes="1", **lab)
+    finally:
+        moved.rename(folder / "cluster.yaml")
+        raftctl(folder, "local", "down", f"--dir={folder}")
+
+    assert "cluster.yaml is missing. Restore that file" in done.error()

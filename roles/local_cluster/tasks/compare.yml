@@ -1,4 +1,12 @@
 ---
+- name: Check that existing nodes can be kept
+  ansible.builtin.assert:
+    that: local_cluster_exists or (local_cluster_dir ~ '/client.yaml') is not exists
+    fail_msg: >-
+      The nodes cannot be kept, because {{ local_cluster_dir }}/cluster.yaml is missing. Restore that file, or stop any
+      running nodes with `kill` and run without lab_converge, which saves their data and replaces them.
+    quiet: true
+
 - name: Read this checkout's version and the nodes' status
   ansible.builtin.command:
     argv: "{{ local_cluster_raftctl + item }}"
