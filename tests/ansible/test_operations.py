@@ -80,10 +80,11 @@ def test_failed_backup_keeps_the_previous_one(play, tmp_path):
 
 @pytest.mark.slow
 def test_backup_is_restored(play, tmp_path):
+    """A backup may have any name, even that of an archive."""
     (tmp_path / "kubectl").write_text(KUBECTL)
     (tmp_path / "kubectl").chmod(0o755)
     cluster = RunningCluster(tmp_path / "my cluster", ["n1"], {"auth": "none"})
-    options = {**ELSEWHERE, "lab_tools_dir": str(tmp_path), "backup": str(tmp_path / "my backup")}
+    options = {**ELSEWHERE, "lab_tools_dir": str(tmp_path), "backup": str(tmp_path / "my backup.tar.gz")}
     options["checkout"] = tmp_path  # this callback writes to `build`, which a running lab may use
     options["environment"] = {
         "CLUSTER": str(cluster.config_file),
@@ -92,11 +93,11 @@ def test_backup_is_restored(play, tmp_path):
     }
     try:
         cluster.raftctl("put", "color", "blue")
-        other = tmp_path / "my backup.part"
+        other = tmp_path / "my backup.tar.gz.part"
         other.write_text("mine")
         done = play(f"{ROOT}/playbooks/backup.yml", **options)
-        assert [file.read_text() for file in tmp_path.glob("my backup.*")] == ["mine"]
-        assert f"{tmp_path}/my backup can be restored: 1 keys" in done.output, done.output
+        assert [file.read_text() for file in tmp_path.glob("my backup.tar.gz.*")] == ["mine"]
+        assert f"{tmp_path}/my backup.tar.gz can be restored: 1 keys" in done.output, done.output
         rejected = play(f"{ROOT}/playbooks/restore.yml", **options)
         assert rejected.returncode != 0
         assert "n1 already has cluster data, so nothing was changed." in rejected.output

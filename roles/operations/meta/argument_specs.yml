@@ -25,7 +25,7 @@ argument_specs:
         description: Number of nodes after scaling, and of a restored cluster. The tasks check it.
       operations_backup: &backup
         type: path
-        description: Backup file. A restore also accepts the lab's copy of a release's volumes (.tar.gz).
+        description: Backup file. A restore also accepts the lab's copy of a release's volumes (.volumes.tar.gz).
       operations_healthy_timeout_s: &healthy
         type: int
         description: Timeout in seconds for all voters to be ready before a change.

@@ -2,7 +2,7 @@
 operations_kubectl: [kubectl, "--context={{ operations_context }}", "--namespace={{ operations_namespace }}"]
 operations_helm: [helm, "--kube-context={{ operations_context }}", "--namespace={{ operations_namespace }}"]
 operations_labels: app.kubernetes.io/instance={{ operations_release }},app.kubernetes.io/component=server
-operations_restored_file: "{{ operations_backup | regex_replace('[.]tar[.]gz$', '.backup') }}"
+operations_restored_file: "{{ operations_backup | regex_replace('[.]volumes[.]tar[.]gz$', '.volumes.backup') }}"
 
 # The StatefulSet, which `find.yml` reads. kubectl selects a pod that is ready, if there is one.
 operations_set: "{{ (operations_found.stdout | from_json)['items'] | operations_only_nodes }}"
