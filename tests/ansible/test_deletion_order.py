@@ -106,6 +106,15 @@ def test_users_kind_variables_select_no_other_cluster(refusal):
     assert "kind create cluster --name=raft-lab" in calls
 
 
+@pytest.mark.slow
+def test_cluster_is_created_after_a_removal_in_the_same_run(refusal):
+    cases = '"docker ps"*"--filter=label"*) ;; "kind create"*) exit 1 ;;'
+
+    _, calls = refusal("playbooks/destroy.yml", "playbooks/cluster.yml", cases=cases)
+
+    assert "kind create cluster" in calls
+
+
 def test_cluster_must_be_the_labs(refusal):
     said, _ = refusal("playbooks/destroy.yml", cases='"docker cp"*) echo tier=web ;; "docker image ls"*) echo a:b ;;')
 

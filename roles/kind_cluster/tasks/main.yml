@@ -1,7 +1,7 @@
 ---
 - name: Decide what happens to the previous run's cluster
   ansible.builtin.include_tasks: start.yml
-  when: kind_cluster_plan is not defined
+  when: kind_cluster_configured is not defined  # remove.yml also sets kind_cluster_plan
 
 - name: Replace the previous run's cluster
   ansible.builtin.include_tasks: replace.yml

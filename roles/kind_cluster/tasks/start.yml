@@ -26,6 +26,7 @@
     src: cluster.yaml.j2
     dest: "{{ kind_cluster_config_file }}"
     mode: "0644"
+  register: kind_cluster_configured
 
 - name: Start creating the cluster, or resume the one that is kept
   ansible.builtin.include_tasks: "{{ kind_cluster_plan }}.yml"
