@@ -108,9 +108,9 @@ test-kind-more: export LAB_CLUSTER_WORKERS := 1
 test-kind-more: $(DEV) ## replace the lab, and run the other tests for kind
 	ansible-playbook site.yml -e lab_platform=kind
 	status=0; \
+	pytest -m kind $(ALONE_ON_KIND) || status=1; \
 	pytest -n 3 --dist loadfile -m kind tests \
-	  $(addprefix --ignore=,$(ALONE_ON_KIND) tests/infra/test_afternoon.py) || status=1; \
-	pytest -m kind $(ALONE_ON_KIND) && exit $$status
+	  $(addprefix --ignore=,$(ALONE_ON_KIND) tests/infra/test_afternoon.py) && exit $$status
 
 test-servers: $(DEV) ## run all experiments with other servers (30 minutes)
 	pytest -m "not kind" tests/servers
