@@ -75,6 +75,8 @@ async def embedded_node(
     also used as `bind_host`, and the HTTP server runs only if `http_port` is given. Once all members are running with
     empty data directories, they bootstrap the cluster. If the node fails, the block is cancelled and raises the node's
     error.
+
+    The node always runs the built-in Raft. It ignores `implementation` with a warning.
     """
     loaded = _load(settings)
     host = _EmbeddedHost(serves_pages="http_port" in settings)
@@ -149,6 +151,9 @@ class _LoggingStream(io.RawIOBase):
 
 def _load(given: Mapping[str, Any]) -> Settings:
     given = {name: os.fspath(value) if isinstance(value, os.PathLike) else value for name, value in given.items()}
+    if own_raft := given.pop("implementation", ""):  # loading it would replace modules of the user's program
+        _logger.warning("embedded_node ignores implementation=%s. To run your own Raft, use raft-node.", own_raft)
+
     settings = load(given, {})
     for member in parse_members(settings.members):
         if member.node_id == settings.node_id:

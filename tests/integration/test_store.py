@@ -224,6 +224,21 @@ def test_embedded_node_survives_an_exception_in_apply(tmp_path, caplog):
         asyncio.run(run(b"five", on_apply_error="continue"))
 
 
+def test_embedded_node_says_that_it_runs_the_built_in_raft(tmp_path, caplog):
+    settings = {"node_id": "n1", "members": f"n1=127.0.0.1:{free_port()}:{free_port()}", "data_dir": tmp_path}
+
+    async def run():
+        async with embedded_node(auth="none", implementation="my_raft.py", **settings):
+            pass
+
+    caplog.set_level(logging.INFO, "raft_zmq.node")
+    asyncio.run(run())
+
+    events = [record.raft for record in caplog.records if hasattr(record, "raft")]
+    assert [event["implementation"] for event in events if event["event"] == "node_started"] == ["built-in"]
+    assert "ignores implementation=my_raft.py" in caplog.text
+
+
 def test_nodes_run_a_custom_state_machine(start_cluster):
     cluster = start_cluster(1, state_machine=f"{EXAMPLES / 'counter.py'}:Counter")
     with cluster.client() as client:
