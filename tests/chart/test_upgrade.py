@@ -245,10 +245,15 @@ def test_repair_replaces_unready_pods_on_kubernetes_1_35(live, upgrade, monkeypa
     """Before 1.35.4, unready pods count towards the limit, and a rolling update replaces none of them."""
     monkeypatch.setattr(api_server, "KUBERNETES_VERSION", version)
     option = f"--kube-version={version}"  # `helm template` of Helm 3 does not ask the API server
-    assert "rollingUpdate" not in upgrade(live, option)["StatefulSet", "raft"]["spec"]["updateStrategy"]
+    assert "updateStrategy" not in upgrade(live, option)["StatefulSet", "raft"]["spec"]
     one(live, "StatefulSet")["status"] = {}
-    strategy = upgrade(live, option)["StatefulSet", "raft"]["spec"]["updateStrategy"]
+    strategy = upgrade(live, option)["StatefulSet", "raft"]["spec"].get("updateStrategy", {})
     assert strategy.get("rollingUpdate", {}).get("maxUnavailable") == limit
+
+
+def test_update_strategy_is_left_to_kubernetes(live):
+    """With only a `type`, Kubernetes 1.37 recreates an unready pod from the old template, and deletes it again."""
+    assert "updateStrategy" not in one(live, "StatefulSet")["spec"]
 
 
 @pytest.mark.parametrize(

@@ -193,6 +193,17 @@ def test_upgrade_repairs_a_cluster_that_lost_its_majority(releases: Releases) ->
     assert releases.in_pod("raftctl", "get", "kept").stdout == "value\n"
 
 
+def test_rollout_finishes_if_it_starts_while_the_first_pod_is_down(releases: Releases) -> None:
+    """So does a rollback right after an upgrade, whose last pod does not yet count as available."""
+    releases.wait_until_ready()
+
+    releases.kubectl("delete", "pod", "raft-0")
+    releases.kubectl("rollout", "restart", "statefulset/raft")
+
+    releases.wait_until_ready()
+    releases.wait_for_status("3 of 3 voters respond")
+
+
 def test_null_restores_the_default_of_a_setting(releases: Releases) -> None:
     """With --reuse-values, Helm would show the change and keep the old value."""
     releases.wait_until_ready()
