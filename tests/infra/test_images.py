@@ -1,11 +1,13 @@
 """The images, as the engine describes them and as their containers behave."""
 
+import json
 import shutil
 import subprocess
 
 import pytest
 
 from raft_zmq import version
+from tests.ansible.conftest import PLAYBOOK_COMMAND, write_playbook
 from tests.infra.conftest import run
 
 pytestmark = pytest.mark.kind
@@ -103,13 +105,22 @@ def test_image_has_the_versions_of_the_wheel(container):
     assert done.succeeded, done.stderr
 
 
+def prepare_wheelhouse(folder):
+    """The checkout has none if the lab's images already existed."""
+    task = {"ansible.builtin.include_role": {"name": "images", "tasks_from": "wheelhouse"}}
+    architecture = run("docker", "version", "--format={{.Server.Arch}}").strip()
+    settings = {"lab_build_dir": str(folder / "build"), "images_architecture": architecture}
+
+    run(PLAYBOOK_COMMAND, write_playbook(folder, [task]), f"--extra-vars={json.dumps(settings)}", text="")
+
+
 @pytest.mark.timeout(300)
 @pytest.mark.slow
 def test_client_image_of_private_checkout_is_readable(tmp_path):
     """Under umask 027 a checkout has files that only their owner may read; the container's user is another one."""
     root = version.ROOT
     shutil.copytree(root / "client", tmp_path / "client", ignore=shutil.ignore_patterns("__pycache__"))
-    shutil.copytree(root / "build" / "wheelhouse", tmp_path / "build" / "wheelhouse")
+    prepare_wheelhouse(tmp_path)
     shutil.copy(root / "Dockerfile", tmp_path)
     for path in tmp_path.rglob("*"):
         path.chmod(0o750 if path.is_dir() else 0o640)
