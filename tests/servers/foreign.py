@@ -15,7 +15,7 @@ client:
   not_done: [421]
 """
 
-# By mistake of small_raft.py: the experiment that finds it, and what the output says.
+# By mistake of small_raft.py: the experiment that finds it, and a pattern for what the output says.
 MISTAKES = {
     "acknowledges-alone": ("leader-isolated", "without a quorum"),
     "forgets": ("power-failure", "lost-write"),
@@ -25,7 +25,7 @@ MISTAKES = {
     "mixed-answers": ("concurrent-writes", "misrouted-response"),
     "done-after-time-limit": ("leader-isolated", "lost-write"),
     "nothing-after-time-limit": ("leader-isolated", "stale-read"),
-    "votes-twice": ("split-votes", "lost-write"),
+    "votes-twice": ("split-votes", "lost-write|split brain"),  # the latter if two leaders remain at the end
     "loses-newest": ("leader-killed", "lost-write"),
     "hangs-after-pause": ("leader-paused", "did not respond. It printed: "),
 }

@@ -26,7 +26,7 @@ def test_mistake_is_found_and_explained(tmp_path, mistake):
     write_server(tmp_path, mistake)
     code, output = run_experiment(tmp_path, experiment)
     assert code == 1, output
-    assert cause in output
+    assert re.search(cause, output), output
 
 
 def test_output_of_a_node_that_does_not_start_again_is_shown(tmp_path):
