@@ -67,8 +67,8 @@ next upgrade removes it. That restarts the pods, so an upgrade that only adds th
 {{- end -}}
 
 {{/*
-Fails if an upgrade would stop a ready node while one with a lower ordinal is down, as Kubernetes starts with the highest.
-Without a ready majority, an upgrade is a repair and replaces all pods.
+Fails if an upgrade could stop a ready node while one with a lower ordinal is down. Before 1.37, Kubernetes starts with the
+highest. Without a ready majority, an upgrade is a repair and replaces all pods.
 */}}
 {{- define "raft.checkRollout" -}}
 {{- $live := include "raft.live" . | fromJson -}}
@@ -80,7 +80,7 @@ Without a ready majority, an upgrade is a repair and replaces all pods.
 {{- if hasKey $ready $pod -}}
 {{- $next = default $pod $next -}}
 {{- else if and $next (ne $pod (default "" $.Values.upgradeWithout)) -}}
-{{- fail (printf "%s is not ready, and this upgrade would stop %s first. Wait until `kubectl -n %s rollout status statefulset/%s` completes. If %s needs this upgrade to become ready, add `--set upgradeWithout=%s`; clients may then be blocked until %s is back." $pod $next $.Release.Namespace (include "raft.fullname" $) $pod $pod $next) -}}
+{{- fail (printf "%s is not ready, and this upgrade could stop %s first. Wait until `kubectl -n %s rollout status statefulset/%s` completes. If %s needs this upgrade to become ready, add `--set upgradeWithout=%s`; clients may then be blocked until %s is back." $pod $next $.Release.Namespace (include "raft.fullname" $) $pod $pod $next) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

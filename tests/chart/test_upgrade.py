@@ -219,7 +219,7 @@ def test_upgrade_waits_for_a_missing_node(live, upgrade, run_upgrade):
     missing = with_node(live, node(1, ready="False"))
     rejected = run_upgrade(missing, change)
     assert rejected.returncode != 0
-    assert "raft-1 is not ready, and this upgrade would stop raft-2 first." in rejected.stderr
+    assert "raft-1 is not ready, and this upgrade could stop raft-2 first." in rejected.stderr
     assert upgrade(missing, change, "--set=upgradeWithout=raft-1")
     stopping = node(1)
     stopping["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
@@ -245,15 +245,22 @@ def test_repair_replaces_unready_pods_on_kubernetes_1_35(live, upgrade, monkeypa
     """Before 1.35.4, unready pods count towards the limit, and a rolling update replaces none of them."""
     monkeypatch.setattr(api_server, "KUBERNETES_VERSION", version)
     option = f"--kube-version={version}"  # `helm template` of Helm 3 does not ask the API server
-    assert "updateStrategy" not in upgrade(live, option)["StatefulSet", "raft"]["spec"]
+    assert "rollingUpdate" not in upgrade(live, option)["StatefulSet", "raft"]["spec"]["updateStrategy"]
     one(live, "StatefulSet")["status"] = {}
-    strategy = upgrade(live, option)["StatefulSet", "raft"]["spec"].get("updateStrategy", {})
+    strategy = upgrade(live, option)["StatefulSet", "raft"]["spec"]["updateStrategy"]
     assert strategy.get("rollingUpdate", {}).get("maxUnavailable") == limit
 
 
-def test_update_strategy_is_left_to_kubernetes(live):
-    """With only a `type`, Kubernetes 1.37 recreates an unready pod from the old template, and deletes it again."""
-    assert "updateStrategy" not in one(live, "StatefulSet")["spec"]
+@pytest.mark.parametrize(
+    ("version", "strategy"), [("1.36.9", {"type": "RollingUpdate"}), ("1.37.0-gke.1", None), ("1.38.0", None)]
+)
+def test_update_strategy_is_the_default_from_kubernetes_1_37(live, upgrade, monkeypatch, version, strategy):
+    """With only a `type`, these versions recreate an unready pod from the old template, and delete it again."""
+    monkeypatch.setattr(api_server, "KUBERNETES_VERSION", version)
+
+    nodes = upgrade(live, f"--kube-version={version}")["StatefulSet", "raft"]
+
+    assert nodes["spec"].get("updateStrategy") == strategy
 
 
 @pytest.mark.parametrize(
