@@ -11,16 +11,14 @@ spec:
   # Pods must start together, because none becomes ready without a quorum.
   podManagementPolicy: Parallel
   minReadySeconds: {{ int64 .Values.minReadySeconds }}
-  {{- if semverCompare "<1.37.0-0" .Capabilities.KubeVersion.Version }}
-  # Unlike the default, this has no partition, so a deleted pod returns with the old template until a rollout reaches it.
-  # Kubernetes 1.37 would delete that pod again, forever, because it replaces unavailable pods first.
+  # The default updateStrategy is a rolling update. Do not set only its `type`: Kubernetes 1.37 then recreates an unready
+  # pod from the old template and deletes it again, forever.
+  {{- if and (include "raft.repairs" .) (semverCompare ">=1.35.0-0 <1.35.4-0" .Capabilities.KubeVersion.Version) }}
   updateStrategy:
     type: RollingUpdate
-    {{- if and (include "raft.repairs" .) (semverCompare ">=1.35.0-0 <1.35.4-0" .Capabilities.KubeVersion.Version) }}
     # These versions do not replace a pod while others are not ready, unless the limit exceeds their number.
     rollingUpdate:
       maxUnavailable: {{ mul 2 (include "raft.replicas" .) }}
-    {{- end }}
   {{- end }}
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain

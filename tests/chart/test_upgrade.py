@@ -245,22 +245,20 @@ def test_repair_replaces_unready_pods_on_kubernetes_1_35(live, upgrade, monkeypa
     """Before 1.35.4, unready pods count towards the limit, and a rolling update replaces none of them."""
     monkeypatch.setattr(api_server, "KUBERNETES_VERSION", version)
     option = f"--kube-version={version}"  # `helm template` of Helm 3 does not ask the API server
-    assert "rollingUpdate" not in upgrade(live, option)["StatefulSet", "raft"]["spec"]["updateStrategy"]
+    assert "updateStrategy" not in upgrade(live, option)["StatefulSet", "raft"]["spec"]
     one(live, "StatefulSet")["status"] = {}
-    strategy = upgrade(live, option)["StatefulSet", "raft"]["spec"]["updateStrategy"]
+    strategy = upgrade(live, option)["StatefulSet", "raft"]["spec"].get("updateStrategy", {})
     assert strategy.get("rollingUpdate", {}).get("maxUnavailable") == limit
 
 
-@pytest.mark.parametrize(
-    ("version", "strategy"), [("1.36.9", {"type": "RollingUpdate"}), ("1.37.0-gke.1", None), ("1.38.0", None)]
-)
-def test_update_strategy_is_the_default_from_kubernetes_1_37(live, upgrade, monkeypatch, version, strategy):
-    """With only a `type`, these versions recreate an unready pod from the old template, and delete it again."""
+@pytest.mark.parametrize("version", ["1.36.9", "1.37.1"])
+def test_update_strategy_is_left_to_kubernetes(live, upgrade, monkeypatch, version):
+    """With only a `type`, a rollout can hang on Kubernetes 1.37. Manifests for older versions end up there too."""
     monkeypatch.setattr(api_server, "KUBERNETES_VERSION", version)
 
     nodes = upgrade(live, f"--kube-version={version}")["StatefulSet", "raft"]
 
-    assert nodes["spec"].get("updateStrategy") == strategy
+    assert "updateStrategy" not in nodes["spec"]
 
 
 @pytest.mark.parametrize(

@@ -194,7 +194,6 @@ def test_upgrade_repairs_a_cluster_that_lost_its_majority(releases: Releases) ->
 
 
 def test_rollout_finishes_if_it_starts_while_the_first_pod_is_down(releases: Releases) -> None:
-    """So does a rollback right after an upgrade, whose last pod does not yet count as available."""
     releases.wait_until_ready()
 
     releases.kubectl("delete", "pod", "raft-0")
