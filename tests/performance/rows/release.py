@@ -35,6 +35,8 @@ WORKLOAD = (
     'printf %s "$CONFIG" >/tmp/client.yaml && exec python -m client workload --config /tmp/client.yaml '
     "--history /tmp/history.jsonl --clients 8 --keys 10 --seconds 7200 --pause-s 0.04 --timeout-s 30"
 )
+# As in the chart's client pod. Without a request, the clients hardly run while other pods start.
+CPU_REQUEST = [{"op": "add", "path": "/spec/containers/0/resources", "value": {"requests": {"cpu": "50m"}}}]
 
 
 class Measurement(Releases):
@@ -135,7 +137,8 @@ def _release() -> Iterator[Measurement]:
         settings = release.in_pod("raftctl", "keys", "client", "lab").stdout
         image = release.get("pod", "raft-0")["spec"]["containers"][0]["image"].replace("-server", "-client")
         pod = ("load", f"--image={image}", "--labels=raft-client=true", f"--env=CONFIG={settings}")
-        release.kubectl("run", *pod, "--command", "--", "sh", "-c", WORKLOAD)
+        overrides = ("--override-type=json", f"--overrides={json.dumps(CPU_REQUEST)}")
+        release.kubectl("run", *pod, *overrides, "--command", "--", "sh", "-c", WORKLOAD)
         wait_for(lambda: release.in_pod("test", "-s", "/tmp/history.jsonl", pod="load").returncode == 0, 120, "writes")
         yield release
     finally:
