@@ -46,6 +46,8 @@ WITH_NODES := $(addprefix tests/,machines ansible drills infra integration)
 # These tests change the lab's own release or its images, or create a second cluster, so they run one at a time.
 ALONE_ON_KIND := $(addprefix tests/,infra/test_pods.py infra/test_images.py infra/test_lab_guide.py \
   infra/test_experiments.py ansible machines)
+# These depend on the nodes' response times, which other tests would distort.
+ALONE_ON_KIND += tests/infra/test_busy_rollout.py tests/servers/test_running_pods.py
 VENV := .venv/installed
 DEV := .venv/installed-dev
 BIOME := .venv/biome/installed
