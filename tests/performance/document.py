@@ -88,7 +88,7 @@ def _conditions(results: dict[str, Result]) -> str:
     for name, result in results.items():
         machine = f"{result.machine['cores']} cores, {result.machine['processor']}"
         parts[f"{result.date[:10]} | {result.versions['raft-zmq']} | {result.code} | {machine}"].append(name)
-    lines = ["| parts | date | version | commit | machine | other load, at most |", "|---|---|---|---|---|---|"]
+    lines = ["| parts | date | version | commit | machine | other load at the start |", "|---|---|---|---|---|---|"]
     for conditions, names in parts.items():
         load = max(results[name].others_busy_before for name in names)
         lines.append(f"| {', '.join(f'`{name}`' for name in names)} | {conditions} | {load:.0%} |")
