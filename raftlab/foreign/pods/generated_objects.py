@@ -20,6 +20,7 @@ LAB = "/raftlab"  # directory of the lab's bundled Python
 HISTORY = "/raftlab-history"
 PYTHON = portable_python.command(LAB)
 WAIT = "from signal import *; pthread_sigmask(SIG_BLOCK, [SIGTERM]); sigwait([SIGTERM])"
+RESOURCES = {"requests": {"cpu": "50m"}}  # small, so that all pods fit beside the lab's nodes on two cores
 
 
 # What the `restricted` Pod Security level requires of a pod and of each container
@@ -46,6 +47,11 @@ class Pod(NamedTuple):
             settings=_with_defaults(self.settings, RESTRICTED_POD),
             container=_with_defaults(self.container, RESTRICTED_CONTAINER),
         )
+
+    def with_default_resources(self) -> "Pod":
+        """Without a CPU request, a server starves on a busy machine, and cannot keep a leader."""
+        resources = self.container.get("resources") or RESOURCES
+        return self._replace(container={**self.container, "resources": resources})
 
 
 def clients_job(common: Pod) -> Object:

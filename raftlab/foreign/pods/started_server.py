@@ -72,6 +72,9 @@ class PodCluster(Cluster):
     def _create(self, common: generated_objects.Pod, count: int) -> None:
         if self._release.security_level() == "restricted":
             common = common.restricted()
+        if not self._release.may_limit_resources():
+            common = common.with_default_resources()
+
         job = generated_objects.clients_job(common)
         try:
             owner = self._create_object(job)

@@ -69,6 +69,12 @@ class Release:
             return self.kubectl("get", "namespace", self.namespace, "--ignore-not-found", level)
         return ""
 
+    def may_limit_resources(self) -> bool:
+        """Whether the namespace has a LimitRange or a ResourceQuota; True if they cannot be listed."""
+        with contextlib.suppress(RaftLabError):
+            return bool(self.kubectl("get", "limitranges,resourcequotas", "--output=name"))
+        return True
+
     def may(self, verb: str, kind: str) -> bool:
         """Whether the user has this permission in the namespace."""
         return self.kubectl("auth", "can-i", verb, kind, accept=1).startswith("yes")
