@@ -105,13 +105,14 @@ test-on-kind:
 	pytest -q -n 3 -m "kind and not slow" tests/infra/test_pods.py tests/infra/test_images.py
 	pytest -q -m "kind and not slow" tests/infra/test_experiments.py
 
-# On two cores, the pods of three tests fit only on a worker, because the control plane requests half of its machine.
+# On two cores, the pods of two tests fit only on a worker, because the control plane requests half of its machine.
+# A third test would stall the nodes for seconds, so that they lose their leader.
 test-kind-more: export LAB_CLUSTER_WORKERS := 1
 test-kind-more: $(DEV) ## replace the lab, and run the other tests for kind
 	ansible-playbook site.yml -e lab_platform=kind
 	status=0; \
 	pytest -m kind $(ALONE_ON_KIND) || status=1; \
-	pytest -n 3 --dist loadfile -m kind tests \
+	pytest -n 2 --dist loadfile -m kind tests \
 	  $(addprefix --ignore=,$(ALONE_ON_KIND) tests/infra/test_afternoon.py) && exit $$status
 
 test-servers: $(DEV) ## run all experiments with other servers (30 minutes)

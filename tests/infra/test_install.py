@@ -103,7 +103,9 @@ def test_voters_without_a_pod_are_shown(releases: Releases) -> None:
 
 def test_removed_pod_waits_to_be_added_again(releases: Releases) -> None:
     """A pod joins by itself with an empty volume only."""
-    releases.in_pod("raftctl", "members", "remove", "raft-2")
+    removed = releases.in_pod("raftctl", "members", "remove", "raft-2")
+    assert removed.returncode == 0, removed.stderr
+
     releases.kubectl("delete", "pod", "raft-2")
     waits = "not a member of its cluster"
     page = "import http.client as h; c = h.HTTPConnection('localhost', 8080); c.request('GET', '/readyz')"
