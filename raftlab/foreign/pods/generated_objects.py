@@ -20,7 +20,7 @@ LAB = "/raftlab"  # directory of the lab's bundled Python
 HISTORY = "/raftlab-history"
 PYTHON = portable_python.command(LAB)
 WAIT = "from signal import *; pthread_sigmask(SIG_BLOCK, [SIGTERM]); sigwait([SIGTERM])"
-RESOURCES = {"requests": {"cpu": "50m"}}  # small, so that all pods fit beside the lab's nodes on two cores
+CPU_REQUEST = "50m"  # small, so that all pods fit beside the lab's nodes on two cores
 
 
 # What the `restricted` Pod Security level requires of a pod and of each container
@@ -48,10 +48,14 @@ class Pod(NamedTuple):
             container=_with_defaults(self.container, RESTRICTED_CONTAINER),
         )
 
-    def with_default_resources(self) -> "Pod":
+    def with_cpu_request(self) -> "Pod":
         """Without a CPU request, a server starves on a busy machine, and cannot keep a leader."""
-        resources = self.container.get("resources") or RESOURCES
-        return self._replace(container={**self.container, "resources": resources})
+        resources = self.container.get("resources") or {}
+        if "cpu" in (resources.get("limits") or {}):  # Kubernetes uses the limit as the default request
+            return self
+
+        requests = {"cpu": CPU_REQUEST, **(resources.get("requests") or {})}
+        return self._replace(container={**self.container, "resources": {**resources, "requests": requests}})
 
 
 def clients_job(common: Pod) -> Object:

@@ -73,7 +73,7 @@ class PodCluster(Cluster):
         if self._release.security_level() == "restricted":
             common = common.restricted()
         if not self._release.may_limit_resources():
-            common = common.with_default_resources()
+            common = common.with_cpu_request()
 
         job = generated_objects.clients_job(common)
         try:
