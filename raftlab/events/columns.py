@@ -26,7 +26,7 @@ SECONDS_WIDTH = 9
 GAP = 2
 HEADER_ROWS_MIN = 10  # faults come in bursts, and a header this close is still in sight
 COLUMN_WIDTH_MIN = 20  # below this width, each row is prefixed with its node's name instead
-_TRAILING_SPACE = re.compile(r" +(?=(?:\x1b\[[\d;]*m| )*$)")  # also between the codes for colors
+_COLOR_CODE = re.compile(r"(\x1b\[[\d;]*m)")
 
 STYLES: dict[str, dict[str, Any]] = {
     "became_leader": {"fg": "green", "bold": True},
@@ -103,7 +103,17 @@ class Columns:
 
     def _line(self, time: str, parts: Sequence[str]) -> str:
         line = (" " * GAP).join([click.style(time.ljust(self.time), dim=True), *parts])
-        return _TRAILING_SPACE.sub("", line)
+        return _strip_end(line)
+
+
+def _strip_end(line: str) -> str:
+    """Remove the trailing spaces, including those between color codes."""
+    parts = _COLOR_CODE.split(line)  # text and codes alternate
+    for position in reversed(range(0, len(parts), 2)):
+        parts[position] = parts[position].rstrip(" ")
+        if parts[position]:
+            break
+    return "".join(parts)
 
 
 def _wrap(text: str, width: int) -> list[str]:
