@@ -1,6 +1,7 @@
 """What is saved, for each state in which a person can leave the lab."""
 
 import json
+import os
 import tarfile
 
 import pytest
@@ -13,16 +14,17 @@ from raftlab.remote.kubernetes.release import Release
 
 TOOL = """#!/bin/sh
 cd "${0%/*}"
-echo "${0##*/} $1" >>calls
+echo "${0##*/} $*" >>calls
 case "${0##*/} $1" in
-  "docker ps") echo "node $(cat state)" ;;
-  "docker cp") [ -d volumes ] || { echo "Error: No such container:path: $2" >&2; exit 1; }
-    tar -cf - volumes
+  "docker ps") cat machines ;;
+  "docker cp") [ -d "${2%:*}" ] || { echo "Error: No such container:path: $2" >&2; exit 1; }
+    tar -C "${2%:*}" -cf - local-path-provisioner
     [ ! -e broken ] || { echo "input/output error" >&2; exit 1; } ;;
   kubectl*) cat objects ;;
 esac
 """
 SERVER = {"app.kubernetes.io/instance": "raft", "app.kubernetes.io/component": "server"}
+LIST_MACHINES = "docker ps --all --filter=label=io.x-k8s.kind.cluster=lab --format={{.Names}} {{.State}}"
 BACKUP, COPY = "now-demo.raft.backup", "now-demo.raft.volumes.tar.gz"
 
 
@@ -45,16 +47,17 @@ class Lab:
         self.folder = folder
         self.has_leader = True
         self.saver = Saver(folder / "now", "restore", timeout_s=60)
-        (folder / "state").write_text("running")
+        (folder / "machines").write_text("control-plane running\n")
         for name in ("docker", "kubectl"):
             (folder / name).write_text(TOOL)
             (folder / name).chmod(0o755)
 
-    def install(self, *objects):
+    def install(self, *objects, machine="control-plane"):
         (self.folder / "objects").write_text(json.dumps({"items": objects}))
         for found in objects:
             if volume := found["spec"].get("volumeName"):
-                data = self.folder / "volumes" / f"{volume}_demo_{found['metadata']['name']}" / "data"
+                volumes = self.folder / machine / "local-path-provisioner"
+                data = volumes / f"{volume}_demo_{found['metadata']['name']}" / "data"
                 data.mkdir(parents=True)
                 (data / "identity.json").write_text(volume)
 
@@ -105,13 +108,25 @@ def test_everything_is_saved_that_is_not_known_to_be_disposable(lab, objects, fi
     assert lab.save(namespace) == files
 
 
-def test_cluster_without_a_leader_is_copied_while_it_is_paused(lab, capsys):
-    lab.install(statefulset(), claim(), claim("data-raft-1"))
+def test_cluster_without_a_leader_is_copied_from_all_machines_while_they_are_paused(lab, capsys):
+    (lab.folder / "machines").write_text("control-plane running\nworker running\n")
+    lab.install(claim("data-raft-1"), machine="worker")
+    lab.install(statefulset(), claim())
     lab.has_leader = False
 
     assert lab.save() == [COPY]
-    assert lab.calls()[-3:] == ["docker pause", "docker cp", "docker unpause"]
-    assert "restore -e backup=" in capsys.readouterr().out
+    assert lab.calls()[-6:] == [
+        "docker pause control-plane",
+        "docker pause worker",
+        "docker cp control-plane:/var/local-path-provisioner -",
+        "docker cp worker:/var/local-path-provisioner -",
+        "docker unpause worker",
+        "docker unpause control-plane",
+    ]
+    assert capsys.readouterr().out.splitlines() == [
+        f"Saved a copy of demo/data-raft-0, demo/data-raft-1 in {os.path.relpath(lab.folder / COPY)}.",
+        f"  Restore it  restore -e backup={os.path.relpath(lab.folder / COPY)}",
+    ]
     assert (lab.folder / COPY).stat().st_mode & 0o077 == 0
     with tarfile.open(lab.folder / COPY) as archive:
         contents = {archive.extractfile(member).read() for member in archive if member.isfile()}
@@ -121,10 +136,10 @@ def test_cluster_without_a_leader_is_copied_while_it_is_paused(lab, capsys):
 @pytest.mark.parametrize("state", ["exited", "paused"])
 def test_idle_cluster_is_copied_as_it_is(lab, state):
     lab.install(statefulset(), claim())
-    (lab.folder / "state").write_text(state)
+    (lab.folder / "machines").write_text(f"control-plane {state}\n")
 
     assert lab.save() == [COPY]
-    assert lab.calls() == ["docker ps", "docker cp"]
+    assert lab.calls() == [LIST_MACHINES, "docker cp control-plane:/var/local-path-provisioner -"]
 
 
 def test_nothing_is_disposable_without_the_api_server(lab):
@@ -149,7 +164,7 @@ def test_failed_copy_leaves_no_file_and_a_running_cluster(lab):
     with pytest.raises(RaftLabError, match="input/output error"):
         lab.save()
     assert lab.files() == []
-    assert lab.calls()[-1] == "docker unpause"
+    assert lab.calls()[-1] == "docker unpause control-plane"
 
 
 def test_on_another_cluster_a_nodes_volume_needs_a_backup(lab, capsys):
