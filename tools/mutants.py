@@ -22,6 +22,8 @@ _TESTS: Final = {
     "raft_zmq/requests": "tests/unit/requests",
     "raftlab/checker/checks": "tests/unit/checker",
     "raftlab/experiments/judging": "tests/unit/experiments",
+    "raftlab/evidence": "tests/unit/evidence",
+    "raftlab/last_backup": "tests/unit/last_backup",
 }
 _NOTICED: Final = ("killed", "timeout")  # a mutant that loops forever fails its test too
 
@@ -81,13 +83,20 @@ def _print_report(package: str, statuses: dict[str, str], total: int) -> None:
     print(f"The tests noticed {noticed} ({noticed / len(statuses):.1%}) and missed {len(survivors)}.")
 
 
+def _check_floor(statuses: dict[str, str], floor_percent: float) -> None:
+    noticed = sum(status in _NOTICED for status in statuses.values())
+    if 100 * noticed < floor_percent * len(statuses):
+        raise click.ClickException(f"The tests noticed less than {floor_percent:g}%. Add tests for the mutants above.")
+
+
 @click.command()
 @click.argument("package", type=click.Choice(list(_TESTS)))
 @click.argument("patterns", nargs=-1)
 @click.option("--sample", type=click.IntRange(min=1), help="Number of random mutants to try (default: all).")
 @click.option("--seed", default=1, help="Seed of the sample (default: 1).")
 @click.option("--jobs", default=os.cpu_count(), help="Number of processes (default: one per CPU).")
-def main(package: str, patterns: tuple[str, ...], sample: int | None, seed: int, jobs: int) -> None:
+@click.option("--floor", default=0.0, help="Percentage of mutants that the tests must notice (default: 0).")
+def main(package: str, patterns: tuple[str, ...], sample: int | None, seed: int, jobs: int, floor: float) -> None:
     """Run mutmut on PACKAGE. PATTERNS select mutants by name, such as '*.elections.*'."""
     folder = _ROOT / "build" / "mutants" / Path(package).name
     _copy_checkout(folder)
@@ -107,7 +116,9 @@ def main(package: str, patterns: tuple[str, ...], sample: int | None, seed: int,
             raise click.ClickException(f"mutmut failed:\n{log.read_text(encoding='utf-8')[-3000:]}")
 
     statuses = _statuses(())
-    _print_report(package, {name: statuses[name] for name in names}, len(statuses))
+    tried = {name: statuses[name] for name in names}
+    _print_report(package, tried, len(statuses))
+    _check_floor(tried, floor)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,13 @@ permissions:
   packages: write
 
 jobs:
+  test-kind-more:
+    uses: ./.github/workflows/make.yml
+    with:
+      target: test-kind-more
+
   publish:
+    needs: test-kind-more
     runs-on: ubuntu-latest
     timeout-minutes: 30
     env:

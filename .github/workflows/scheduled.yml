@@ -1,4 +1,4 @@
-# Tries new random inputs every night, and runs what is too slow for a pull request: mutants, and other servers.
+# Tries new random inputs every night, and runs what is too slow for a pull request: mutants, other servers, and kind.
 name: Scheduled
 
 on:
@@ -10,6 +10,11 @@ permissions:
   contents: read
 
 jobs:
+  test-kind-more:
+    uses: ./.github/workflows/make.yml
+    with:
+      target: test-kind-more
+
   test:
     name: ${{ matrix.name }}
     runs-on: ubuntu-latest
@@ -26,10 +31,16 @@ jobs:
             command: RAFT_POWER_CUTS=5000 .venv/bin/pytest -n 4 --hypothesis-profile random tests/unit
           - name: fuzzing
             command: make fuzz FUZZ_SECONDS=600
-          - name: mutants of the engine
-            command: for name in core state_machine requests; do make mutants "PACKAGE=raft_zmq/$name"; done
-          - name: mutants of the verdicts
-            command: for name in checker/checks experiments/judging; do make mutants "PACKAGE=raftlab/$name"; done
+          - name: mutants of the core
+            command: make mutants PACKAGE=raft_zmq/core MUTANTS=--floor=95
+          - name: mutants of the state machine
+            command: make mutants PACKAGE=raft_zmq/state_machine MUTANTS=--floor=90
+          - name: mutants of the requests
+            command: make mutants PACKAGE=raft_zmq/requests MUTANTS=--floor=90
+          - name: mutants of the checks
+            command: make mutants PACKAGE=raftlab/checker/checks MUTANTS=--floor=90
+          - name: mutants of the experiments' verdicts
+            command: make mutants PACKAGE=raftlab/experiments/judging MUTANTS=--floor=90
           - name: other servers
             command: make test-servers
     steps:

@@ -1,0 +1,53 @@
+# Runs one target of the Makefile for the other workflows, with the programs that the tests need.
+name: Make
+
+on:
+  workflow_call:
+    inputs:
+      target:
+        type: string
+        required: true
+      system:
+        type: string
+        default: ubuntu-latest
+
+permissions:
+  contents: read
+
+jobs:
+  make:
+    runs-on: ${{ inputs.system }}
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+        with:
+          python-version: |  # the last one is the default; tests/machines uses the others
+            3.11
+            3.15
+            3.13
+          cache: pip
+          cache-dependency-path: requirements*.txt
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
+          cache: false  # it needs a go.mod at the root
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "22"  # from 22.18, it runs TypeScript
+      - run: |
+          sudo apt-get update
+          sudo apt-get install -y btrfs-progs etcd-server postgresql prometheus redis-server python3-venv
+        if: runner.os == 'Linux'
+      - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+        if: runner.os == 'Linux'
+      - name: Allow user namespaces  # Ubuntu restricts them, and a server with fixed ports needs one for each node
+        run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
+        if: runner.os == 'Linux'
+      - run: make ${{ inputs.target }}
+      - uses: actions/upload-artifact@v6
+        if: always()
+        with:
+          name: artifacts-${{ inputs.system }}-${{ inputs.target }}
+          path: artifacts
+          if-no-files-found: ignore
