@@ -17,19 +17,6 @@
   ansible.builtin.include_tasks: kubernetes.yml
   when: logs_platform != "local"
 
-- name: Record what was asked, how to repeat it, and the result of the safety tests  # `copy` takes a second per file
-  ansible.builtin.command:
-    argv: [tee, "{{ logs_dir }}/{{ item.file }}"]
-    stdin: "{{ item.text }}"
-  loop:
-    - {file: repeat.txt, text: "{{ logs_repeat }}"}
-    - {file: request.json, text: "{{ logs_request | to_json if logs_request else '' }}"}
-    - {file: safety-tests.json, text: "{{ logs_safety_tests | to_json if logs_safety_tests else '' }}"}
-  loop_control:
-    label: "{{ item.file }}"
-  changed_when: true
-  when: item.text != ""
-
 - name: Save the chart's values for repeating the run
   ansible.builtin.copy:
     content: "{{ logs_chart_values | to_json }}"
@@ -37,11 +24,22 @@
     mode: "0600"
   when: logs_chart_values is mapping
 
-- name: Link the newest run
-  ansible.builtin.file:
-    src: "{{ logs_dir | basename }}"
-    dest: "{{ logs_artifacts_dir }}/latest"
-    state: link
+# One script, because `copy` takes a second per file. It is on stdin, because an argument has a size limit.
+- name: Record the request and the result of the safety tests, and link the newest run
+  ansible.builtin.command:
+    argv: [sh, -e]
+    stdin: |
+      {% for file, text in logs_records.items() if text %}
+      printf '%s\n' {{ text | quote }} > {{ logs_dir | quote }}/{{ file }}
+      {% endfor %}
+      rm -f {{ logs_artifacts_dir | quote }}/latest
+      ln -s {{ logs_dir | basename | quote }} {{ logs_artifacts_dir | quote }}/latest
+  changed_when: true
+  vars:
+    logs_records:
+      repeat.txt: "{{ logs_repeat }}"
+      request.json: "{{ logs_request | to_json if logs_request else '' }}"
+      safety-tests.json: "{{ logs_safety_tests | to_json if logs_safety_tests else '' }}"
 
 - name: Show the directory
   ansible.builtin.debug:
