@@ -41,7 +41,9 @@ def test_lack_of_time_is_only_a_warning(tmp_path, capsys, statuses, error, code,
     assert (done.returncode, done.stdout.strip(), done.stderr) == (code, printed, "")
 
 
-@pytest.mark.parametrize("file", [TEMPLATE, ".github/workflows/test.yml", ".github/workflows/scheduled.yml"])
+@pytest.mark.parametrize("file", [TEMPLATE, ".github/workflows/make.yml", ".github/workflows/scheduled.yml"])
 def test_workflow_allows_user_namespaces(file):
-    for job in yaml.safe_load((ROOT / file).read_text())["jobs"].values():
-        assert any("apparmor_restrict_unprivileged_userns=0" in step.get("run", "") for step in job["steps"])
+    jobs = yaml.safe_load((ROOT / file).read_text())["jobs"].values()
+    (steps,) = (job["steps"] for job in jobs if "uses" not in job)  # the other jobs call make.yml
+
+    assert any("apparmor_restrict_unprivileged_userns=0" in step.get("run", "") for step in steps)
