@@ -40,10 +40,7 @@ class Saver:
             return
 
         file = Path(f"{self.prefix}-local{volumes.SUFFIX}")
-        with volumes.new_archive(file) as archive:
-            with suppress(SettingsError):  # without cluster.yaml, the nodes' files are still worth a copy
-                cluster.down(directory)
-            archive.add(directory.resolve(), directory.name)
+        _copy_local_files(directory, file)
         self._announce(f"Saved a copy of the nodes' files in {os.path.relpath(file)}.", file)
 
     def kind(self, name: str, scope: Release) -> None:
@@ -107,6 +104,21 @@ class Saver:
     def _announce(self, saved: str, file: Path) -> None:
         setting = f"backup={shlex.quote(os.path.relpath(file))}"  # Ansible splits it again after the shell has
         click.echo(f"{saved}\n  Restore it  {self.restore_command} -e {shlex.quote(setting)}")
+
+
+def _copy_local_files(directory: Path, file: Path) -> None:
+    """Stop the nodes, so that their files are consistent, and archive them."""
+    stopped = []
+    try:
+        with volumes.new_archive(file) as archive:
+            with suppress(SettingsError):  # without cluster.yaml, the nodes' files are still worth a copy
+                stopped = cluster.down(directory)
+            archive.add(directory.resolve(), directory.name)
+    except (OSError, tarfile.TarError):
+        if stopped:
+            start = shlex.join(["raftctl", "local", "up", "--dir", str(directory)])
+            click.echo(f"The nodes were stopped for a copy, and keep their data. `{start}` starts them.", err=True)
+        raise
 
 
 def _check_the_rest(objects: list[Object], settled: set[str]) -> None:
