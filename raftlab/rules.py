@@ -406,6 +406,20 @@ NODE_LOGS = Rule(
     "Every member's log is complete, and all of its events are valid.",
     failure="a node's log is incomplete",
 )
+WORKS_AT_THE_END = Rule(
+    "works_at_the_end",
+    "The cluster works",
+    "inputs",
+    "At the end, a majority follows a leader and can store a write, unless the cluster was shut down.",
+    failure="the cluster is down",
+)
+COLLECTED_FILES = Rule(
+    "collected_files",
+    "Collected files",
+    "inputs",
+    "Each file that evidence.json lists is there, with all its lines.",
+    failure="a collected file is incomplete",
+)
 AS_REQUESTED = Rule(
     "as_requested",
     "Deployed as requested",

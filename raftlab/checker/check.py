@@ -7,9 +7,10 @@ import msgspec
 
 from raftlab import rules
 from raftlab.checker import safety_tests
-from raftlab.checker.checks import clients, deletions, elections, fault_scenario, inputs, logs, requested
+from raftlab.checker.checks import clients, deletions, elections, fault_scenario, inputs, logs, requested, restarts
 from raftlab.checker.checks.check_playbook import judge_period
 from raftlab.checker.checks.seen_earlier import with_seen_violations
+from raftlab.checker.explaining.ending import ending_of
 from raftlab.checker.explaining.fault_words import faults_before
 from raftlab.checker.explaining.promises import as_promised
 from raftlab.checker.explaining.remedy import remedies
@@ -46,7 +47,7 @@ CHECKS_OF_EVENTS: dict[Rule, Check] = {  # based on the events that nodes log
 CHECKS_OF_LOGS: dict[Rule, Check] = {  # need no history, so the fault scenario repeats them while it runs
     **CHECKS_OF_EVENTS,
     rules.TRUNCATES_ONLY_A_CONFLICT: deletions.truncates_only_a_conflict,
-    rules.STATE_SURVIVES_RESTARTS: fault_scenario.state_survives_restarts,
+    rules.STATE_SURVIVES_RESTARTS: restarts.state_survives_restarts,
 }
 CHECKS: dict[Rule, Check] = {
     **CHECKS_OF_LOGS,
@@ -57,6 +58,7 @@ CHECKS: dict[Rule, Check] = {
     rules.CLIENT_SCENARIO: clients.scenario,
     rules.FAULT_SCENARIO: fault_scenario.completed,
     rules.AS_REQUESTED: requested.as_requested,
+    rules.COLLECTED_FILES: inputs.collected_files,
     rules.SIMULATOR: inputs.simulator,
     rules.EXPECTATION: inputs.expectations,
 }
@@ -67,6 +69,9 @@ def check_run(run: Run) -> Verdict:
     not_checked = tuple(CHECKS_OF_EVENTS) if run.outputs or run.has_only_history else ()
     applicable = {rule: check for rule, check in CHECKS.items() if rule not in not_checked}
     done = {rule: with_seen_violations(run, rule, check(run)) for rule, check in applicable.items()}
+    ending = ending_of(run)
+    done[rules.WORKS_AT_THE_END] = inputs.works_at_the_end(ending)
+
     untested: tuple[str, ...] = ()
     if run.period:
         done, untested = judge_period(run.period, done)
@@ -95,7 +100,8 @@ def check_run(run: Run) -> Verdict:
         violations=(*simulated, *violations),
         coverage=cover(run),
         checks=checks,
-        remedies=remedies(run) if result == "inconclusive" else (),
+        remedies=remedies(run, ending) if result == "inconclusive" else (),
+        ending=ending,
         not_checked=tuple(rule.title for rule in not_checked),
         smallest_faults=run.simulated.smallest_faults if run.simulated else None,
         not_tested=(*(run.fault_scenario.not_tested if run.fault_scenario else ()), *untested, *_not_simulated(run)),

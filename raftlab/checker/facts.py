@@ -45,7 +45,7 @@ class NodeLog(msgspec.Struct):
     invalid_events: list[str] = []
     events: list[Line[Event]] = []
     earlier_events: list[Line[Event]] = []  # before the period that is judged
-    last_other_text: str = ""  # a process that cannot start prints its error last
+    last_other_text: str = ""  # after the last event, where a process that cannot start prints its error
 
 
 class Histories(msgspec.Struct, dict=True):
@@ -319,6 +319,13 @@ class Run(msgspec.Struct):
     allows_lost_writes: bool = False
     had_no_client: bool = False  # the lab collected all that there was, so nobody has forgotten a history
     request: Request = Request()
+    altered_files: list[str] = []  # a sentence about each file that differs from the manifest
+
+    @property
+    def end_ts(self) -> str:
+        """When the evidence was collected, or else the time of its last line."""
+        collected = self.manifest.collected if self.manifest else ""
+        return collected or max((log.events[-1].ts for log in self.logs if log.events), default="")
 
     @property
     def is_scripted(self) -> bool:

@@ -23,6 +23,7 @@ from raftlab.checker.verdict import (
     Violation,
     has_incomplete_logs,
     missing_evidence,
+    outage,
 )
 from raftlab.checker.words import capitalized, clock, counted
 
@@ -63,7 +64,10 @@ def show(verdict: Verdict, is_brief: bool = False) -> None:
     console = new_console()
     if is_brief and verdict.ok:
         _show_limits(verdict, console)
-        print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
+        _show_result(verdict, console)
+        return
+    if outage(verdict):  # the other checks can wait until the cluster is back
+        _show_result(verdict, console)
         return
     if verdict.violations and is_of_the_lab(verdict):
         _show_cause_and_consequences(verdict, console)
@@ -81,17 +85,23 @@ def show(verdict: Verdict, is_brief: bool = False) -> None:
 
     for line in covered(verdict.coverage):
         print_wrapped(console, line)
-    _show_remedies_and_result(verdict, console)
+    _show_result(verdict, console)
 
 
 def _show_missing_logs(verdict: Verdict, console: Console) -> None:
     print_wrapped(console, INCOMPLETE, style="bold")
     for _, missing in missing_evidence(verdict):
         print_wrapped(console, missing, "Inconclusive: ", STYLES["inconclusive"])
-    _show_remedies_and_result(verdict, console)
+    _show_result(verdict, console)
 
 
-def _show_remedies_and_result(verdict: Verdict, console: Console) -> None:
+def _show_result(verdict: Verdict, console: Console) -> None:
+    """Print how the cluster was at the end, what to do next, and the result."""
+    if verdict.ending:
+        print_wrapped(console, verdict.ending.summary, style="bold")
+        for reason in verdict.ending.reasons:
+            print_wrapped(console, reason, "  ")
+
     for remedy in verdict.remedies:
         print_wrapped(console, f"{remedy.purpose}:")
         _print_lines(console, wrap_command(remedy.command, console.width - 2), "  ")
@@ -112,7 +122,7 @@ def _show_cause_and_consequences(verdict: Verdict, console: Console) -> None:
         _list_violations(heading, [verdict.violations[each.first] for each in broken], console)
 
     print_wrapped(console, f"{REPORT_FILE} and verdict.json have all checks and their evidence.")
-    print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
+    _show_result(verdict, console)
 
 
 def _list_violations(heading: str, violations: list[Violation], console: Console) -> None:
@@ -249,13 +259,15 @@ def _covered_by(node: NodeCoverage) -> str:
     if node.begin:
         day = "" if node.begin[:10] == node.end[:10] else f"{node.begin[:10]} "
         parts = [f"{day}{clock(node.begin)} to {clock(node.end)}", *(parts or ["no gaps"])]
-    if node.state not in ("", "running"):
+    if node.state not in ("", "running", "stopped"):
         parts.append(f"not running ({node.state})")
     return f"{node.node}: {'; '.join(parts) or 'no events'}."
 
 
 def conclusion(verdict: Verdict) -> str:
     """Summarize the verdict in one line."""
+    if outage(verdict):
+        return "VERDICT: inconclusive, because the cluster is down"
     if has_incomplete_logs(verdict):
         return "VERDICT: inconclusive, because the missing lines could hide a violation"
 

@@ -8,7 +8,7 @@ from raftlab.checker.words import counted
 from raftlab.rules import Rule
 
 SAFETY_TESTS_FILE = "safety-tests.json"
-SKIPPED = "Rare interleavings such as Figure 8, because the step `simulate` did not run."
+SKIPPED = "Rare interleavings such as Figure 8, because the step `simulate` was not part of this run."
 
 Rows = dict[str, tuple[Rule, Checked]]  # by the rule's title
 

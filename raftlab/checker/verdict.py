@@ -10,6 +10,7 @@
      "coverage": {"begin": "…", "end": "…", "clients_begin": "…", "clients_end": "…"},
      "checks": [{"rule_id": "leader_completeness", "name": "Leader Completeness", "status": "fail", "checked": 2,
                  "detail": "…", "missing": [], "violations": 1}],
+     "ending": {"state": "working", "ts": "…", "summary": "At 12:04:10, n3 led term 7, and …", "leader": "n3"},
      "smallest_faults": ["kill of the leader"]}
 
 A violation that clients observed also has a `finding`, such as {"id": "lost-write", "read": {…}, "writes": [{…}]}
@@ -140,6 +141,16 @@ class Coverage(msgspec.Struct, frozen=True, kw_only=True):
     nodes: tuple[NodeCoverage, ...] = ()
 
 
+class Ending(msgspec.Struct, frozen=True, kw_only=True):
+    """How the cluster was at the end, in one sentence about the time `ts`. `reasons` say why nodes do not work."""
+
+    state: Literal["working", "stopped", "down", "unknown"]
+    ts: str
+    summary: str
+    leader: str = ""  # of a working cluster
+    reasons: tuple[str, ...] = ()
+
+
 class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     """Result for a run."""
 
@@ -152,6 +163,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     smallest_faults: tuple[str, ...] | None = None  # a minimal failing set, if the experiment failed in the simulator
     not_tested: tuple[str, ...] = ()  # the rules and situations that the run did not test, and why
     remedies: tuple[Remedy, ...] = ()  # only if the result is inconclusive
+    ending: Ending | None = None  # None for an experiment or a plain history
 
 
 def missing_evidence(verdict: Verdict) -> list[tuple[str, str]]:
@@ -168,6 +180,12 @@ def missing_evidence(verdict: Verdict) -> list[tuple[str, str]]:
 def has_incomplete_logs(verdict: Verdict) -> bool:
     """Whether a gap leaves all checks of the logs open. That is one finding, not one for each check."""
     return verdict.result == "inconclusive" and any(UNKNOWN_IN_GAPS in check.missing for check in verdict.checks)
+
+
+def outage(verdict: Verdict) -> Ending | None:
+    """The ending of a cluster that is down. It is the main finding, unless a rule was violated."""
+    is_down = verdict.ending is not None and verdict.ending.state == "down"
+    return verdict.ending if is_down and verdict.result == "inconclusive" else None
 
 
 def to_check(rule: Rule, checked: Checked, tested_by: tuple[str, ...] = ()) -> Check:

@@ -51,6 +51,11 @@ def shortened(text: str, length_max: int = LENGTH_MAX) -> str:
     return text if len(text) <= length_max else f"{text[:length_max]}…"
 
 
+def printable(text: str, length_max: int) -> str:
+    """Shorten a program's output, and escape its control characters and the bytes that are not UTF-8."""
+    return "".join(letter if letter.isprintable() else ascii(letter)[1:-1] for letter in shortened(text, length_max))
+
+
 def capitalized(text: str) -> str:
     if isinstance(text, Text):
         return Text(capitalized(str(text.template)), **text.parts)

@@ -1,1 +1,1 @@
-"""Collect the evidence about a Helm release, for the Ansible role `logs`. raftlab.checker judges it."""
+"""Collect the evidence about a Helm release or local nodes, for the role `logs`. raftlab.checker judges it."""

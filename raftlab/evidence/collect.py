@@ -1,23 +1,23 @@
 """Collect the logs and the state of a release, and describe them in evidence.json."""
 
 import contextlib
-import json
 import operator
-import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.checker.formats.evidence_file import Diagnosis, LogFile, Manifest, Period, write_manifest
+from raftlab.checker.formats.evidence_file import Diagnosis, Manifest, Period, write_manifest
 from raftlab.checker.reading.gather import CLUSTER_FOLDER, FAULTS_FOLDER
 from raftlab.checker.words import utc
 from raftlab.evidence.allowed import allowed_finding
 from raftlab.evidence.cluster_state import state_files
-from raftlab.evidence.container_log import Output, read_outputs, save_log, without_earlier_cluster
+from raftlab.evidence.container_log import Output, read_outputs
 from raftlab.evidence.containers import NODE_CONTAINER, Container, is_client_hook, list_containers, runs_node
 from raftlab.evidence.node_logs import installed_at
-from raftlab.evidence.stretches import last_recovery
+from raftlab.evidence.pod_survey import survey_pods, with_diagnosis, without_pods
+from raftlab.evidence.saving import save_files
+from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.objects import Object
 from raftlab.remote.kubernetes.pods import list_nodes, node_pods, own_objects
@@ -43,7 +43,6 @@ def collect(
     explains the problems in `period`.
     """
     release = release.named(name)
-    now = utc(time.time())
     sets = list_nodes(release)
     nodes = [found["spec"]["template"] for found in sets] or node_pods(release)
     if not nodes:
@@ -53,7 +52,9 @@ def collect(
         )
 
     selector = own_objects(release, nodes[0])
-    pods = json.loads(release.kubectl("get", "pods", selector, "--output=json"))["items"]
+    pods, standings = survey_pods(release, selector)
+    now = utc(time.time())
+
     kept = [] if period else _kept_folders(pods, removed)
     saved = {path.name: path for source in kept for path in source.glob("*.log")}
     with_client = period is None and not _has_earlier_client(pods, sets)
@@ -67,56 +68,46 @@ def collect(
         return read_outputs(release, container, saved.get(container.path), installed)
 
     (folder / CLUSTER_FOLDER).mkdir(parents=True, exist_ok=True)
-    for source in kept:
-        for file in source.glob(f"{FAULTS_FOLDER}/*"):
-            shutil.copy(file, folder)
-
     state = state_files(release, selector, [*pods, *sets])
     with ThreadPoolExecutor(PARALLEL_COMMANDS) as pool:
-        diagnosis = pool.submit(_diagnose, release, [] if period else sets, cause, folder)
+        diagnosis = pool.submit(_diagnose, release, [] if period or cause else sets)
         outputs = pool.map(read, containers)
         for file_name, text in zip(state, pool.map(operator.call, state.values()), strict=True):
             (folder / CLUSTER_FOLDER / file_name).write_text(text, encoding="utf-8")
 
+    findings = list(map(allowed_finding, cause.findings if cause else diagnosis.result()))
+    standings = [with_diagnosis(release, node, findings) for node in standings]
+    standings += [node for found in sets for node in without_pods(release, found, pods, standings, findings)]
+
+    scenarios = [source / FAULTS_FOLDER for source in kept]
     manifest = Manifest(
         context=release.context,
         namespace=release.namespace,
         release=name,
         collected=now,
-        files=_save_logs(dict(zip(containers, outputs, strict=True)), folder, now),
+        files=save_files(dict(zip(containers, outputs, strict=True)), scenarios, folder, now),
         period=period,
-        diagnosis=diagnosis.result(),
+        diagnosis=_save_diagnosis(release, [found for found in findings if cause or not found.may_heal], folder),
+        standings=tuple(standings),
     )
     write_manifest(folder, manifest)
     return manifest
 
 
-def _save_logs(logs: dict[Container, list[Output]], folder: Path, now: str) -> tuple[LogFile, ...]:
-    """Lines from before a recovery are not checked, but they may explain why it was needed."""
-    recovered = last_recovery(output.lines for outputs in logs.values() for output in outputs)
-    files = []
-    for container, outputs in logs.items():
-        current = without_earlier_cluster(outputs, recovered)
-        files.append(save_log(container, current, folder, now))
-        if current != outputs:
-            whole = container._replace(role="other", path=f"{CLUSTER_FOLDER}/{container.pod}.whole.log")
-            files.append(save_log(whole, outputs, folder, now))
-    return tuple(files)
+def _diagnose(release: Release, sets: list[Object]) -> list[Finding]:
+    with contextlib.suppress(RaftLabError):  # the logs are useful even without a diagnosis
+        return diagnose_nodes(release, sets[0]) if len(sets) == 1 else []
+    return []
 
 
-def _diagnose(release: Release, sets: list[Object], cause: DeploymentError | None, folder: Path) -> Diagnosis | None:
-    """If the deployment cannot work, also write the explanation with which the playbooks end."""
-    findings = cause.findings if cause else []
-    if not findings and len(sets) == 1:
-        with contextlib.suppress(RaftLabError):  # the logs are useful even without a diagnosis
-            findings = [found for found in diagnose_nodes(release, sets[0]) if not found.may_heal]
+def _save_diagnosis(release: Release, findings: list[Finding], folder: Path) -> Diagnosis | None:
+    """Write why the deployment cannot work. The playbooks end with that explanation."""
     if not findings:
         return None
 
-    allowed = list(map(allowed_finding, findings))
-    saved = DeploymentError(release, allowed)
+    saved = DeploymentError(release, findings)
     (folder / _DIAGNOSIS_FILE).write_text(f"{saved}\n", encoding="utf-8")
-    return Diagnosis(summary=allowed[0].sentence(), command=saved.command)
+    return Diagnosis(summary=findings[0].sentence(), command=saved.command)
 
 
 def _has_earlier_client(pods: list[Object], sets: list[Object]) -> bool:

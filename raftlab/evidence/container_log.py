@@ -66,6 +66,10 @@ def save_log(container: Container, outputs: list[Output], folder: Path, now: str
     )
 
 
+def lines_of(text: str) -> list[str]:
+    return text.removesuffix("\n").split("\n") if text else []
+
+
 def _read_runs(release: Release, container: Container) -> list[Output]:
     if container.state == "deleted":
         return []
@@ -74,28 +78,35 @@ def _read_runs(release: Release, container: Container) -> list[Output]:
     has_previous = container.restarts > 0 and not container.is_waiting  # while it waits, there is only its last run
     logs = read_runs(release, container.pod, container.name, *stamps, has_previous=has_previous)
     return [
-        Output(restart, text.removesuffix("\n").split("\n") if text else [], error)
+        Output(restart, lines_of(text), error)
         for restart, (text, error) in enumerate(logs, start=container.restarts + 1 - len(logs))
     ]
 
 
 def _with_earlier_lines(live: list[Output], known: list[Stretch]) -> list[Output]:
-    """Add the known lines that Kubernetes no longer has. Its own lines stay as they are."""
+    """Add the known lines that Kubernetes does not have. Its own lines stay as they are."""
     continuing = continuing_events(known)
-    outputs = []
+    parts = []
     for position, output in enumerate(live):
         upcoming = list(events_in(line for later in live[position:] for line in later.lines))
-        earlier, known = split_at(set(upcoming), known)
-        known = after(set(events_in(output.lines)), known)
+        own = set(events_in(output.lines))
+        earlier, known = split_at(own, set(upcoming), known)
+        known = after(own, known)
 
-        parts = [Output(None, stretch, continues=first_event(stretch) in continuing) for stretch in earlier]
-        is_rotated = first_event(output.lines) in continuing and not begins_with_start(output.lines)
-        if parts and is_rotated:
-            parts[-1] = parts[-1]._replace(lines=parts[-1].lines + output.lines, error=output.error)
+        parts += [Output(None, stretch, continues=first_event(stretch) in continuing) for stretch in earlier]
+        parts.append(output._replace(continues=first_event(upcoming) in continuing))
+    return _joined(parts) or [Output(None, stretch) for stretch in known]
+
+
+def _joined(parts: list[Output]) -> list[Output]:
+    """Join the parts of a process whose first or last lines Kubernetes lacks."""
+    outputs: list[Output] = []
+    for part in parts:
+        if outputs and part.continues and first_event(part.lines) and not begins_with_start(part.lines):
+            outputs[-1] = outputs[-1]._replace(lines=outputs[-1].lines + part.lines, error=part.error)
         else:
-            parts.append(output._replace(continues=first_event(upcoming) in continuing))
-        outputs += parts
-    return outputs or [Output(None, stretch) for stretch in known]
+            outputs.append(part)
+    return outputs
 
 
 def _describe(output: Output, first_line: int, running_at: str) -> ContainerRun:

@@ -10,8 +10,9 @@ from itertools import chain
 
 import msgspec
 
-from raft_zmq.events import Checkpoint, ClusterRecovered, Event, NodeStarted, StorageRepaired, name_of
+from raft_zmq.events import ClusterRecovered, Event, NodeStarted, StorageRepaired, name_of
 from raftlab.checker.formats.node_events import Line, decode_line
+from raftlab.checker.node_logs.empty_disks import index_held
 from raftlab.checker.node_logs.gaps import has_run_between
 
 Stretch = list[str]
@@ -99,10 +100,21 @@ def _union(older: list[str], newer: list[str]) -> list[str]:
     return older + [line for line in newer if line not in known]
 
 
-def split_at(events: Container[str], stretches: list[Stretch]) -> tuple[list[Stretch], list[Stretch]]:
-    """The lines before the first of these events, and the rest. Stretches without any event are left out."""
+def split_at(
+    own: Container[str], upcoming: Container[str], stretches: list[Stretch]
+) -> tuple[list[Stretch], list[Stretch]]:
+    """The lines before a container's run, and the rest. Stretches without any event are left out.
+
+    `own` are the events of that run, and `upcoming` also includes those of the later runs.
+    """
     lines = list(chain(*stretches))
-    count = next((position for position, line in enumerate(lines) if event_in(line) in events), len(lines))
+    count = next((position for position, line in enumerate(lines) if event_in(line) in upcoming), len(lines))
+
+    if count < len(lines) and event_in(lines[count]) not in own:  # a later process must keep its beginning
+        continuing = continuing_events(stretches)
+        while count and event_in(lines[count]) in continuing and not begins_with_start([lines[count]]):
+            count -= 1
+
     before, rest = _split(stretches, count)
     return list(filter(first_event, before)), rest
 
@@ -130,7 +142,7 @@ def last_recovery(stretches: Iterable[Stretch]) -> str:
 
 
 def since(begin: str, stretches: list[Stretch]) -> list[Stretch]:
-    """Leave out the finished processes that held entries before this time. A stretch may become empty.
+    """Leave out the processes that held entries before this time. A stretch may become empty.
 
     They served an earlier cluster, whose terms and entries may contradict those of the current one.
     """
@@ -139,13 +151,16 @@ def since(begin: str, stretches: list[Stretch]) -> list[Stretch]:
 
 
 def _count_earlier(begin: str, lines: Iterable[str]) -> int:
-    count = 0
+    count = start = 0
     is_earlier = False
     for position, line in enumerate(map(_decode, lines)):
-        if is_earlier and _is_start(line):
-            count, is_earlier = position, False
-        elif line and line.ts < begin and isinstance(line.event, Checkpoint) and line.event.index:
-            is_earlier = True
+        if _is_start(line):
+            start, is_earlier = position, False
+        if line and line.ts == begin and isinstance(line.event, ClusterRecovered):
+            return start
+
+        is_earlier |= bool(line and line.ts < begin and index_held(line))
+        count = position + 1 if is_earlier else count
     return count
 
 

@@ -19,7 +19,7 @@ def describe_deployment(folder: Path, run: Run) -> str:
 
     starts = [start for log in run.logs for start in _starts(log)]
     sentences = [f"{counted(len(nodes), 'node')} ({listed(nodes)}){_platform(folder / 'cluster')}."]
-    if run.manifest:
+    if run.manifest and run.manifest.release:
         sentences.append(f"Helm release: {run.manifest.release}, in namespace {run.manifest.namespace}.")
     if versions := {start.version for start in starts}:
         sentences.append(f"Version: raft-zmq {listed(sorted(versions))}.")

@@ -17,7 +17,7 @@ from raftlab.checker.facts import Run
 from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.reading.gather import REPORT_FILE
 from raftlab.checker.times import seconds, to_unix_s, with_run_times
-from raftlab.checker.verdict import INCOMPLETE, Verdict, has_incomplete_logs, missing_evidence
+from raftlab.checker.verdict import INCOMPLETE, Verdict, has_incomplete_logs, missing_evidence, outage
 from raftlab.checker.words import capitalized, clock, counted, utc
 from raftlab.report import experiment, failovers, foreign, latency, situations
 from raftlab.report.deployment import describe_deployment
@@ -58,6 +58,7 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
         safety_tests=run.safety_tests,
         verdict=verdict,
         headline=headline(verdict, counts_losses=run.primary is not None),
+        outage=outage(verdict),
         missing=[text for _, text in missing_evidence(verdict)] if has_incomplete_logs(verdict) else [],
         leads=foreign.leads(run) if run.outputs or run.has_only_history else "",
         broken=broken_rules(verdict),
@@ -124,6 +125,8 @@ def headline(verdict: Verdict, counts_losses: bool = False) -> str:
         return f"{first.failure}{section}.{more}" if first.failure else f"{first.rule}{section}: failed.{more}"
     if verdict.result == "passed":
         return f"All {count} checks passed."
+    if down := outage(verdict):
+        return down.summary
     if has_incomplete_logs(verdict):
         return INCOMPLETE
     lacking = [check.name for check in verdict.checks if check.status == "inconclusive"]

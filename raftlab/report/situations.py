@@ -1,4 +1,4 @@
-"""A run as a list of short stories: its first violation, and then its situations.
+"""A run as a list of short stories: its first violation or its final outage, and then its situations.
 
 A story's sentences, quotes and picture all come from the claims that the checker makes about its period.
 """
@@ -17,8 +17,9 @@ from raftlab.checker.explaining.situations import CLIENT_SCENARIO, NEVER, Chapte
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import has
 from raftlab.checker.node_logs.gaps import describe_gap
+from raftlab.checker.node_logs.last_words import last_words
 from raftlab.checker.times import to_unix_s, to_utc, unix_s, utc_offset_s, with_run_times, without_milliseconds
-from raftlab.checker.verdict import Verdict, Violation
+from raftlab.checker.verdict import Ending, Verdict, Violation, outage
 from raftlab.checker.words import capitalized, clock, counted, utc
 from raftlab.report import reported_logs, server_story
 from raftlab.report.logs import Table, side_by_side
@@ -34,6 +35,7 @@ LEAD_IN_S = 2.0  # shown before a violation outside the lab's situations
 AFTERMATH_S = 0.25  # shown after the last evidence
 
 _RAFTS_DUTY = "The guarantees of Figure 3 hold, and no acknowledged write is lost."
+_OUTAGE_DUTY = "Commit nothing without a majority (§5.3). Whether the writes survive is unknown until it is back."
 
 ABOUT_LOGS = {
     "Writes at an isolated leader",
@@ -81,6 +83,8 @@ def stories_of(run: Run, verdict: Verdict, timeline: Timeline, lesson: str = "")
     stories[:0] = [narrator.untimed_story(each.title, each.proof) for each in reached if not each.begin]
     if violation := first_violation(verdict):
         stories.insert(0, narrator.violation_story(violation, found if run.fault_scenario else []))
+    elif down := outage(verdict):
+        stories.insert(0, narrator.outage_story(down))
     return stories
 
 
@@ -200,6 +204,21 @@ class _Narrator:
             logs=(table,) if table else (),
             gaps=self._in_run_time(self._gaps(self._ts(begin), self._ts(end))),
         )
+
+    def outage_story(self, ending: Ending) -> Story:
+        """The seconds in which the nodes lost their last leader."""
+        story = Story("The cluster is down", "inconclusive", "", _OUTAGE_DUTY, ending.summary)
+        words = last_words(self._run).values()
+        signs = (word.last_line if word.standing.leader else word.lost_leader or word.last_line for word in words)
+        lines = tuple(line for line in signs if line and unix_s(line) >= self._begin_s)
+        if not lines:
+            return story
+
+        at = max(map(unix_s, lines)) - self._begin_s
+        begin, end = self._ts(max(at - LEAD_IN_S, 0)), self._ts(min(at + LEAD_IN_S, self._timeline.end))
+        shown = Claim(ending.ts, ending.summary, tuple(line for line in lines if line.ts >= begin))
+        chapter = Chapter(story.title, begin, end, "", claims=(shown,))
+        return self._unscripted(story._replace(period=self._period(chapter)), chapter, [])
 
     def _quotes_of_violation(self, violation: Violation, chapter: Chapter) -> list[Quote]:
         """Its own evidence. If no node has logged it, also that of the situation in which it occurred."""

@@ -12,7 +12,8 @@ from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.evidence.collect import collect
 from raftlab.remote.kubernetes.release import Release
-from tests.unit.verify_samples import Sample, Writer, history_lines
+from tests.unit.node_status import STATUS
+from tests.unit.verify_samples import MEMBERS, Sample, Writer, history_lines
 
 INSTALLED = "2026-05-04T12:00:00Z"
 CLIENTS_BEGIN_NS = int(to_unix_s("2026-05-04T12:00:02Z")) * 10**9  # they run for about 4 s
@@ -41,6 +42,7 @@ class FakeRelease:
         self.pods = {}
         self.logs = {}
         self.journals = {}
+        self.statuses = {}  # by pod: the fields that differ from those of a healthy node, or an error of kubectl
         self.installed = INSTALLED
         for node, lines in self.sample.logs.items():
             self.add_pod(node, "server", raft=text_of(lines))
@@ -81,9 +83,11 @@ class FakeRelease:
                         "creationTimestamp": self.installed,
                         "annotations": {"raft-zmq/replicas": "3"},
                     },
-                    "spec": {"template": self.pods["raft-0"]},
+                    "spec": {"replicas": len(self.pods.keys() & MEMBERS), "template": self.pods["raft-0"]},
                 }
                 return CompletedProcess(command, 0, json.dumps({"items": [nodes]}), "")
+            case ["exec", pod, *_, program] if "/status" in program:
+                return self._status_of(pod, command)
             case ["exec", pod, *_] if pod in self.journals:
                 return CompletedProcess(command, 0, self.journals[pod], "")
             case ["logs", pod, container, *options]:
@@ -92,6 +96,14 @@ class FakeRelease:
                     text = text if "--timestamps" in command else re.sub(r"(?m)^2\S+Z ", "", text)
                     return CompletedProcess(command, 0, text, "")
         return CompletedProcess(command, 1, "", "Error from server: no route to host")
+
+    def _status_of(self, pod, command):
+        changes = self.statuses.get(pod, {})
+        if isinstance(changes, str):
+            return CompletedProcess(command, 1, "", changes)
+
+        fields = {"node_id": pod, "term": 2, "leader_id": "raft-0", "voters": MEMBERS, "peers": ()} | changes
+        return CompletedProcess(command, 0, msgspec.json.encode(msgspec.structs.replace(STATUS, **fields)).decode(), "")
 
     def verdict(self, period=None):
         collect(Release("prod", "shop"), "demo", self.folder, self.removed, period)

@@ -14,6 +14,7 @@ from raft_zmq.events import (
     SteppedDown,
     VoteGranted,
 )
+from raftlab.checker.checks.restarts import is_repaired
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import Line
 from raftlab.checker.verdict import Checked, Violation
@@ -106,7 +107,7 @@ def _counted_votes(run: Run, votes: dict[tuple[str, str, int], Votes]) -> Iterat
 def terms_never_decrease(run: Run) -> Checked:
     """Check that each node's term never decreases, even across restarts.
 
-    A node with a new data directory counts as a new server.
+    A node with a new data directory counts as a new server, and so does one that discards a stale copy.
     """
     checked = compared = 0
     violations: list[Violation] = []
@@ -115,7 +116,9 @@ def terms_never_decrease(run: Run) -> Checked:
             shown = list(filter(_shows_term, lines))
             checked += len(shown)
             compared += sum(before.term > 0 for before in shown[:-1])
-            violations += [_decrease(before, line) for before, line in pairwise(shown) if line.term < before.term]
+            for before, line in pairwise(shown):
+                if line.term < before.term and not (line.process != before.process and is_repaired(run, line)):
+                    violations.append(_decrease(before, line))
 
     detail = f"{counted(checked, 'line shows', 'lines show')} a term"
     return Checked(checked if compared else 0, detail, violations)

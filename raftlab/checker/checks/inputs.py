@@ -3,16 +3,16 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from raft_zmq.events import Event, LeaderElected, LogLinesDropped, MembershipChanged, NodeStarted
+from raft_zmq.events import Event, LogLinesDropped, MembershipChanged, NodeStarted
 from raftlab.checker.explaining.finding_text import render
 from raftlab.checker.facts import Expectation, NodeLog, Run
 from raftlab.checker.formats.evidence_file import MANIFEST_FILE
 from raftlab.checker.node_logs.configurations import removal
 from raftlab.checker.node_logs.coverage import cover
-from raftlab.checker.node_logs.gaps import ROTATED, describe_gap
+from raftlab.checker.node_logs.gaps import POD_GONE, ROTATED, describe_gap, unlogged_terms
 from raftlab.checker.times import to_utc, utc_offset_s
-from raftlab.checker.verdict import Checked, Violation
-from raftlab.checker.words import clock, counted
+from raftlab.checker.verdict import Checked, Ending, Violation
+from raftlab.checker.words import clock, counted, printable
 
 _QUOTE_LENGTH_MAX = 400  # enough for an error with its fix
 
@@ -48,6 +48,18 @@ def lost_lines(run: Run) -> list[str]:
     logs = [log for log in run.logs if _is_needed(run, log.node) and (log.lines or log.node not in with_gaps)]
     lost = [problem for log in logs for problem in _problems(log)]
     return lost + [part.text for part in _missing_parts(run) if not part.is_excused]
+
+
+def collected_files(run: Run) -> Checked | None:
+    """Report the files that have lost lines since their collection. None if none has, because that tests no rule."""
+    return Checked(0, f"they differ from {MANIFEST_FILE}", missing=run.altered_files) if run.altered_files else None
+
+
+def works_at_the_end(ending: Ending | None) -> Checked | None:
+    """Report a cluster that is down, or may be. That violates no rule, but nothing shows that its writes survive."""
+    if ending and ending.state in ("down", "unknown"):
+        return Checked(0, "no working majority was found", missing=[ending.summary])
+    return None
 
 
 def simulator(run: Run) -> Checked | None:
@@ -93,7 +105,12 @@ def members(run: Run) -> dict[str, str]:
 
 
 def _is_needed(run: Run, node: str) -> bool:
-    return run.period is None or node in run.period.members
+    """Whether the checks need this node's log. One without any runs was all about the cluster before a recovery."""
+    if run.period:
+        return node in run.period.members
+
+    file = run.manifest.file_of(node) if run.manifest else None
+    return file is None or bool(file.runs) or file.state == "deleted"
 
 
 def _missing_parts(run: Run) -> Iterator[_Missing]:
@@ -106,6 +123,8 @@ def _missing_parts(run: Run) -> Iterator[_Missing]:
         for gap in node.gaps if _is_needed(run, node.node) else ():
             if gap.reason == ROTATED and not gap.begin and not run.manifest:
                 yield _Missing(f"{node.node}.log does not begin with a node_started event: older lines are missing.")
+            elif gap.reason == POD_GONE and (removed := removal(run, node.node)):
+                yield _of_removed_node(run, node.node, removed.ts, begin)
             else:
                 yield _Missing(f"{node.node} has {describe_gap(gap)}.", is_excused=bool(gap.end) and gap.end <= begin)
 
@@ -116,15 +135,18 @@ def _missing_parts(run: Run) -> Iterator[_Missing]:
 
 
 def _missing_log(run: Run, node: str, place: str, begin: str) -> _Missing:
-    """Scaling down leaves no pod to ask. The other nodes' logs suffice, unless the removed node was their leader."""
     removed = removal(run, node)
     if not removed or not run.manifest:
         return _Missing(f"{node}.log is missing, although {place} lists {node} as a member.")
+    return _of_removed_node(run, node, removed.ts, begin)
 
-    text = f"{node} was removed at {clock(removed.ts)}, and its log is gone with its pod."
-    terms = sorted({line.term for line in run.of(LeaderElected) if line.event.leader_id == node})
-    if terms and removed.ts > begin:
-        return _Missing(f"{text} It had led term {terms[-1]}.")
+
+def _of_removed_node(run: Run, node: str, removed_ts: str, begin: str) -> _Missing:
+    """Excuse the lines that scaling down has deleted, unless the node won an election in them."""
+    text = f"{node} was removed at {clock(removed_ts)}, and its log is gone with its pod."
+    terms = unlogged_terms(run, node)
+    if terms and removed_ts > begin:
+        return _Missing(f"{text} It had led term {max(terms)}.")
     return _Missing(text, is_excused=True)
 
 
@@ -133,7 +155,7 @@ def _problems(log: NodeLog) -> Iterator[str]:
     if log.lines == 0:
         yield f"{log.node}.log is empty."
     elif not log.events and not log.earlier_events:
-        ending = f" It ends with {_quoted(log.last_other_text)}" if log.last_other_text else ""
+        ending = f' It ends with "{printable(log.last_other_text, _QUOTE_LENGTH_MAX)}"' if log.last_other_text else ""
         yield f"{log.node}.log has {counted(log.lines, 'line')}, but no events.{ending}"
     yield from log.invalid_events
     for line in log.events:
@@ -142,9 +164,3 @@ def _problems(log: NodeLog) -> Iterator[str]:
                 f"{line.place}: the node dropped {counted(line.event.lines, 'line')} because nothing was reading its "
                 "output."
             )
-
-
-def _quoted(text: str) -> str:
-    """Escape control characters, which a terminal would obey, and the bytes that were not UTF-8."""
-    shown = "".join(letter if letter.isprintable() else ascii(letter)[1:-1] for letter in text[:_QUOTE_LENGTH_MAX])
-    return f'"{shown}…"' if len(text) > _QUOTE_LENGTH_MAX else f'"{shown}"'

@@ -18,6 +18,7 @@ from raft_zmq.events import (
 )
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import Line, has
+from raftlab.checker.node_logs.configurations import configurations
 from raftlab.checker.node_logs.empty_disks import empty_majority
 from raftlab.checker.verdict import Checked, Violation, of
 from raftlab.checker.words import clock, counted, entry, listed, violation
@@ -75,7 +76,7 @@ def log_matching(run: Run) -> Checked:
         violations += _decreasing_terms(sorted(lines, key=lambda line: line.event.index))
 
     detail = f"{counted(len(compared), 'entry', 'entries')} compared across nodes or restarts"
-    return Checked(len(compared), detail, violations)
+    return Checked(len(compared), detail, violations, untested="" if compared else _why_uncompared(run))
 
 
 def state_machine_safety(run: Run) -> Checked:
@@ -93,7 +94,13 @@ def state_machine_safety(run: Run) -> Checked:
     detail = f"{counted(len(compared), 'index', 'indexes')} compared across nodes or restarts"
     if compared:
         detail += f", up to {max(compared)}"
-    return Checked(len(compared), detail, violations)
+    return Checked(len(compared), detail, violations, untested="" if compared else _why_uncompared(run))
+
+
+def _why_uncompared(run: Run) -> str:
+    """Why a complete run has no entries to compare; "" if it should have some."""
+    is_single = any(len(line.event.voters) == 1 for line in configurations(run)[-1:])
+    return "a single node has no other log to compare with" if is_single and not run.period else ""
 
 
 def _conflicting(line: Line[CommittedEntryConflict]) -> Violation:

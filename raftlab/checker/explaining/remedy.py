@@ -2,9 +2,10 @@
 
 import shlex
 
+from raftlab.checker.explaining.ending import active_faults
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.evidence_file import Manifest
-from raftlab.checker.verdict import Remedy
+from raftlab.checker.verdict import Ending, Remedy
 
 CHECK = "ansible-playbook playbooks/check.yml"
 COLLECT = "ansible-playbook playbooks/collect_logs.yml playbooks/validate.yml"
@@ -17,13 +18,23 @@ def check_command(context: str, namespace: str, release: str, playbooks: str = C
     return " -e ".join([playbooks, *options])
 
 
-def remedies(run: Run) -> tuple[Remedy, ...]:
+def remedies(run: Run, ending: Ending | None) -> tuple[Remedy, ...]:
     repeat = run.request.command or run.repeat  # without a violation, the data is not damaged
-    misses_situations = run.fault_scenario and run.fault_scenario.missed  # check.yml would not test them
+    misses_situations = run.fault_scenario and run.fault_scenario.missed  # new logs would not test them
+    is_down = ending and ending.state == "down"
+
     if run.manifest and not (misses_situations and repeat):
-        return _for_release(run.manifest, repeat)
+        if is_down:
+            return (*_for_outage(run, run.manifest), Remedy("Then check again", _repeat_check(run.manifest)))
+        if run.altered_files:
+            return (Remedy("Restore the files, or collect them again", _repeat_check(run.manifest)),)
+        if not run.manifest.directory:
+            return _for_release(run.manifest, repeat)
     if repeat:
         return (Remedy("Repeat the run", repeat),)
+
+    if is_down:
+        return (Remedy("Once a majority works, save the logs again and check them", "raftlab verify DIR"),)
 
     again = Remedy("Add the missing evidence to the directory, and check it again", "raftlab verify DIR")
     if not run.logs:
@@ -31,20 +42,51 @@ def remedies(run: Run) -> tuple[Remedy, ...]:
     return again, Remedy("Or check a Helm release with new evidence", CHECK)
 
 
-def _for_release(manifest: Manifest, repeat: str) -> tuple[Remedy, ...]:
-    kubectl = ["kubectl", f"--context={manifest.context}", f"--namespace={manifest.namespace}"]
-    nodes = [file for file in manifest.files if file.role == "node"]
-    running = [file.pod for file in nodes if file.state == "running"]
-    down = [file.pod for file in nodes if file.state not in ("running", "deleted")]
+def _for_outage(run: Run, manifest: Manifest) -> list[Remedy]:
+    """The commands that bring the cluster back, or else the one that says what it lacks."""
+    running = [node.node for node in manifest.standings if node.state == "running"]
+    faulty = dict.fromkeys(node for fault in active_faults(run) for node in fault.nodes if node in running)
 
-    found = []
+    found = _for_nodes(manifest)
+    for node in faulty:
+        found.append(Remedy(f"Clear the faults of {node}", _raftctl(manifest, node, "fault", node, "clear")))
+    return found or _for_repair(manifest)
+
+
+def _for_nodes(manifest: Manifest) -> list[Remedy]:
+    """The commands for the nodes that do not run, and for a deployment that cannot work."""
+    purposes = {command: purpose for purpose, command in (node.fix for node in manifest.standings if node.fix)}
     if manifest.diagnosis:
-        found.append(Remedy("Look at the deployment", manifest.diagnosis.command))
-    elif down:
-        found.append(Remedy("Find out why nodes are not running", shlex.join([*kubectl, "describe", "pod", *down])))
-    if running and not down and manifest.period and not _all_responded(manifest):
-        status = shlex.join([*kubectl, "exec", running[0], "--", "raftctl", "status"])
-        found.append(Remedy("Find out which nodes need repair, and how", status))
+        purposes.setdefault(manifest.diagnosis.command, "Look at the deployment")
+    return [Remedy(purpose, command) for command, purpose in purposes.items()]
+
+
+def _for_repair(manifest: Manifest) -> list[Remedy]:
+    running = [file.pod for file in manifest.files if file.role == "node" and file.state == "running"]
+    return [
+        Remedy("Find out which nodes need repair, and how", _raftctl(manifest, pod, "status")) for pod in running[:1]
+    ]
+
+
+def _raftctl(manifest: Manifest, node: str, *arguments: str) -> str:
+    if manifest.directory:
+        return shlex.join(["raftctl", f"--config={manifest.directory}/client.yaml", *arguments])
+
+    kubectl = ["kubectl", f"--context={manifest.context}", f"--namespace={manifest.namespace}"]
+    return shlex.join([*kubectl, "exec", node, "--", "raftctl", *arguments])
+
+
+def _repeat_check(manifest: Manifest) -> str:
+    if manifest.directory:
+        return f"{COLLECT} -e lab_platform=local"
+    return check_command(manifest.context, manifest.namespace, manifest.release, CHECK if manifest.period else COLLECT)
+
+
+def _for_release(manifest: Manifest, repeat: str) -> tuple[Remedy, ...]:
+    down = any(node.state == "down" for node in manifest.standings)
+    found = _for_nodes(manifest)
+    if not down and manifest.period and not _all_responded(manifest):
+        found += _for_repair(manifest)
 
     release = manifest.context, manifest.namespace, manifest.release
     if down and not manifest.period:  # only a running pod can read the lines on its volume

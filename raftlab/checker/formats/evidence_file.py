@@ -3,6 +3,8 @@
 Times are UTC, formatted as in the node logs. An unknown time is "".
 """
 
+import glob
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Literal
 
@@ -10,6 +12,8 @@ import msgspec
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
+from raftlab.checker.formats.lines import matching, read_lines
+from raftlab.checker.formats.standing import Standing
 from raftlab.checker.formats.timestamps import with_times_in_utc
 
 MANIFEST_FILE = "evidence.json"
@@ -36,7 +40,7 @@ class LogFile(msgspec.Struct, frozen=True, kw_only=True):
     pod: str
     container: str
     role: Role
-    state: str  # "running", "deleted", or the reason that Kubernetes gives, such as CrashLoopBackOff
+    state: str  # "running", "deleted", "stopped", or the reason that Kubernetes gives, such as CrashLoopBackOff
     runs: tuple[ContainerRun, ...]
 
 
@@ -69,15 +73,17 @@ class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Manifest(msgspec.Struct, frozen=True, kw_only=True):
-    """Where and when the files were collected."""
+    """Where and when the files were collected: from a release, or from the `directory` of local nodes."""
 
-    context: str
-    namespace: str
-    release: str
+    context: str = ""
+    namespace: str = ""
+    release: str = ""
+    directory: str = ""
     collected: str
     files: tuple[LogFile, ...]
     period: Period | None = None
     diagnosis: Diagnosis | None = None
+    standings: tuple[Standing, ...] = ()  # since 0.9.0; it lacks the running nodes that could not be asked
 
     def file_of(self, node: str) -> LogFile | None:
         return next((file for file in self.files if file.role == "node" and file.pod == node), None)
@@ -92,6 +98,26 @@ def read_manifest(folder: Path) -> Manifest | None:
         return msgspec.json.decode(with_times_in_utc(read_text(path)), type=Manifest)
     except (msgspec.DecodeError, RecursionError) as error:
         raise SettingsError(f"Cannot read {path}: {error}. Collect the logs again, or delete this file.") from None
+
+
+def altered_files(folder: Path, manifest: Manifest) -> Iterator[str]:
+    """Describe each listed file that is missing, or has fewer lines than it had. An archive may omit an empty one."""
+    for file in manifest.files:
+        listed = sum(run.lines for run in file.runs)
+        path = _find(folder, file.path)
+        found = sum(1 for _ in read_lines(path, blank=True)) if path else 0
+        if found < listed and not path:
+            yield f"{file.path} is missing, although {MANIFEST_FILE} lists it."
+        elif found < listed:
+            yield f"{file.path} has only {found} of the {listed} lines that {MANIFEST_FILE} lists."
+
+
+def _find(folder: Path, relative: str) -> Path | None:
+    """The file at this path below the folder, in any letter case."""
+    paths = [folder]
+    for name in relative.lower().split("/"):
+        paths = [path for parent in paths if parent.is_dir() for path in matching(parent, glob.escape(name))]
+    return next((path for path in paths if path.is_file()), None)
 
 
 def write_manifest(folder: Path, manifest: Manifest) -> None:

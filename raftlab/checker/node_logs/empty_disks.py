@@ -43,7 +43,7 @@ def empty_majority(run: Run) -> EmptyMajority | None:
     lines = list(
         heapq.merge(*logs, key=lambda line: line.ts)
     )  # keeps each node's order, even if its clock was set back
-    has_only_new_pods = run.manifest is not None and not any(map(_index_held, lines))
+    has_only_new_pods = run.manifest is not None and not any(map(index_held, lines))
 
     found = None
     voters = {log.node for log in run.logs}
@@ -51,7 +51,7 @@ def empty_majority(run: Run) -> EmptyMajority | None:
     empty: dict[str, Line[Event]] = {}
     for line in lines:
         voters = _voters(line) or voters
-        if _index_held(line):
+        if index_held(line):
             empty.pop(line.node, None)
             applied[line.node] = line.event.index if has(line, Checkpoint) else applied.get(line.node, 0)
         elif isinstance(line.event, NodeStarted) and (line.node in applied or has_only_new_pods):
@@ -63,7 +63,7 @@ def empty_majority(run: Run) -> EmptyMajority | None:
     return found if found and not (run.period and found.ts < run.period.begin) else None
 
 
-def _index_held(line: Line[Event]) -> int:
+def index_held(line: Line[Event]) -> int:
     """The index of an entry that the node has, according to this line; 0 if it shows none."""
     match line.event:
         case Checkpoint(index=index) | NodeStarted(last_log_index=index):

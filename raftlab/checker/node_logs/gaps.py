@@ -6,7 +6,16 @@ A node that is down logs nothing, so silence alone is not a gap. Each gap needs 
 from collections.abc import Iterator
 from itertools import groupby, pairwise
 
-from raft_zmq.events import BecameCandidate, BecameLeader, Event, LeaderElected, NodeStarted, NodeStopped, PeerConnected
+from raft_zmq.events import (
+    BecameCandidate,
+    BecameLeader,
+    ClusterRecovered,
+    Event,
+    LeaderElected,
+    NodeStarted,
+    NodeStopped,
+    PeerConnected,
+)
 from raftlab.checker.facts import NodeLog, Run
 from raftlab.checker.formats.evidence_file import ContainerRun, LogFile
 from raftlab.checker.formats.node_events import Line
@@ -17,6 +26,7 @@ from raftlab.checker.words import clock
 
 ROTATED = "the log was rotated"
 REPLACED = "the log of an earlier pod, container or installation is missing"
+POD_GONE = "its pod is gone"
 _LAST_LINES = "its last lines, with an election that it won, are lost"
 _LOG_LEVEL = "the checks need log_level=info or debug"
 
@@ -35,7 +45,7 @@ def cover_node(run: Run, log: NodeLog, clients_end: str) -> NodeCoverage:
         return NodeCoverage(node=log.node, begin=begin, end=end, gaps=tuple(gaps))
 
     readable = [part for part in file.runs if part.lines]
-    if readable and readable[0].restart and not gaps:
+    if readable and readable[0].restart and not gaps and not _begins_a_cluster(events):
         gaps.append(Gap("", readable[0].begin, REPLACED))
     for before, after in pairwise(readable):
         if reason := _lost_between(before, after, events, clients_end):
@@ -44,7 +54,9 @@ def cover_node(run: Run, log: NodeLog, clients_end: str) -> NodeCoverage:
     gaps += [gap for gap in _hidden_elections(run, log) if all(gap.end != known.end for known in gaps)]
 
     end = readable[-1].end if readable else ""
-    gaps += _after_last_line(file, end)
+    gaps += _after_last_line(file, events, end)
+    if not gaps and (reason := why_short(run, log)):
+        gaps.append(Gap(events[-1].ts, "", reason))
     return NodeCoverage(node=log.node, begin=begin, end=end, state=file.state, gaps=tuple(gaps))
 
 
@@ -75,6 +87,8 @@ def _before_first_event(run: Run, events: list[Line[Event]]) -> Iterator[Gap]:
     first = events[0]
     if not first.process:
         yield Gap("", first.ts, ROTATED)
+    elif _begins_a_cluster(events):
+        return
     elif _starts_with_data(events) or (run.manifest and _was_seen_before(run, first)):
         yield Gap("", first.ts, REPLACED)
 
@@ -86,8 +100,13 @@ def _between_runs(run: Run, events: list[Line[Event]]) -> Iterator[Gap]:
     for before, after in pairwise(runs):
         if not after[0].process:
             yield Gap(before[-1].ts, after[0].ts, ROTATED)
-        elif is_saved_by_hand and after[0].term > max(line.term for line in before):
+        elif is_saved_by_hand and after[0].term > max(line.term for line in before) and not _begins_a_cluster(after):
             yield Gap(before[-1].ts, after[0].ts, REPLACED)
+
+
+def _begins_a_cluster(events: list[Line[Event]]) -> bool:
+    """Whether the first process starts from recovered or restored data, for which no earlier line accounts."""
+    return any(isinstance(line.event, ClusterRecovered) and line.process == events[0].process for line in events)
 
 
 def _starts_with_data(events: list[Line[Event]]) -> bool:
@@ -98,7 +117,8 @@ def _starts_with_data(events: list[Line[Event]]) -> bool:
 
 def _was_seen_before(run: Run, first: Line[Event]) -> bool:
     """Whether a peer had reached the node before its log begins. This reveals a pod that also lost its volume."""
-    connections = (line for line in run.of(PeerConnected) if line.event.peer == first.node)
+    recovered = max((line.ts for line in run.of(ClusterRecovered)), default="")
+    connections = (line for line in run.of(PeerConnected) if line.event.peer == first.node and line.ts > recovered)
     return any(unix_s(line) < unix_s(first) - SLACK_S for line in connections)
 
 
@@ -131,11 +151,15 @@ def has_run_between(stop: Line[Event], start: Line[Event]) -> bool:
     return stop.event.reason.startswith("SIG") and 0 <= stop.event.last_log_index < start.event.last_log_index
 
 
-def _hidden_elections(run: Run, log: NodeLog) -> Iterator[Gap]:
-    """A crash can cost a process its last lines without a trace, except in the logs of its followers."""
-    led = {line.term for line in run.of(LeaderElected) if line.event.leader_id == log.node}
-    unlogged = led - {line.term for line in log.events if isinstance(line.event, BecameLeader)}
+def unlogged_terms(run: Run, node: str) -> set[int]:
+    """The terms that the node has led according to its followers, but not according to its own lines."""
+    led = {line.term for line in run.of(LeaderElected) if line.event.leader_id == node}
+    return led - {line.term for line in run.of(BecameLeader) if line.node == node}
 
+
+def _hidden_elections(run: Run, log: NodeLog) -> Iterator[Gap]:
+    """Find the processes that lost their last lines in a crash. Only the logs of their followers can show that."""
+    unlogged = unlogged_terms(run, log.node)
     candidacies = {(line.process, line.term) for line in log.events if isinstance(line.event, BecameCandidate)}
     cut_short = {process for process, term in candidacies if term in unlogged}
 
@@ -159,7 +183,7 @@ def _events_in(part: ContainerRun, events: list[Line[Event]]) -> Iterator[Line[E
     return (line for line in events if int(line.place.rpartition(":")[2]) in numbers)
 
 
-def _after_last_line(file: LogFile, end: str) -> Iterator[Gap]:
+def _after_last_line(file: LogFile, events: list[Line[Event]], end: str) -> Iterator[Gap]:
     if not file.runs:
         return
     last = file.runs[-1]
@@ -167,3 +191,5 @@ def _after_last_line(file: LogFile, end: str) -> Iterator[Gap]:
         yield Gap(end, "", f"kubectl: {last.error}")
     elif file.state != "deleted" and not last.lines:
         yield Gap(end, "", "the container's log is empty")
+    elif file.state == "deleted" and not any(isinstance(line.event, NodeStopped) for line in events[-1:]):
+        yield Gap(end, "", POD_GONE)

@@ -27,8 +27,14 @@ def faults_of(run: Run) -> list[Fault]:
     if not (run.faults and run.zero_ts):
         logged = [*injected, *_killed(run)]
         unrecorded = [fault for fault in logged if not any(_explains(recorded, fault) for recorded in run.faults)]
-        faults += _joined(unrecorded)
+        faults += [_as_far_as_known(run, fault) for fault in _joined(unrecorded)]
     return sorted(faults, key=lambda fault: fault.ts)
+
+
+def _as_far_as_known(run: Run, fault: Fault) -> Fault:
+    """Remove an end that is only planned."""
+    last_ts = max([run.end_ts, *(log.events[-1].ts for log in run.logs if log.events)])
+    return replace(fault, end_ts="") if fault.end_ts > last_ts else fault
 
 
 def _injected(run: Run) -> Iterator[Fault]:

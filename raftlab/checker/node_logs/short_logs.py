@@ -35,9 +35,16 @@ def why_short(run: Run, log: NodeLog) -> str:
     return ""
 
 
+def _all_are_short(run: Run) -> bool:
+    """Whether no log reaches the acknowledged writes, as after all disks were replaced with older copies."""
+    writes = run.histories.acknowledged_writes
+    highest = max(map(_highest_applied, run.logs), default=0)
+    return bool(writes) and not run.period and highest < _last_logged_index(run, len(writes))
+
+
 def _is_known_complete(run: Run, log: NodeLog) -> bool:
     """The collector describes what it could not read. An experiment saves whole logs, and may leave a node behind."""
-    is_collected = run.manifest is not None and run.manifest.file_of(log.node) is not None
+    is_collected = bool(run.manifest and run.manifest.file_of(log.node)) and not _all_are_short(run)
     is_experiment = bool(run.faults) and run.fault_scenario is None
     return is_collected or is_experiment or run.simulated is not None or _ends_a_broken_run(run, log)
 

@@ -13,7 +13,7 @@ from raft_zmq.text_file import read_text
 from raftlab.checker.explaining.fault_words import between_responses
 from raftlab.checker.facts import SITUATIONS_FILE as SITUATIONS_FILE
 from raftlab.checker.facts import Expectation, Fault, FaultScenario, NodeLog, Primary, Promises, Request, Run, Simulated
-from raftlab.checker.formats.evidence_file import Manifest, read_manifest
+from raftlab.checker.formats.evidence_file import Manifest, altered_files, read_manifest
 from raftlab.checker.formats.lines import TextLine, event_time, json_object, matching, read_lines, text_problem
 from raftlab.checker.formats.node_events import decode_line
 from raftlab.checker.formats.saved_logs import first_node, oldest_first, split_into_runs
@@ -59,6 +59,7 @@ def gather(folder: Path, initial_value: str | None = None, allow_stale_reads: bo
 
 def _read_folder(folder: Path, run: Run) -> None:
     run.manifest = read_manifest(folder)
+    run.altered_files = list(altered_files(folder, run.manifest)) if run.manifest else []
     run.fault_scenario = next(iter(_decode_lines(folder / SITUATIONS_FILE, FaultScenario, with_times_in_utc)), None)
     run.logs = _read_node_logs(node_files(folder), run.manifest, run.fault_scenario)
     if not run.manifest and not any(log.events for log in run.logs):  # otherwise such files are unrelated: nohup.out
@@ -89,7 +90,8 @@ def _read_folder(folder: Path, run: Run) -> None:
         run.repeat = read_text(folder / REPEAT_FILE).strip()
 
     is_collected = run.manifest is not None or (folder / CLUSTER_FOLDER).is_dir()
-    expects_client = run.is_scripted or run.repeat or run.period or run.client is not None
+    lists_client = run.manifest and any(file.role == "client" for file in run.manifest.files)
+    expects_client = run.is_scripted or run.repeat or run.period or lists_client or run.client is not None
     run.had_no_client = is_collected and not expects_client and not find_histories(folder)
 
 
@@ -207,6 +209,7 @@ def read_node_log(node: str, lines: Iterable[TextLine], container_starts: Collec
         line.process = process
         line.incarnation = incarnation
         log.events.append(line)
+        log.last_other_text = ""
     return log
 
 

@@ -7,17 +7,7 @@
       `ansible-playbook playbooks/deploy.yml playbooks/scenario.yml`.
     quiet: true
 
-- name: Copy the logs, and write the settings and versions
-  ansible.builtin.shell:
-    cmd: |
-      set -e
-      mkdir -p {{ logs_to }}/cluster
-      cp {{ logs_from }}/*.log {{ logs_to }}
-      [ ! -e {{ logs_from }}/history.jsonl ] || cp {{ logs_from }}/history.jsonl {{ logs_to }}
-      [ ! -e {{ logs_from }}/faults ] || cp {{ logs_from }}/faults/* {{ logs_to }}
-      cp {{ logs_from }}/cluster.yaml {{ logs_to }}/cluster/values.yaml
-      {{ ansible_playbook_python | quote }} -m pip list > {{ logs_to }}/cluster/versions.txt 2>&1
+- name: Save the logs and the cluster state  # evidence.json describes the files
+  ansible.builtin.command:
+    argv: ["{{ ansible_playbook_python }}", -m, raftlab.evidence.local, "{{ logs_local_dir }}", "{{ logs_dir }}"]
   changed_when: true
-  vars:
-    logs_from: "{{ logs_local_dir | quote }}"
-    logs_to: "{{ logs_dir | quote }}"

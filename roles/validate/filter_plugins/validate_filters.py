@@ -25,9 +25,10 @@ def _steps(lab: Lab) -> Iterator[Step]:
         yield "Get the commands", lab["path_command"]
     yield "Read the logs", _log_command(lab)
 
+    leader = (_read(lab, "verdict.json").get("ending") or {}).get("leader", "")
     if lab["context"]:
         yield from _steps_on_kubernetes(lab)
-    elif lab["platform"] == "local" and lab["nodes_run"]:
+    elif lab["platform"] == "local" and (leader or lab["nodes_run"]):
         yield "Use the cluster", "raftctl --config build/local/client.yaml status"
     elif lab["platform"] == "local":
         yield "Start the nodes", "raftctl local up --dir build/local"
@@ -35,10 +36,14 @@ def _steps(lab: Lab) -> Iterator[Step]:
     yield "Remove the lab", lab["destroy_command"]
 
 
+def _read(lab: Lab, name: str) -> Any:
+    file = Path(lab["folder"], name)
+    return json.loads(file.read_text(encoding="utf-8")) if file.exists() else {}
+
+
 def _log_command(lab: Lab) -> str:
     """One failover fits on two screens, and the output ends with a list of the other situations."""
-    file = Path(lab["folder"], "situations.json")
-    reached = json.loads(file.read_text(encoding="utf-8"))["reached"] if file.exists() else []
+    reached = _read(lab, "situations.json").get("reached", [])
     titles = [situation["title"] for situation in reached if situation.get("begin")]
 
     command = f"raftlab log {shlex.quote(str(Path(lab['report_file']).parent))}"

@@ -91,7 +91,7 @@ def test_correct_run_passes_however_it_was_saved(tmp_path, save):
 
     verdict = check_run(gather(tmp_path))
 
-    assert (verdict.result, len(verdict.checks)) == ("passed", 12)
+    assert (verdict.result, len(verdict.checks)) == ("passed", 13)
     assert verdict.checks[0].detail.startswith("3 nodes, 4 process runs, ")
     assert names_of(read_folder(tmp_path)) == list(MEMBERS)
 

@@ -6,9 +6,9 @@ from raftlab import rules
 from raftlab.checker.checks.fault_scenario import (
     completed,
     majority_commits,
-    state_survives_restarts,
     writes_need_majority,
 )
+from raftlab.checker.checks.restarts import state_survives_restarts
 from raftlab.checker.facts import NO_EFFECT, Fault, FaultScenario, Reached, Restart, Run
 from raftlab.checker.verdict import Violation
 from raftlab.checker.words import utc

@@ -91,6 +91,7 @@ def test_election_that_a_crash_cut_from_the_journal_is_a_gap(cluster, tmp_path, 
     for _ in range(lost_lines):
         cluster.events["b"].pop()
     cluster.start("b")
+    cluster.elect("a")
 
     assert check_run(cluster.collected_from_journals(tmp_path)).result == result
 

@@ -9,6 +9,7 @@ import msgspec
 import pytest
 from click.testing import CliRunner, Result
 
+from raftlab import rules
 from raftlab.checker import printed_verdict
 from raftlab.checker.check import CHECKS_OF_EVENTS
 from raftlab.checker.command import check_folder, verify
@@ -18,7 +19,7 @@ from tests.released import extract
 from tests.unit.histories import operation
 from tests.unit.verify_samples import Sample
 
-NEED_THE_LOGS = {rule.title for rule in CHECKS_OF_EVENTS}
+NEED_THE_LOGS = {rule.title for rule in (*CHECKS_OF_EVENTS, rules.STATE_SURVIVES_RESTARTS)}
 
 
 def run(folder: Path) -> Result:
@@ -43,7 +44,7 @@ def test_sound_run_passes(tmp_path: Path, kubectl_stamps: bool) -> None:
     sample.kubectl_stamps = kubectl_stamps
     result = run(sample.write(tmp_path))
     assert result.exit_code == 0, result.output
-    assert "VERDICT: passed, 12 of 12 checks passed" in result.output
+    assert "VERDICT: passed, 13 of 13 checks passed" in result.output
     verdict = json.loads((tmp_path / "verdict.json").read_text())
     assert verdict["ok"] is True
     assert verdict["checks"][0]["detail"].startswith("3 nodes, 4 process runs, ")
@@ -54,9 +55,9 @@ def test_sound_run_passes(tmp_path: Path, kubectl_stamps: bool) -> None:
     ("version", "checks"),
     [
         ("ec09934", 12),
-        ("ea85944", 12),
-        ("23e9ff46", 12),
-        ("a5a3668f", 12),
+        ("ea85944", 13),
+        ("23e9ff46", 13),
+        ("a5a3668f", 13),
         ("fb44c36f", 15),
         ("15bab09a", 16),
         ("c456ef61", 16),

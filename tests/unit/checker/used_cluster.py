@@ -80,9 +80,12 @@ class UsedCluster:
 
     def start(self, node, **fields):
         term = self.events[node][-1]["term"]
-        self.logs(node, started(term, **({"last_log_index": self.index, "last_log_term": self.term} | fields)))
+        loaded = {"last_log_index": self.index, "last_log_term": self.term, "members": [*self.events]}
+        self.logs(node, started(term, **(loaded | fields)))
         self.all_log(event("peer_connected", self.term, peer=node, address=""))
         self.running.append(node)
+        if node != self.leader:
+            self.logs(node, event("leader_elected", self.term, leader_id=self.leader))
         self.logs(node, applies(self.term, self.index, self.term))
 
     def delete_leaders_pod(self, successor):

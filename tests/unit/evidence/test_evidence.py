@@ -33,7 +33,7 @@ def missing(verdict):
 
 def test_release_with_any_name_passes(release):
     verdict = release.verdict()
-    assert (verdict.result, len(verdict.checks), verdict.remedies) == ("passed", 12, ())
+    assert (verdict.result, len(verdict.checks), verdict.remedies) == ("passed", 13, ())
     assert [(node.node, node.gaps) for node in verdict.coverage.nodes] == [(node, ()) for node in MEMBERS]
 
 
@@ -128,7 +128,7 @@ def test_folder_of_an_earlier_collector_passes(tmp_path):
     sample.write(tmp_path)
     (tmp_path / "client.log").rename(tmp_path / "demo-raft-client.log")
     verdict = check_run(gather(tmp_path))
-    assert (verdict.result, len(verdict.checks)) == ("passed", 12)
+    assert (verdict.result, len(verdict.checks)) == ("passed", 13)
 
 
 def test_damaged_manifest_is_rejected(tmp_path):

@@ -66,6 +66,20 @@ def test_journal_has_what_kubernetes_lacks(release, previous, current):
     assert release.verdict().ok
 
 
+def test_last_line_that_only_the_journal_has_stays_with_its_process(release):
+    release.journals[NODE] = written(FIRST, SECOND)
+    release.set_node(NODE, SECOND, FIRST[:-1], restartCount=1)
+
+    assert release.verdict().ok
+
+
+def test_journal_that_begins_after_the_previous_container_follows_it(release):
+    release.journals[NODE] = written(SECOND[3:])
+    release.set_node(NODE, SECOND[7:], FIRST, restartCount=1)
+
+    assert collected(release) == [FIRST, SECOND[3:]]
+
+
 def test_journal_may_be_in_the_middle_of_a_line(release):
     release.journals[NODE] = written(FIRST, SECOND)[:-9]
     release.set_node(NODE, SECOND)

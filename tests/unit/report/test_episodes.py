@@ -11,7 +11,7 @@ from raftlab.checker.words import utc
 from raftlab.report.page import render
 from raftlab.report.situations import stories_of
 from raftlab.report.timeline import build_timeline
-from tests.unit.checker.logged import event, logs, started, truncates
+from tests.unit.checker.logged import event, follows, logs, started, truncates
 from tests.unit.checker.used_cluster import UsedCluster
 
 NO_FOLDER = Path("no-such-run")
@@ -43,7 +43,7 @@ def test_deleted_pod_is_one_story_after_the_election_and_the_writes(cluster):
 @pytest.mark.parametrize(
     ("loaded", "words"),
     [
-        ({"last_log_index": 3}, "with only 3 of its 4 entries."),
+        ({"last_log_index": 3}, "with 3 entries, although its log had reached entry 4."),
         ({"last_log_index": 0, "incarnation": "new"}, "with a new data directory and an empty log."),
         ({"version": "2"}, "with all its 4 entries, and now runs version 2."),
     ],
@@ -69,7 +69,7 @@ def test_election_belongs_to_the_crash_before_it(cluster):
 def test_election_ends_the_story_of_a_leader_without_a_majority(cluster):
     cluster.wait()
     cluster.logs("a", event("stepped_down", 1, reason="no_quorum", last_log_index=4))
-    assert list(told(cluster.collected()))[2:] == ["a loses its majority"]
+    assert list(told(cluster.collected()))[-1:] == ["a loses its majority"]
 
     cluster.wait()
     cluster.elect("b")
@@ -179,7 +179,9 @@ def test_what_follows_the_lab_is_told_after_its_situations(cluster):
 
 @pytest.mark.parametrize("nodes", ["a", "abc"])
 def test_end_of_a_local_run_is_not_a_story(nodes):
-    run = logs(**{node: [started(), event("node_stopped", 0, reason="SIGTERM", at_s=9)] for node in nodes})
+    run = logs(
+        **{node: [started(), follows(1, "a"), event("node_stopped", 1, reason="SIGTERM", at_s=9)] for node in nodes}
+    )
     scenario = FaultScenario(utc(2), utc(3), [Reached("slow syncs", "proof", (), utc(2), utc(3))])
 
     assert list(told(replace(run, fault_scenario=scenario, repeat="make lab"))) == ["Slow syncs"]

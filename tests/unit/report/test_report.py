@@ -19,17 +19,17 @@ from raftlab.checker.verdict import Violation
 from raftlab.report.command import report
 from raftlab.report.latency import duration, percentile
 from raftlab.report.logs import Cell, side_by_side
-from raftlab.rules import ACKNOWLEDGED_BY_A_MAJORITY, EXPECTATION, FAULT_SCENARIO, SIMULATOR, STATE_SURVIVES_RESTARTS
+from raftlab.rules import ACKNOWLEDGED_BY_A_MAJORITY, EXPECTATION, FAULT_SCENARIO, SIMULATOR
 from tests.unit.report.pages import text_of
 from tests.unit.verify_samples import Sample
 
 OF_OTHER_RUNS = (
     rules.AS_REQUESTED,
+    rules.COLLECTED_FILES,
     rules.TRUNCATES_ONLY_A_CONFLICT,
     SIMULATOR,
     EXPECTATION,
     FAULT_SCENARIO,
-    STATE_SURVIVES_RESTARTS,
     ACKNOWLEDGED_BY_A_MAJORITY,
 )
 OF_OTHER_RUNS += (rules.MAJORITY_COMMITS,)
@@ -51,7 +51,7 @@ def data_of(page: str) -> dict[str, Any]:
 
 def test_page_of_a_complete_run(tmp_path: Path) -> None:
     page = page_of(Sample().write(tmp_path))
-    assert "All 12 checks passed." in page
+    assert "All 13 checks passed." in page
     for rule in CHECKS:
         assert (f"<strong>{rule.title}</strong>" in page) == (rule not in OF_OTHER_RUNS)
     assert "Step 2: write ten keys" in page
@@ -171,7 +171,7 @@ def test_run_time_over_midnight() -> None:
 
 def test_empty_run_lists_missing_files(tmp_path: Path) -> None:
     page = page_of(tmp_path)
-    assert page.count('class="inconclusive"><strong>') == len(CHECKS) - len(OF_OTHER_RUNS) - 1  # no client scenario
+    assert page.count('class="inconclusive"><strong>') == len(CHECKS) - len(OF_OTHER_RUNS) - 2  # no client, no restart
     assert "history.jsonl is missing. Run the client with --history." in page
 
 

@@ -147,14 +147,16 @@ def _what_it_kept(downtime: Downtime, start: Line[NodeStarted]) -> str:
 
     had = downtime.exit.event.last_log_index if downtime.exit and has(downtime.exit, NodeStopped) else -1
     if start.event.last_log_index < had:
-        return f"only {start.event.last_log_index:,} of its {had:,} entries"
+        return f"{_entries(start)}, although its log had reached entry {had:,}"
 
-    has_all = start.event.last_log_index > 1 and had == start.event.last_log_index
+    has_all = start.event.last_log_index > 1 and had == start.event.last_log_index and not start.event.snapshot_index
     return f"all its {_entries(start)}" if has_all else _entries(start)
 
 
 def _entries(start: Line[NodeStarted]) -> str:
     count = start.event.last_log_index
+    if start.event.snapshot_index:  # a recovery skips indexes, so this one need not be the number of entries
+        return f"a snapshot and a log up to entry {count}"
     return {0: "an empty log", 1: "1 entry"}.get(count, f"{count:,} entries")
 
 

@@ -1,0 +1,170 @@
+"""Say how the cluster was at the end of a run: working, shut down, or down."""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+
+from raft_zmq.events import NodeStarted
+from raftlab.actions import action_named
+from raftlab.checker.explaining.fault_words import describe, faults_of
+from raftlab.checker.facts import Fault, Run
+from raftlab.checker.formats.standing import Standing, leaders, working_leader
+from raftlab.checker.node_logs.last_words import LastWord, last_words
+from raftlab.checker.times import without_milliseconds
+from raftlab.checker.verdict import Ending
+from raftlab.checker.words import clock, in_order, listed, printable
+
+_OLD_VERSION = re.compile(r"0\.[0-7]\.")
+_REASON_LENGTH_MAX = 600  # enough for an error with its fix
+
+
+def ending_of(run: Run) -> Ending | None:
+    """Describe the cluster's last state. None if the run has no nodes, or may end without a leader."""
+    words = list(last_words(run).values()) if _must_work(run) else []
+    if not run.end_ts or not words:
+        return None
+
+    standings = [word.standing for word in words]
+    if leader := working_leader(standings):
+        return _working(run, leader, [node for node in standings if node.node in leader.members])
+
+    newest = _newest_configuration(standings)
+    members = [word for word in words if word.standing.node in newest.members]
+    if _may_work(newest, standings):
+        return Ending(state="unknown", ts=run.end_ts, summary="The logs do not show whether the cluster works now.")
+    if _is_shut_down(run, newest, members):
+        return _shut_down(members)
+    return _down(run, members)
+
+
+def active_faults(run: Run) -> list[Fault]:
+    """The injected faults that still affect running nodes."""
+    running = {node for node, word in last_words(run).items() if word.standing.state != "down"}
+    lasting = (fault for fault in faults_of(run) if not fault.end_ts and not action_named(fault.action).ends_process)
+    return [fault for fault in lasting if running.intersection(fault.nodes)]
+
+
+def _must_work(run: Run) -> bool:
+    """Whether the end counts. An experiment has its own expectations, and a run of an old version keeps its verdict."""
+    if run.manifest and run.manifest.standings:
+        return True
+
+    is_experiment = (run.is_scripted or run.repeat) and not (run.manifest or run.fault_scenario)
+    versions = {line.event.version for line in run.of(NodeStarted)}
+    is_old = versions and all(map(_OLD_VERSION.match, versions))
+    return not is_experiment and not is_old and not run.period  # a period has its own statuses
+
+
+def _newest_configuration(standings: list[Standing]) -> Standing:
+    """The node that knows the members best. If none knows any, all nodes count as voters."""
+    everybody = Standing(node="", voters=tuple(node.node for node in standings))
+    informed = (node for node in standings if node.node in node.members)
+    return max(informed, key=lambda node: (node.term, node.state == "running"), default=everybody)
+
+
+def _may_work(newest: Standing, standings: list[Standing]) -> bool:
+    """Whether the cluster could be working, because the logs lack a node's role or its configuration."""
+    unknown = {node.node for node in standings if node.state == "unknown"}
+    led = [node for node in standings if node.state == "running" and node.leader and not node.obstacle]
+    lacks_lines = bool(unknown & newest.members) or any(not node.voters for node in leaders(led))
+    return lacks_lines and newest.is_majority(unknown | {node.node for node in led})
+
+
+def _is_shut_down(run: Run, newest: Standing, members: list[LastWord]) -> bool:
+    """Whether somebody stopped the whole cluster while it worked. Pods that exist are meant to run."""
+    has_pods = run.manifest and run.manifest.standings and not run.manifest.directory
+    if has_pods or any(word.standing.state == "running" for word in members):
+        return False
+    return newest.is_majority({word.standing.node for word in members if word.is_shut_down})
+
+
+def _working(run: Run, leader: Standing, members: list[Standing]) -> Ending:
+    followers = [node.node for node in members if node is not leader and node.follows(leader)]
+    summary = f"At {_time(run.end_ts)}, {leader.node} led term {leader.term}"
+    if followers:
+        summary += f", and {_name_followers(followers, len(members) - 1)} followed it"
+    if problems := _problems(members, leader):
+        summary += f"; {problems}"
+    return Ending(state="working", ts=run.end_ts, summary=f"{summary}.", leader=leader.node, reasons=_reasons(members))
+
+
+def _name_followers(followers: list[str], others: int) -> str:
+    if len(followers) < others or others == 1:
+        return listed(in_order(followers))
+    return "both other nodes" if others == 2 else f"all {others} other nodes"
+
+
+def _shut_down(members: list[LastWord]) -> Ending:
+    ts = max(word.last_line.ts for word in members if word.last_line and word.is_shut_down)
+    others = [word.standing for word in members if not word.is_shut_down and word.last_line]
+    without = f" without {listed(in_order(node.node for node in others))}" if others else ""
+    summary = f"The cluster worked{without} until it was shut down at {_time(ts)}."
+    return Ending(state="stopped", ts=ts, summary=summary, reasons=_reasons(others))
+
+
+def _down(run: Run, members: list[LastWord]) -> Ending:
+    standings = [word.standing for word in members]
+    leader = next(iter(leaders(standings)), None)
+    since = "" if leader else _leaderless_since(members)
+
+    if leader:
+        outage = f"At {_time(run.end_ts)}, {leader.node} led term {leader.term}, but could not commit a write"
+    else:
+        outage = f"No leader since {_time(since)}" if since else f"No leader at {_time(run.end_ts)}"
+
+    problems = _problems(standings, leader) or "all nodes run, but none gets the votes of a majority"
+    reasons = (*_reasons(standings), *(without_milliseconds(describe(fault)) for fault in active_faults(run)))
+    return Ending(state="down", ts=since or run.end_ts, summary=f"{outage}: {problems}.", reasons=reasons)
+
+
+def _leaderless_since(members: list[LastWord]) -> str:
+    """When the last node lost its leader; "" unless a running node has been without one ever since."""
+    running = [word for word in members if word.standing.state == "running"]
+    if not any(word.lost_leader and not word.standing.leader for word in running):
+        return ""
+
+    last_signs = (word.last_line if word.standing.leader else word.lost_leader for word in members)
+    return max(line.ts for line in last_signs if line)
+
+
+def _problems(members: list[Standing], leader: Standing | None) -> str:
+    """Name the nodes that cannot help to commit a write: "a and b are not running; c has a full disk"."""
+    nodes_with = defaultdict(list)
+    for node in members:
+        if problem := _problem(node, leader):
+            nodes_with[problem].append(node.node)
+
+    clauses = (f"{listed(in_order(nodes))} {many if nodes[1:] else one}" for (one, many), nodes in nodes_with.items())
+    return "; ".join(clauses)
+
+
+def _problem(node: Standing, leader: Standing | None) -> tuple[str, str] | None:
+    """What is wrong with the node, in the singular and in the plural."""
+    if node.state == "down":
+        return "is not running", "are not running"
+    if node.state == "unresponsive":
+        return "does not respond", "do not respond"
+    if node.state == "unknown":
+        return "is in an unknown state", "are in an unknown state"
+    if node.obstacle:
+        return f"has {node.obstacle}", f"each have {node.obstacle}"
+    if leader and not node.follows(leader):
+        return "has no contact with it", "have no contact with it"
+    if not leader and not node.voters and not node.leader:
+        return "has no data", "have no data"
+    return None
+
+
+def _reasons(members: Iterable[Standing]) -> tuple[str, ...]:
+    return tuple(printable(text, _REASON_LENGTH_MAX) for text in _shared_reasons(members))
+
+
+def _shared_reasons(members: Iterable[Standing]) -> Iterator[str]:
+    nodes_with = defaultdict(list)
+    for node in members:
+        nodes_with[node.reason].append(node.node)
+    return (f"{listed(in_order(nodes))}: {reason}" for reason, nodes in nodes_with.items() if reason)
+
+
+def _time(ts: str) -> str:
+    return without_milliseconds(clock(ts))

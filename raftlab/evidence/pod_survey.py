@@ -1,0 +1,94 @@
+"""Find out how the nodes of a release stand, and why some do not run."""
+
+import json
+import re
+import shlex
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+
+from msgspec.structs import replace
+
+from raftlab.checker.formats.standing import Standing
+from raftlab.evidence.containers import Container, list_containers
+from raftlab.evidence.survey import RESPONSE_S, after_any_election, standing_in
+from raftlab.remote.kubernetes.diagnosis.finding import Finding
+from raftlab.remote.kubernetes.objects import Object, name_of
+from raftlab.remote.kubernetes.release import Release
+
+# It runs in the node's container, so that neither a NetworkPolicy nor a partition is in its way.
+_PRINT_STATUS = f"""
+import socket
+connection = socket.create_connection((socket.gethostname(), 8080), {RESPONSE_S})
+connection.sendall(b"GET /status HTTP/1.0\\r\\n\\r\\n")
+print(connection.makefile().read().partition("\\n\\n")[2])
+"""
+# Other errors of `kubectl exec`, such as a missing permission, say nothing about the node.
+_NODE_IS_SILENT = re.compile("exit code|container not found|CONTAINER_EXITED|stopped|paused|no response within")
+
+
+def survey_pods(release: Release, selector: str) -> tuple[list[Object], list[Standing]]:
+    """Return the selected pods, and the standing of each node that could be asked or does not run."""
+    pods: list[Object] = []
+
+    def ask() -> list[Standing]:
+        pods[:] = json.loads(release.kubectl("get", "pods", selector, "--output=json"))["items"]
+        nodes = [container for container in list_containers(pods, with_client=False) if container.role == "node"]
+        with ThreadPoolExecutor() as pool:
+            return list(filter(None, pool.map(partial(_ask, release), nodes)))
+
+    standings = after_any_election(ask)
+    return pods, standings
+
+
+def _ask(release: Release, node: Container) -> Standing | None:
+    if node.state != "running":
+        return Standing(node=node.pod, state="down", reason=f"Kubernetes reports {node.state}.")
+
+    program = ("python", "-IS", "-c", _PRINT_STATUS)
+    response, error = release.capture("exec", node.pod, f"--container={node.name}", "--", *program)
+    if error and not _NODE_IS_SILENT.search(error):
+        return None
+    return standing_in(response) or Standing(node=node.pod, state="unresponsive")
+
+
+def with_diagnosis(release: Release, node: Standing, findings: Sequence[Finding]) -> Standing:
+    """Add why the node does not run or respond, and the command that shows more."""
+    if node.state == "running":
+        return node
+
+    finding = next((found for found in findings if found.target == f"pod/{node.node}"), None)
+    arguments = finding.arguments if finding else ("describe", "pod", node.node)
+    fix = f"Look at {node.node}", shlex.join([*release.command, *arguments])
+    return replace(node, reason=finding.sentence() if finding else node.reason, fix=fix)
+
+
+def without_pods(
+    release: Release, nodes: Object, pods: list[Object], standings: list[Standing], findings: Sequence[Finding]
+) -> Iterator[Standing]:
+    """The members that have no pod. `nodes` is their StatefulSet."""
+    name, replicas = name_of(nodes), nodes["spec"].get("replicas", 1)
+    wanted = _wanted_replicas(nodes, standings)
+    rejection = next((found.sentence() for found in findings if found.target == f"statefulset/{name}"), "")
+
+    if replicas < wanted:
+        reason = f"The StatefulSet {name} is scaled to {replicas}."
+        purpose, arguments = "Start the missing pods", ["scale", f"statefulset/{name}", f"--replicas={wanted}"]
+    else:
+        reason = rejection or "The pod does not exist."
+        purpose, arguments = "Find out why pods are missing", ["describe", f"statefulset/{name}"]
+
+    fix = purpose, shlex.join([*release.command, *arguments])
+    for pod in (f"{name}-{number}" for number in range(wanted)):
+        if pod not in map(name_of, pods):
+            yield Standing(node=pod, state="down", reason=reason, fix=fix)
+
+
+def _wanted_replicas(nodes: Object, standings: list[Standing]) -> int:
+    """The number of pods that all members need. If no node knows the members, it is the chart's value."""
+    informed = [node for node in standings if node.voters]
+    members = max(informed, key=lambda node: node.term).members if informed else set()
+    ordinals = (member.removeprefix(f"{name_of(nodes)}-") for member in members)
+
+    in_chart = int(nodes["metadata"].get("annotations", {}).get("raft-zmq/replicas", 0))
+    return max((int(ordinal) + 1 for ordinal in ordinals if ordinal.isdecimal()), default=in_chart)

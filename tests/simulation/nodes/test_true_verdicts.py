@@ -1,0 +1,123 @@
+"""The verdict on a release that somebody has used, compared with what the simulator knows about it.
+
+`python -m tests.simulation.nodes.test_true_verdicts FIRST_SEED SEEDS` runs other seeds, and counts the promises.
+"""
+
+import sys
+import tempfile
+from collections import Counter
+from pathlib import Path
+
+import pytest
+
+from raftlab.checker.verdict import missing_evidence
+from tests.simulation.nodes.used_release import UsedRelease
+
+SIZES = (3, 3, 3, 3, 3, 1, 2, 5)
+
+HEALTHY = "a healthy cluster with all its lines passes"
+INNOCENT = "without a broken rule or a harmed disk, nothing fails"
+DOWN = "a cluster that takes no write never passes"
+LOST = "a cluster that lost committed entries never passes"
+FORGETFUL = "a node that lost entries without noticing never passes"
+INCOMPLETE = "visibly missing lines never turn a verdict into a pass"
+
+
+def judge(seed, folder):
+    """Return each promise that applies, with whether it was kept, and a description of the run.
+
+    The logs are collected twice: as Kubernetes has them, and with all lines, as local nodes have them.
+    """
+    release = UsedRelease(seed, SIZES[seed % len(SIZES)])
+    replicas = release.replicas.values()
+    with release.cluster:
+        release.use()
+        collected = release.verdict(folder / "collected")
+        lost_lines = set().union(*(set(each.printed) - release.readable_lines(each) for each in replicas))
+        with_gaps = [replica.name for replica in replicas if shows_gap(release, replica)]
+
+        release.keeps_all_lines = True
+        whole = release.verdict(folder / "whole")
+        keys = release.surviving_keys()
+
+    kept = [*promises(release, keys, collected, lost_lines), *promises(release, keys, whole, set())]
+    if any(not is_excluded(collected, node) for node in with_gaps):
+        kept.append((INCOMPLETE, whole.ok or not collected.ok))
+    return kept, "\n  ".join([f"seed {seed}", *release.steps, describe(collected), describe(whole)])
+
+
+def promises(release, keys, verdict, lost_lines):
+    is_whole = not lost_lines
+    takes_writes = keys is not None
+    lost_writes = [lines for key, lines in release.acknowledged.items() if takes_writes and key not in keys]
+
+    if takes_writes and is_whole and not (release.has_broken_rule or release.stale_disks or lost_writes):
+        yield HEALTHY, verdict.ok
+    if not release.has_broken_rule and not release.has_harmed_disk:
+        yield INNOCENT, verdict.result != "failed"
+    if not takes_writes and not is_shut_down(release):
+        yield DOWN, not verdict.ok
+    if any(is_whole or lines - lost_lines for lines in lost_writes):  # otherwise, no trace of the writes is left
+        yield LOST, not verdict.ok
+    if release.forgetful_disks and is_whole:
+        yield FORGETFUL, not verdict.ok
+
+
+def is_shut_down(release):
+    replicas = release.replicas.values()
+    has_signal = any("SIGTERM" in line for replica in replicas for line in replica.printed[-1:])
+    return has_signal and not any(replica.is_running for replica in replicas)
+
+
+def shows_gap(release, replica):
+    """Whether a node has no lines, begins with data, or has a process that lacks lines before its last one."""
+    readable = release.readable_lines(replica)
+    first = next((line for line in replica.printed if line in readable), "")
+    if replica.printed and '"last_log_index":0,' not in first:
+        return True
+    return any(lines[-1] in readable and not readable.issuperset(lines) for lines in filter(None, replica.processes))
+
+
+def is_excluded(verdict, node):
+    """Whether the verdict expressly leaves out the node's lines from before the client, or those of a removed node."""
+    return any(text.startswith((f"{node} has no log", f"{node} was removed")) for text in verdict.not_tested)
+
+
+def describe(verdict):
+    found = [violation.what for violation in verdict.violations] + [text for _, text in missing_evidence(verdict)]
+    unchecked = [check.name for check in verdict.checks if not check.checked]
+    return f"{verdict.result}: {found[:3] or unchecked}"
+
+
+def check_seeds(seeds, folder):
+    """Return how many seeds reached each promise, how many broke it, and the descriptions of those."""
+    reached, broken, descriptions = Counter(), Counter(), []
+    for seed in seeds:
+        kept, description = judge(seed, folder / str(seed))
+        reached.update({promise for promise, _ in kept})
+        if wrong := {promise for promise, is_kept in kept if not is_kept}:
+            broken.update(wrong)
+            descriptions.append(f"{sorted(wrong)}: {description}")
+    return reached, broken, descriptions
+
+
+@pytest.mark.parametrize("seeds", [range(5, 10), pytest.param(range(100, 160), marks=pytest.mark.slow)])
+def test_verdict_agrees_with_the_truth(tmp_path, seeds):
+    reached, _, descriptions = check_seeds(seeds, tmp_path)
+
+    assert not descriptions, "\n".join(descriptions)
+    assert set(reached) == {HEALTHY, INNOCENT, DOWN, LOST, FORGETFUL, INCOMPLETE}
+
+
+def main(first_seed, count):
+    with tempfile.TemporaryDirectory() as folder:
+        reached, broken, descriptions = check_seeds(range(first_seed, first_seed + count), Path(folder))
+
+    print(*descriptions, sep="\n")
+    for promise, seeds in reached.items():
+        print(f"{seeds:4} seeds, {broken[promise]:3} wrong: {promise}")
+    return bool(broken)
+
+
+if __name__ == "__main__":
+    sys.exit(main(*map(int, sys.argv[1:])))

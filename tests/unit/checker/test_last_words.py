@@ -1,0 +1,102 @@
+"""What the logs alone show about the end of a run, and about restarts that the lab did not cause."""
+
+import pytest
+from msgspec.structs import replace
+
+from raftlab.checker.check import check_run
+from raftlab.checker.facts import FaultScenario, Restart
+from tests.unit.checker.logged import event, follows, started
+from tests.unit.checker.used_cluster import UsedCluster
+
+
+@pytest.fixture
+def cluster():
+    cluster = UsedCluster()
+    cluster.wait()
+    return cluster
+
+
+def ending(run):
+    verdict = check_run(run)
+    return verdict.result, verdict.ending.summary
+
+
+def test_killed_follower_is_named(cluster):
+    cluster.kill("c")
+
+    assert ending(cluster.collected()) == (
+        "passed",
+        "At 00:00:20, a led term 1, and b followed it; c does not respond.",
+    )
+
+
+def test_majority_that_was_killed_at_once_is_noticed_by_the_rest(cluster):
+    for peer in "ab":
+        cluster.logs("c", event("peer_lost", 1, peer=peer, address=""))
+    cluster.logs("c", follows(1))
+
+    assert ending(cluster.collected()) == ("inconclusive", "No leader since 00:00:20: a and b do not respond.")
+
+
+def test_cluster_that_is_shut_down_while_it_works_passes(cluster):
+    cluster.kill("c")
+    cluster.stop("a")
+    cluster.stop("b")
+
+    assert ending(cluster.collected()) == ("passed", "The cluster worked without c until it was shut down at 00:00:20.")
+
+
+@pytest.mark.parametrize("trouble", [follows(1), event("disk_full", 1, free_bytes=0)])
+def test_shutdown_does_not_hide_an_outage(cluster, trouble):
+    cluster.all_log(trouble)
+    cluster.wait()
+    for node in "abc":
+        cluster.stop(node)
+
+    assert ending(cluster.collected()) == ("inconclusive", "No leader at 00:00:30: a, b and c are not running.")
+
+
+def test_failed_start_after_a_shutdown_is_an_outage(cluster):
+    for node in "abc":
+        cluster.stop(node)
+    run = cluster.collected()
+    for log in run.logs[:2]:
+        log.last_other_text = "raft-node: A record is corrupt."
+
+    verdict = check_run(run)
+
+    assert (verdict.result, verdict.ending.reasons) == ("inconclusive", ("a and b: A record is corrupt.",))
+
+
+def test_logs_without_roles_do_not_pass(cluster):
+    for lines in cluster.events.values():
+        lines[:] = [line for line in lines if line["event"] == "applied"]
+
+    verdict = check_run(cluster.collected())
+
+    assert (verdict.ending.state, verdict.checks[-1].missing) == ("unknown", (verdict.ending.summary,))
+
+
+def test_experiment_may_end_without_a_leader(cluster):
+    cluster.all_log(follows(1))
+
+    verdict = check_run(replace(cluster.collected(), manifest=None, zero_ts=cluster.collected().end_ts))
+
+    assert (verdict.result, verdict.ending) == ("passed", None)
+
+
+@pytest.mark.parametrize(
+    ("notices", "scenario", "violations"),
+    [(False, None, 2), (True, None, 0), (True, FaultScenario(restarts=[Restart("c", "disk", 0, 1)]), 2)],
+    ids=["unnoticed", "repaired", "no disk was harmed"],
+)
+def test_stale_disk_fails_unless_the_node_discards_it(cluster, notices, scenario, violations):
+    cluster.kill("c")
+    cluster.logs("c", started(0, last_log_index=1))
+    if notices:
+        cluster.logs("c", event("synced_entries_lost", 1, last_log_index=1, acknowledged_index=4))
+        cluster.logs("c", started(incarnation="new"))
+
+    verdict = check_run(replace(cluster.collected(), fault_scenario=scenario))
+
+    assert len(verdict.violations) == violations  # its term and its entries

@@ -1,0 +1,42 @@
+"""Collect the evidence about local nodes that have exited."""
+
+import pytest
+
+from raft_zmq.local import folder
+from raftlab.checker.command import check_folder
+from raftlab.evidence.local import collect_local
+from tests.unit.fake_release import FakeRelease
+from tests.unit.verify_samples import MEMBERS
+
+
+@pytest.fixture
+def collected(tmp_path):
+    def collect(*killed):
+        release = FakeRelease(tmp_path)
+        for node in killed:
+            release.sample.logs[node].pop()
+
+        nodes = tmp_path / "the nodes"
+        folder.create(nodes, MEMBERS)
+        release.sample.write(nodes)
+        (nodes / "history.jsonl").write_text(release.history)
+        collect_local(nodes, release.folder)
+        return release.folder
+
+    return collect
+
+
+def test_nodes_that_were_shut_down_pass_only_with_the_clients_log(collected):
+    run = collected()
+    _, verdict = check_folder(run)
+    assert (verdict.result, verdict.ending.state) == ("passed", "stopped")
+
+    (run / "client.log").unlink()
+    assert check_folder(run)[1].result == "inconclusive"
+
+
+def test_nodes_that_were_killed_together_are_down_although_no_line_says_so(collected, tmp_path):
+    _, verdict = check_folder(collected(*MEMBERS))
+
+    assert (verdict.result, verdict.ending.state) == ("inconclusive", "down")
+    assert verdict.remedies[0].command == f"raftctl local start --dir '{tmp_path}/the nodes' raft-0"
