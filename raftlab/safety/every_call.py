@@ -1,8 +1,9 @@
 """The rules for Figure 2's persistent state and for reads. They hold after every call into a class."""
 
 from collections.abc import Iterator
-from typing import Any, NamedTuple
+from typing import Any
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from raftlab import rules
@@ -15,7 +16,7 @@ from raftlab.simulator.violated import violated
 UNCONFIRMED_READ = replace(rules.READ_IS_FRESH, failure="a read can return a stale value")
 
 
-class State(NamedTuple):
+class State(Struct, frozen=True):
     """A server between two calls."""
 
     is_leader: bool
@@ -54,7 +55,8 @@ class Checked(Program):
         check = broken_by_start if event == "start" else broken_by_call
         for rule, what in check(before, self._state()):
             raise violated(rule, f"{self._me} {what}.")
-        self._check_reads(response.actions)
+        if self._reads:
+            self._check_reads(response.actions)
         return response
 
     def _note_members(self) -> None:

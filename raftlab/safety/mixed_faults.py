@@ -125,9 +125,11 @@ class MixedFaults:
 
     def _repeat_old_messages(self, name: str) -> None:
         """Draw the kind of message first, because most messages are heartbeats."""
+        term = self._term_of(name)
+        connected = {sender for sender in self.world.servers if not self.world.network.is_cut(sender, name)}
         by_kind = defaultdict(list)
         for sent in self._sent[name]:
-            if not self.world.network.is_cut(sent.sender, name) or sent.message.term <= self._term_of(name):
+            if sent.sender in connected or sent.message.term <= term:
                 by_kind[type(sent.message)].append(sent)  # an isolated leader must not learn of its successor
 
         for _ in range(OLD_MESSAGES if by_kind else 0):

@@ -97,7 +97,7 @@ class Network:
 
     def is_cut(self, one: str, other: str) -> bool:
         """Whether two servers are unable to connect, which requires both directions."""
-        return bool(self._blocked & {(one, other), (other, one)})
+        return (one, other) in self._blocked or (other, one) in self._blocked
 
     def cut(self, links: Iterable[tuple[str, str]], keep_in_flight: bool = False) -> None:
         """Block exactly these links. With `keep_in_flight`, messages already sent still arrive."""

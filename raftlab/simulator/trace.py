@@ -1,6 +1,7 @@
 """The trace of a run: all events in order, formatted as text only when needed."""
 
 from collections.abc import Iterable, Iterator
+from functools import cache
 from typing import Any
 
 import msgspec
@@ -25,8 +26,13 @@ def as_text(lines: Iterable[Line]) -> Iterator[str]:
 
 def own_fields(value: msgspec.Struct) -> dict[str, Any]:
     """The fields that do not have their default value."""
-    defaults = dict(zip(value.__struct_fields__[::-1], value.__struct_defaults__[::-1], strict=False))
+    defaults = _defaults(type(value))
     return {name: field for name, field in msgspec.structs.asdict(value).items() if field != defaults.get(name)}
+
+
+@cache
+def _defaults(kind: type[msgspec.Struct]) -> dict[str, Any]:
+    return dict(zip(kind.__struct_fields__[::-1], kind.__struct_defaults__[::-1], strict=False))
 
 
 def show(value: Any) -> str:

@@ -57,12 +57,12 @@ def test_tables_name_only_scenarios_that_exist():
     ],
 )
 def test_call_changes_the_state_only_as_in_figure_2(change, broken):
-    assert [rule for rule, _ in broken_by_call(LEADER, LEADER._replace(**change))] == broken
+    assert [rule for rule, _ in broken_by_call(LEADER, replace(LEADER, **change))] == broken
 
 
 @pytest.mark.parametrize("change", [{"term": 1}, {"vote": None}, {"log": LOG[:2]}])
 def test_start_forgets_nothing(change):
-    assert [rule for rule, _ in broken_by_start(LEADER, LEADER._replace(**change))] == [rules.STATE_SURVIVES_RESTARTS]
+    assert [rule for rule, _ in broken_by_start(LEADER, replace(LEADER, **change))] == [rules.STATE_SURVIVES_RESTARTS]
 
 
 @pytest.mark.parametrize(

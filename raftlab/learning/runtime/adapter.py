@@ -221,9 +221,12 @@ class Adapter:
     def _commit_index(self) -> int:
         """The class's commit index. For the class, `save` is done when it returns, so a commit may await its sync."""
         index = self.learner.commit_index
-        if self._has_to_write() and self.log.stable_index < index <= self.log.last_index:
+        if index != self._settled_commit_index and self._is_being_written(index):
             index = self._settled_commit_index
         return max(index, self._restored_index)
+
+    def _is_being_written(self, index: int) -> bool:
+        return self._has_to_write() and self.log.stable_index < index <= self.log.last_index
 
     def _leaders_commit_waits(self) -> bool:
         """A leader may save, commit and step down in one call. It leads until that commit takes effect."""

@@ -110,7 +110,7 @@ class Guest:
         self._reported: dict[str, Any] = {}  # in the current response
         self._has_started = False  # whether the constructor has set all attributes
         self._actions: list[Any] = []
-        self._random = random.Random()
+        self._random = random.Random(0)  # the start event seeds it
         self._thread = 0  # the thread that is handling the current event
         self._other_thread: UnusableError | None = None  # the first node call from another thread
 
@@ -235,7 +235,9 @@ class Guest:
             state = self._state()
             if state != self._reported:
                 self._actions.append(Change(**state))
-                self._reported = {name: value for name, value in state.items() if name not in ("log", "append")}
+                state.pop("log", None)
+                state.pop("append", None)
+                self._reported = state
         self._actions.append(action)
 
     def _callers(self) -> list[int]:

@@ -22,10 +22,10 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.runtime.kinds import KINDS, Kind, describe
+from raftlab.learning.runtime.kinds import KINDS, describe
 from raftlab.learning.runtime.limits import CALL_S_MAX, IMPORT_S_MAX, limit_process
 from raftlab.learning.runtime.load import import_class
-from raftlab.learning.runtime.printing import printing
+from raftlab.learning.runtime.printing import Printing
 from raftlab.learning.runtime.processes import NUMBER_BYTES, Loaded
 from raftlab.texts import Text, said, to_json
 
@@ -55,7 +55,9 @@ def main(file: str, method: str = "", *, is_free: bool = False) -> None:
             control.sendall(msgspec.json.encode(Loaded(said(error)), enc_hook=to_json) + b"\n")
             return
         _limit_call(0)
-        serve = partial(_serve, KINDS[method], student_class, file)
+        guest = KINDS[method].guest
+        decoder = msgspec.json.Decoder(guest.event)  # before the fork, because it takes longer than most servers run
+        serve = partial(_serve, partial(guest, student_class, file), decoder.decode)
         loaded = Loaded(Text(""), "", *describe(student_class))
     control.sendall(msgspec.json.encode(loaded, enc_hook=to_json) + b"\n")
     gc.freeze()
@@ -128,18 +130,19 @@ def _limit_call(seconds: float) -> None:
     signal.setitimer(signal.ITIMER_PROF, seconds)
 
 
-def _serve(kind: Kind, student_class: Any, file: str, watched: bool, events: int, responses: int) -> None:
+def _serve(
+    new_guest: Callable[[bool], Any], decode: Callable[[bytes], Any], watched: bool, events: int, responses: int
+) -> None:
     """Run one server, until the grader kills it."""
     _dump_stack_on_signal(responses)
     end, os._exit = os._exit, sys.exit  # type: ignore[assignment]  # the exception shows the line
-    decoder = msgspec.json.Decoder(kind.guest.event)
-    guest = kind.guest(student_class, file, watched)
+    guest = new_guest(watched)
     try:
         with os.fdopen(events, "rb") as lines, os.fdopen(responses, "wb") as output:
             for line in lines:
-                event = msgspec.structs.asdict(decoder.decode(line))
+                event = msgspec.structs.asdict(decode(line))
                 _limit_call(CALL_S_MAX)  # until the next event: a waiting process uses no time
-                with printing(sys.stdout.write):
+                with Printing(sys.stdout.write):
                     response = guest.ask(event)
                 with contextlib.suppress(Exception):  # the class may have replaced it
                     sys.stdout.flush()

@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 
 from raftlab.learning.runtime.guest import Guest
-from raftlab.learning.runtime.printing import printing
+from raftlab.learning.runtime.printing import Printing
 from raftlab.learning.runtime.program import Print, Program, Remote
 from raftlab.learning.runtime.service_program import ServiceGuest, ServiceProgram
 
@@ -36,7 +36,7 @@ class Here:
     def ask(self, event: dict[str, Any]) -> Any:
         """Let the class handle an event, and report what it prints."""
         printed: list[str] = []
-        with printing(printed.append):
+        with Printing(printed.append):
             response = self._guest.ask(event)
         if printed:
             self._report("".join(printed))

@@ -9,6 +9,8 @@ from raftlab.learning.runtime.attributes import role_name
 from raftlab.learning.runtime.failure import RuleBrokenError
 from raftlab.texts import Text
 
+_ROLES = {role.value: role for role in Role}  # calling the Enum is several times slower
+
 
 class Observer:
     """Compares the state of the class after each call with the state before it."""
@@ -104,8 +106,8 @@ class Observer:
 def role_of(raft: LearnerRaft) -> Role:
     """The class's role. Raises RuleBrokenError if it is not one of the paper's three roles."""
     try:
-        return Role(role_name(raft.role))
-    except ValueError:
+        return _ROLES[role_name(raft.role)]
+    except (KeyError, TypeError):
         raise RuleBrokenError(
             Text("role is {0}; expected follower, candidate or leader.", repr(raft.role)), "role"
         ) from None

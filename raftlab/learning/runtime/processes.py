@@ -15,6 +15,7 @@ import subprocess
 import sys
 import time
 import weakref
+from collections.abc import Collection
 from functools import partial
 from itertools import islice
 from pathlib import Path
@@ -195,6 +196,10 @@ class ServerProcess:
         self._host, self._report = host, report
         self._events, self._responses, self._output = events, responses, output
         os.set_blocking(events, False)
+        self._poll = select.poll()  # `select.select` would fail in a process with more than 1,024 open files
+        self._poll.register(responses, select.POLLIN)
+        if output is not None:
+            self._poll.register(output, select.POLLIN)
         self._received = self._printed = b""
         self._until_s = 0.0  # deadline for the response
         self._is_interrupted = False
@@ -251,20 +256,20 @@ class ServerProcess:
         except BrokenPipeError:  # it exited before reading the event, and may have reported why
             return b""
 
-    def _wait(self, limit_s: float, has_event: bool) -> set[int]:
-        """The descriptors that are ready. `select.select` would fail in a process with more than 1,024 open files."""
-        ready = select.poll()
-        ready.register(self._responses, select.POLLIN)
-        if self._output is not None:
-            ready.register(self._output, select.POLLIN)
+    def _wait(self, limit_s: float, has_event: bool) -> Collection[int]:
+        """The descriptors that are ready."""
         if has_event:
-            ready.register(self._events, select.POLLOUT)
-        return {descriptor for descriptor, _ in ready.poll(1000 * limit_s)}
+            self._poll.register(self._events, select.POLLOUT)
+        ready = dict(self._poll.poll(1000 * limit_s))
+        if has_event:
+            self._poll.unregister(self._events)
+        return ready
 
     def _read_output(self, output: int) -> None:
         text = os.read(output, PRINTED_BYTES_MAX)
         self._printed = (self._printed + text)[-PRINTED_BYTES_MAX:]
         if not text:  # the server has closed it
+            self._poll.unregister(output)
             self._output = None
 
     def _interrupt(self) -> None:

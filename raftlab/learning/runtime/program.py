@@ -212,15 +212,18 @@ class Program(Remote):
         return self._node.random(0.0, 1.0)
 
     def _follow(self, response: Response, event: str, received: object) -> None:
-        if not response.raised and not any(isinstance(action, Change) for action in response.actions):
+        """The final state applies to all actions, unless the response also has the states between them."""
+        has_changes = Change in map(type, response.actions)
+        if not response.raised and not has_changes:
             self._use(response)
         for action in response.actions:
             self._do(action, event, received)
-        if not response.raised:
+        if not response.raised and has_changes:
             self._use(response)
 
     def _use(self, state: ReportedState) -> None:
-        self._decided(state.lines)
+        for name, lines in state.lines.items():
+            self._decided(name, lines)
         self.role, self.peers = role_name(state.role), state.peers
         self.current_term, self.voted_for = state.current_term, state.voted_for or None
         if state.log is not None:
@@ -229,9 +232,8 @@ class Program(Remote):
             self.log[state.append[0].index - self.log[0].index :] = state.append
         self.commit_index = state.commit_index
 
-    def _decided(self, lines: dict[str, list[int]]) -> None:
-        self.lines.update(lines)
-        self.record.lines.update(lines)
+    def _decided(self, name: str, lines: list[int]) -> None:
+        self.lines[name] = self.record.lines[name] = lines
 
     def _do(
         self, action: Send | SetTimer | Save | RespondToRead | SendSnapshot | Change, event: str, received: object
@@ -240,16 +242,16 @@ class Program(Remote):
             case Change():
                 self._use(action)
             case Send():
-                self._decided({"sent": action.lines})
+                self._decided("sent", action.lines)
                 self._count(action, event, received)
                 self._send(action)
             case SetTimer():
-                self._decided({"timer": action.lines})
+                self._decided("timer", action.lines)
                 self._set_timer(action.seconds)
             case Save():
                 self._node.save()
             case RespondToRead():
-                self._decided({"response": action.lines})
+                self._decided("response", action.lines)
                 self._node.answer_read(action.read)
             case SendSnapshot():
                 self._node.snapshot(action.to)

@@ -58,6 +58,9 @@ def check_entries(message: Message) -> None:
 
 def shortened(request: AppendEntries, bytes_max: int) -> AppendEntries:
     """Truncate the request's entries to fit in one message. The reply tells the leader how many arrived."""
+    if len(request.entries) <= 1:
+        return request
+
     entries = request.entries[:ENTRIES_MAX]
     sizes = accumulate(len(entry.command) if isinstance(entry.command, bytes) else 0 for entry in entries)
     fitting = sum(size_bytes <= bytes_max for size_bytes in sizes)
