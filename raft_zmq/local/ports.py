@@ -6,7 +6,7 @@ import os
 import random
 import socket
 import tempfile
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from functools import cache
 from itertools import islice
 from pathlib import Path
@@ -21,8 +21,15 @@ RESERVATIONS = "raft-zmq-ports"
 
 def free_ports(count: int, taken: Collection[int] = ()) -> list[int]:
     """Return `count` free ports, excluding `taken`, whose nodes may be stopped."""
-    ports = (port for port in random.sample(PORTS, len(PORTS)) if port not in taken)
+    ports = (port for port in _shuffled_ports() if port not in taken)
     return list(islice((port for port in ports if is_free(port) and _reserve(port)), count))
+
+
+def _shuffled_ports() -> Iterator[int]:
+    """All ports in random order. They are drawn one at a time, because shuffling all of them takes 10 ms."""
+    remaining = list(PORTS)
+    while remaining:
+        yield remaining.pop(random.randrange(len(remaining)))
 
 
 def _reserve(port: int) -> bool:
