@@ -62,7 +62,7 @@ AGAIN = (  # a candidate repeats its requests until they have replies (§5.1), a
         "        elif self.ticks <= 0:\n            self.start_election()\n",
         "        elif self.ticks <= 0:\n            self.start_election()\n"
         '        elif self.role == "candidate" and self.ticks % 5 == 0:\n'
-        "            for peer in set(self.peers) - self.votes:\n"
+        "            for peer in sorted(set(self.peers) - self.votes):\n"
         "                self.node.send(peer, RequestVote(self.current_term, self.log[-1].index, self.log[-1].term))\n",
     ),
 )

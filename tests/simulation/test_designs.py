@@ -4,10 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.learning.lessons.explain import fails
 from raftlab.learning.lessons.grade import LESSONS
-from raftlab.learning.runtime.load import load
 from raftlab.safety.run import run_tests
+from tests.simulation.accusations import IN_LESSONS, failed_safety_tests, lost_points
 from tests.simulation.designs import DESIGNS, source
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("few_majorities")]
@@ -19,13 +18,11 @@ OTHER_STRUCTURES = Path(__file__).with_name("legal_designs")
 def test_variant_of_the_example_passes(design, tmp_path):
     file = tmp_path / "my_raft.py"
     file.write_text(source(design))
-    raft = load(file)
 
-    scripted = [(lesson, scenario) for lesson in LESSONS for scenario in lesson.scenarios() if not scenario.seed]
-    assert [scenario.name for lesson, scenario in scripted if fails(raft, lesson.number, scenario)] == []
+    assert lost_points(file, LESSONS) == []
 
-    tests = run_tests(file)
-    assert (tests.violations, tests.missing) == ([], [])
+    failed = failed_safety_tests(file, lambda name: name not in IN_LESSONS)
+    assert [outcome for outcome in failed if not outcome.not_reached] == []
 
 
 @pytest.mark.parametrize("file", sorted(OTHER_STRUCTURES.glob("*.py")), ids=lambda file: file.stem)

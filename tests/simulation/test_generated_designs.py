@@ -13,33 +13,14 @@ from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.observer import Observer
 from raftlab.safety import mixed_faults, progress
-from raftlab.safety.run import outcome_of, run_tests, scenarios_for
-from raftlab.safety.scenario import Outcome
+from raftlab.safety.run import run_tests
+from tests.simulation.accusations import IN_LESSONS, failed_safety_tests, lost_points
 from tests.simulation.generated_designs import CHOICES, IN_THE_MANUAL, name_of, pairwise_designs, write
 from tests.simulation.mistakes import ROOT, named
 
 DESIGNS = pairwise_designs()
 OPTIONAL_LESSONS = {5: "HAS_READS", 6: "HAS_SNAPSHOTS", 7: "CHANGES_MEMBERS"}
 GO_PIPELINE = Path(__file__).with_name("legal_designs") / "pipeline_raft.go"
-
-
-def failed_safety_tests(file, is_selected):
-    with scenarios_for(file) as (scenarios, _):
-        outcomes = [outcome_of(scenario) for scenario in scenarios if is_selected(scenario.name)]
-
-    assert outcomes
-    return [outcome for outcome in outcomes if outcome != Outcome(outcome.scenario)]
-
-
-def lost_points(file, lessons, *, random_runs=True):
-    raft = load(file)
-    results = (
-        attempt(raft, lesson.number, scenario)
-        for lesson in lessons
-        for scenario in lesson.scenarios()
-        if random_runs or not scenario.seed
-    )
-    return [result for result in results if result.failure or result.not_applicable]
 
 
 def test_each_choice_of_the_manual_is_generated():
@@ -58,8 +39,8 @@ def test_correct_design_is_not_accused(design, tmp_path, monkeypatch):
     file = write(design, tmp_path)
     lessons = [lesson for lesson in LESSONS if design.get(OPTIONAL_LESSONS.get(lesson.number), True)]
 
-    assert failed_safety_tests(file, lambda name: "Random" not in name) == []
-    assert lost_points(file, lessons, random_runs=False) == []
+    assert failed_safety_tests(file, lambda name: "Random" not in name and name not in IN_LESSONS) == []
+    assert lost_points(file, lessons) == []
 
 
 @pytest.mark.parametrize("role", ["as a follower", "as a candidate"])
@@ -118,7 +99,10 @@ def test_go_leader_that_saves_only_when_it_needs_its_copy_is_not_accused():
 
     assert (tests.violations, tests.missing) == ([], [])
     assert not tests.not_tested[0].startswith("The rest of the simulated")
-    assert lost_points(GO_PIPELINE, [LESSONS[2]]) == []
+
+    raft, lesson = load(GO_PIPELINE), LESSONS[2]
+    results = [attempt(raft, lesson.number, scenario) for scenario in lesson.scenarios()]
+    assert [result for result in results if result.failure or result.not_applicable] == []
 
 
 def test_leader_that_counts_its_copy_before_saving_it_is_unsafe_in_the_lessons(tmp_path):
