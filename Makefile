@@ -44,10 +44,11 @@ WITHOUT_NODES := tests/unit tests/simulation tests/chart
 # The first folder has the longest tests. At the end, the last of them would run alone.
 WITH_NODES := $(addprefix tests/,machines ansible drills infra integration)
 # These tests change the lab's own release or its images, or create a second cluster, so they run one at a time.
-ALONE_ON_KIND := $(addprefix tests/,infra/test_pods.py infra/test_images.py infra/test_lab_guide.py \
-  infra/test_experiments.py ansible machines)
+ALONE_ON_KIND := $(addprefix tests/,infra/test_lab_guide.py ansible machines)
 # These depend on the nodes' response times, which other tests would distort.
 ALONE_ON_KIND += tests/infra/test_busy_rollout.py tests/servers/test_running_pods.py
+# `test-kind` runs these, and leaves only their slow cases to `test-kind-more`.
+SPLIT_ON_KIND := $(addprefix tests/infra/,test_pods.py test_images.py test_experiments.py)
 VENV := .venv/installed
 DEV := .venv/installed-dev
 BIOME := .venv/biome/installed
@@ -111,9 +112,10 @@ test-kind-more: export LAB_CLUSTER_WORKERS := 1
 test-kind-more: $(DEV) ## replace the lab, and run the other tests for kind
 	ansible-playbook site.yml -e lab_platform=kind
 	status=0; \
+	pytest -m "kind and slow" $(SPLIT_ON_KIND) || status=1; \
 	pytest -m kind $(ALONE_ON_KIND) || status=1; \
 	pytest -n 2 --dist loadfile -m kind tests \
-	  $(addprefix --ignore=,$(ALONE_ON_KIND) tests/infra/test_afternoon.py) && exit $$status
+	  $(addprefix --ignore=,$(SPLIT_ON_KIND) $(ALONE_ON_KIND) tests/infra/test_afternoon.py) && exit $$status
 
 test-servers: $(DEV) ## run all experiments with other servers (30 minutes)
 	pytest -m "not kind" tests/servers
