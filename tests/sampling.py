@@ -3,9 +3,9 @@
 import pytest
 
 
-def slow(case):
+def slow(*values):
     """A case that `make test` leaves out."""
-    return pytest.param(case, marks=pytest.mark.slow)
+    return pytest.param(*values, marks=pytest.mark.slow)
 
 
 def sample(cases, first=1):

@@ -8,6 +8,7 @@ import collections
 import gc
 import textwrap
 from collections.abc import Generator
+from pathlib import Path
 
 import pytest
 
@@ -32,6 +33,15 @@ def pytest_configure(config: pytest.Config) -> None:
     if config.args_source == config.ArgsSource.TESTPATHS and not config.option.markexpr:
         config.option.markexpr = "fast"
         config.option.reportchars = "fE"  # the summary has the skipped tests
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """With `-m fast`, do not import the modules that cannot have a fast test. None leaves the decision to pytest."""
+    if config.option.markexpr != "fast" or not collection_path.match("test_*.py"):
+        return None
+
+    is_in_fast_folder = any(collection_path.is_relative_to(config.rootpath / folder) for folder in FAST_FOLDERS)
+    return None if is_in_fast_folder or b"mark.smoke" in collection_path.read_bytes() else True
 
 
 @pytest.hookimpl(wrapper=True)

@@ -1,5 +1,6 @@
 """The set of resources, their names and their labels."""
 
+import functools
 import json
 import re
 
@@ -8,6 +9,7 @@ import pytest
 import yaml
 
 from tests.chart.conftest import CHART, NAMESPACE, pod_spec
+from tests.sampling import slow
 
 KUBERNETES_VERSIONS = ("1.27", "1.37")  # the oldest supported version, and the lab's own
 POLICY = {("NetworkPolicy", "raft"), ("NetworkPolicy", "raft-clients")}
@@ -60,10 +62,16 @@ def test_long_release_name_fits_a_dns_label(render):
     assert max(len(name) for _, name in render(release="r" * 53)) <= 63 - len("-98")
 
 
+@functools.cache  # most manifests are the same for several sets of values
+def validate(manifest_json):
+    for version in KUBERNETES_VERSIONS:
+        kubernetes_validate.validate(json.loads(manifest_json), version, strict=True)
+
+
 def test_manifests_are_valid_and_labeled(render, values):
     for key, manifest in render(values).items():
-        for version in KUBERNETES_VERSIONS if "monitoring.coreos.com" not in manifest["apiVersion"] else ():
-            kubernetes_validate.validate(manifest, version, strict=True)
+        if "monitoring.coreos.com" not in manifest["apiVersion"]:
+            validate(json.dumps(manifest))
         labels = manifest["metadata"]["labels"]
         assert manifest["metadata"]["namespace"] == NAMESPACE, key
         assert labels["app.kubernetes.io/instance"] == "raft", key
@@ -158,15 +166,15 @@ def test_dashboards_of_two_releases_have_nothing_in_common(render):
     [
         ("", 8),
         ("0 3 * * *", 2),
-        ("*/30 * * * *", 2),
-        ("@daily", 2),
+        slow("*/30 * * * *", 2),
+        slow("@daily", 2),
         ("0 3 * * 0", 8),
-        ("0 3 * * 1-5", 8),
-        ("@weekly", 8),
+        slow("0 3 * * 1-5", 8),
+        slow("@weekly", 8),
         ("0 3 1 * *", 32),
-        ("0 3 ? * *", 2),
-        ("0 3 */14 * *", 32),
-        ("0 3 1 */3 *", 367),
+        slow("0 3 ? * *", 2),
+        slow("0 3 */14 * *", 32),
+        slow("0 3 1 */3 *", 367),
         ("@yearly", 367),
     ],
 )

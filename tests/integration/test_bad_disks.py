@@ -12,6 +12,7 @@ pytestmark = pytest.mark.smoke
 
 
 @pytest.mark.mount
+@pytest.mark.slow
 def test_read_only_directory_is_rejected_at_the_start(tmp_path, small_disk, start_cluster):
     disk = small_disk(tmp_path / "cluster0" / "n1", 16 << 20)
     cluster = start_cluster(1, segment_bytes=1 << 20)

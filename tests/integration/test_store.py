@@ -165,6 +165,7 @@ def test_raftctl_watch(shared_node, client):
         assert json.loads(watch.stdout.readline())["value_base64"] == "/w=="
 
 
+@pytest.mark.slow
 def test_example_one_job(shared_node):
     def token_of_a_process():
         with started(EXAMPLES / "one_job.py", shared_node.config_file) as process:
@@ -184,6 +185,7 @@ def test_example_on_change(shared_node, client):
         assert [next(lines) for _ in range(100)] == [f"b'config/n' b'{number}'\n" for number in range(100)]
 
 
+@pytest.mark.slow
 def test_example_transfer(shared_node, client):
     client.transact(put={b"ann": b"100", b"bob": b"0"})
     arguments = (EXAMPLES / "transfer.py", shared_node.config_file, "ann", "bob", 60)
@@ -192,6 +194,7 @@ def test_example_transfer(shared_node, client):
     assert client.get_many([b"ann", b"bob"]) == {b"ann": b"40", b"bob": b"60"}
 
 
+@pytest.mark.slow
 def test_example_counter(tmp_path):
     members = ",".join(f"{name}=127.0.0.1:{free_port()}:{free_port()}" for name in ("n1", "n2"))
     with (
@@ -202,6 +205,7 @@ def test_example_counter(tmp_path):
     assert 1 == totals[0] < totals[1]
 
 
+@pytest.mark.slow
 def test_embedded_node_survives_an_exception_in_apply(tmp_path, caplog):
     settings = {"node_id": "n1", "members": f"n1=127.0.0.1:{free_port()}:{free_port()}", "data_dir": tmp_path}
 

@@ -1016,7 +1016,7 @@ MISTAKES = (
         "votes only for the later term and the longer log",
         UP_TO_DATE,
         "request.last_log_term >= self.log[-1].term and request.last_log_index >= self.log[-1].index",
-        stall(r"Elections keep failing.*at least as up to date\..*The voter refuses a log", is_slow=False),
+        stall(r"Elections keep failing.*at least as up to date\..*The voter refuses a log"),
     ),
     Mistake(
         "lets a late rejection move next_index below match_index",

@@ -28,6 +28,7 @@ def test_new_member_is_a_learner_first(told):
     assert "passed voters: 5: 5 voters at the end" in story
 
 
+@pytest.mark.slow
 def test_deletion_belongs_to_the_fault_of_its_node(told):
     for story in told("stale-leader-read"):
         paused = story.split()[1]
@@ -36,6 +37,7 @@ def test_deletion_belongs_to_the_fault_of_its_node(told):
         assert "still active" not in story, "the previous leader only works off its queue"
 
 
+@pytest.mark.slow
 def test_run_that_stops_at_a_violation_tells_no_later_step(told):
     *_, kill = told("split-votes", "--bug", "votes-twice")
 

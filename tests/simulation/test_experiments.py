@@ -37,7 +37,7 @@ steps:
 expect: {linearizable: true}
 """
 BEYOND_FIGURE_2 = ("follower-isolated", "member-added-during-partition", "leader-cannot-hear")
-IN_MAKE_TEST = {"figure-8", "full-disk", "grow-to-five", "leader-killed", "power-failure"}
+IN_MAKE_TEST = {"full-disk", "leader-killed", "power-failure"}
 
 
 def simulate(name):

@@ -22,6 +22,7 @@ from tests.simulation.mistakes import SOLUTION, find, named, results_of
 from tests.verdicts import without_stall
 
 
+@pytest.mark.slow
 def test_each_lesson_needs_only_its_own_rules(tmp_path):
     """A Raft that elects leaders and copies their log, but rejects commands, fails at the leader's half of lesson 2."""
     file = tmp_path / "elections.py"
@@ -301,6 +302,7 @@ def test_caught_endless_loop_is_reported(loop, tmp_path):
     assert "n2 sends RequestVote" in failure["events"][1]
 
 
+@pytest.mark.slow
 def test_entries_can_be_a_list(tmp_path):
     file = tmp_path / "list.py"
     file.write_text(SOLUTION.read_text().replace("tuple(self.log[start:])", "self.log[start:]"))
@@ -339,6 +341,7 @@ def test_output_of_the_class_is_no_json(tmp_path):
     assert result.stderr == "hello\n"
 
 
+@pytest.mark.slow
 def test_result_has_the_last_lines_that_the_class_prints(tmp_path):
     file = tmp_path / "prints.py"
     line = "            self.voted_for = candidate\n"

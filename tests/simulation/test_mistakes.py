@@ -17,7 +17,7 @@ from tests.simulation.planting import first_violation
 ROWS = re.findall(r"^\| (\d) \| `(\w+)` \| (.+) \|$", DOCUMENT.read_text(encoding="utf-8"), re.MULTILINE)
 SCENARIO_OF = {name: scenario for _, scenario, names in ROWS for name in names.split("; ")}
 LONG_SCENARIOS = {
-    *("ElectionTimer", "FollowerCopiesLog", "TryEarlierEntries", "Backup", "UnreliableAgree"),
+    *("ElectionTimer", "FollowerCopiesLog", "TryEarlierEntries", "Backup", "UnreliableAgree", "Count", "RPCBytes"),
     *("Clients", "SnapshotInstall", "SnapshotAllCrash", "ChangeEveryServer"),
 }
 

@@ -118,6 +118,7 @@ def test_result_file_has_the_documented_fields(platform, source, runner):
         assert "my_raft.py" in result.output
 
 
+@pytest.mark.slow
 def test_platform_grades_a_notebook(runner):
     cells = [{"cell_type": "code", "source": SOLUTION.read_text()}]
     (runner / "my_raft.ipynb").write_bytes(msgspec.json.encode({"cells": cells}))

@@ -46,6 +46,7 @@ def test_engine_that_votes_while_it_has_a_leader_fails_the_command(monkeypatch):
     assert "although it has a leader" in " ".join(result.output.split())
 
 
+@pytest.mark.slow
 def test_new_leader_that_reads_before_applying_its_backlog_fails(monkeypatch):
     observe, granted = Checker._observe, Reads.granted
     no_op_index = 0

@@ -35,6 +35,7 @@ from raftlab.site.bridge import Bridge
 from raftlab.site.choices import choices
 from raftlab.site.grading import Grader
 from raftlab.texts import Text, from_json
+from tests.sampling import sample
 from tests.simulation.mistakes import SOLUTION
 
 FIRST_LINE = "        self.role = "  # of the constructor in the solution
@@ -74,6 +75,7 @@ def as_logged_before_0_8(trace):
             yield at_s, place, what, details
 
 
+@pytest.mark.slow
 def test_shared_links_of_earlier_versions_give_the_same_run():
     """The digests are those of commit 23e9ff46."""
     runs = re.findall(r"#run=(\S+)", (Path(__file__).parents[1] / "released/page-links.txt").read_text())
@@ -164,7 +166,7 @@ def test_experiment_breaks_its_target():
     assert {entry.text for _, _, state in records.states for entry in state.log} > {""}, "clients write"
 
 
-@pytest.mark.parametrize("number", range(len(COURSE)), ids=lambda number: COURSE[number].__name__)
+@pytest.mark.parametrize("number", sample(range(len(COURSE)), first=3), ids=lambda number: COURSE[number].__name__)
 def test_tasks_know_the_right_answer(number):
     bridge = Bridge()
     question = msgspec.json.decode(bridge.task(number))["task"]
@@ -176,6 +178,7 @@ def test_tasks_know_the_right_answer(number):
     assert msgspec.json.decode(bridge.answer(msgspec.json.encode(answer["answer"]).decode()))["answer"]["right"]
 
 
+@pytest.mark.slow
 def test_answers_are_those_of_the_paper():
     assert {task: task.for_course().answer() for task in COURSE if task is not FirstLeader} == {
         Votes: ["3"],

@@ -47,7 +47,7 @@ def failure_without_bug(encoded_plan):
     return run_plan(msgspec.json.decode(encoded_plan, type=Plan))[0].failure
 
 
-@pytest.mark.parametrize("bug", sample(BUGS, first=2), ids=lambda bug: bug.name)
+@pytest.mark.parametrize("bug", sample(BUGS), ids=lambda bug: bug.name)
 def test_injected_bug_is_found(bug):
     seed, failure = bug.find(LIKELY_SEEDS.get(bug.name, 1))
     print(f"seed {seed}: {failure}")

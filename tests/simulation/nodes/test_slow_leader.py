@@ -30,6 +30,7 @@ def little_cpu(_cluster, node):
 @pytest.mark.parametrize(
     ("fault", "cause"), [(slow_link, "replication is slow"), (slow_syncs, "its disk"), (little_cpu, "its process")]
 )
+@pytest.mark.slow
 def test_slow_leader_is_reported_until_it_recovers(simulate, fault, cause):
     cluster = simulate()
     leader = cluster[cluster.leader()]

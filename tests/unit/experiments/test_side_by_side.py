@@ -43,6 +43,7 @@ def test_server_that_fails_at_its_start_gets_a_verdict_once(monkeypatch):
     assert (first.findings[0].id, second.status, overall(rows)) == ("node-crashed", NOT_RUN, "failed")
 
 
+@pytest.mark.slow
 def test_row_comes_from_the_other_process(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     row, output = run_apart("three-writes", "raftlab experiment run three-writes --seed 1")

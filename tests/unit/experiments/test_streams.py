@@ -52,6 +52,7 @@ def test_single_stream_keeps_its_target_and_situation():
     assert {(step.target, step.until) for step in steps} == {("leader", "failover")}
 
 
+@pytest.mark.slow
 def test_every_seed_draws_every_built_in_step():
     expected = {replace(step, at="0s") for step in OVERLAPPING.steps}
     for seed in range(200):

@@ -217,6 +217,7 @@ def test_new_file_is_valid(tmp_path, monkeypatch, like):
         raftlab.main(["server", "new", *like], standalone_mode=False)
 
 
+@pytest.mark.slow
 def test_check_says_why_a_node_ended(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     code = "import sys; print('expected --port' + 40 * '\\nusage'); sys.exit(3)"

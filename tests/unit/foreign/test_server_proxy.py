@@ -142,6 +142,7 @@ def test_no_connection_opens_across_a_partition(proxy, link, cut):
                 assert accepted.recv(100) == b"hello"
 
 
+@pytest.mark.slow
 def test_messages_are_delayed_in_their_order(proxy, link):
     with connected(link) as connection, connection.makefile("rb") as answers:
         proxy.change([], {"n1": HELD_S}, {"n2": 0.15})  # a packet that is lost nine times takes 102 s
@@ -171,6 +172,7 @@ def test_messages_for_a_closed_connection_are_dropped(capfd):
     assert capfd.readouterr().err == ""
 
 
+@pytest.mark.slow
 def test_proxy_ends_silently_while_nodes_connect(capfd):
     link = Link(free_port(), "n2", free_port(), "n1")
     proxy = start_process(proxy_module, [link])

@@ -58,6 +58,7 @@ def longest_gap_s(moments: list[float]) -> float:
     return max(after - before for before, after in itertools.pairwise(moments))
 
 
+@pytest.mark.slow
 def test_restart_needs_no_duration(tmp_path):
     assert run(tmp_path, ("restart", 0.0))[0] == 0
     assert {path.name for path in tmp_path.iterdir()} == {"0", "1"}
@@ -75,6 +76,7 @@ def test_process_starts_again_after_the_fault(tmp_path, kind):
     assert second_s - first_s >= 0.98, "the clock of files has steps of up to 10 ms"
 
 
+@pytest.mark.slow
 def test_pause_suspends_all_threads(tmp_path):
     code, moments = run(tmp_path, ("pause", 1.0))  # the second thread prints the times
     assert code == 0

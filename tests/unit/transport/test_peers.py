@@ -390,6 +390,7 @@ def test_member_with_an_invalid_address_is_reported(address: str, new_node: NewN
 
 
 @pytest.mark.parametrize(("first", "second"), [("curve", "none"), ("none", "curve"), ("curve", "other")])
+@pytest.mark.slow
 def test_peers_with_other_keys_are_named(
     first: str, second: str, keys_dir: Path, new_node: NewNode, tmp_path: Path
 ) -> None:

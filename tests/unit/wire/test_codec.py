@@ -30,7 +30,7 @@ def values_of(kind: inspect.Type) -> st.SearchStrategy[Any]:
         case inspect.FloatType(ge=least, le=most):
             return st.floats(least, most, allow_nan=False)
         case inspect.StrType(min_length=least, max_length=most):
-            return st.text(st.characters(codec="utf-8"), min_size=least or 0, max_size=min(most or 30, 30))
+            return st.text(st.characters(exclude_categories=["Cs"]), min_size=least or 0, max_size=min(most or 30, 30))
         case inspect.BytesType(min_length=least, max_length=most):
             return st.binary(min_size=least or 0, max_size=min(most or 100, 100))
         case inspect.BoolType():
