@@ -31,6 +31,7 @@ def test_last_term_counts_before_the_length_of_the_log(tmp_path):
 
     assert value == b"a"
     assert "lost" not in said
+    assert (tmp_path / "backup").stat().st_mode & 0o077 == 0
 
 
 def test_corrupt_missing_and_removed_nodes_are_left_out(tmp_path):
@@ -67,3 +68,10 @@ def test_unusable_copy_gives_no_backup(tmp_path, nodes, problem):
     with pytest.raises(SettingsError, match=problem):
         restore(tmp_path)
     assert not (tmp_path / "backup").exists()
+
+
+def test_damaged_archive_gives_no_backup(tmp_path):
+    (tmp_path / "copy").write_text("damaged")
+
+    with pytest.raises(SettingsError, match="Cannot unpack"):
+        convert(tmp_path / "copy", tmp_path / "backup")

@@ -39,6 +39,18 @@ def test_cluster_with_a_leader_provides_a_whole_backup():
     assert nodes.saved == ["cluster"]
 
 
+def test_election_is_awaited(monkeypatch):
+    monkeypatch.setattr("raftlab.last_backup.online.PAUSE_S", 0)
+    nodes = FakeNodes()
+    nodes.timeout_s = 60
+    roles = iter(["candidate", "leader"])
+    nodes.statuses = lambda: [{"role": next(roles)}]
+
+    back_up_any_node(nodes, FILE)
+
+    assert nodes.saved == ["cluster"]
+
+
 def test_without_a_leader_the_last_term_counts_before_the_length_of_the_log():
     nodes = FakeNodes(a=("follower", 1, 9), b=("follower", 2, 5))
 

@@ -5,8 +5,11 @@ import os
 import tarfile
 
 import pytest
+from click.testing import CliRunner
 
+from raft_zmq.cli.ctl import raftctl
 from raft_zmq.errors import RaftLabError
+from raft_zmq.local import cluster
 from raftlab.last_backup import online
 from raftlab.last_backup.__main__ import Saver
 from raftlab.remote.kubernetes.objects import is_chart_statefulset
@@ -20,7 +23,7 @@ case "${0##*/} $1" in
   "docker cp") [ -d "${2%:*}" ] || { echo "Error: No such container:path: $2" >&2; exit 1; }
     tar -C "${2%:*}" -cf - local-path-provisioner
     [ ! -e broken ] || { echo "input/output error" >&2; exit 1; } ;;
-  kubectl*) cat objects ;;
+  kubectl*) case "$*" in *" exec "*) cat status ;; *) cat objects ;; esac ;;
 esac
 """
 SERVER = {"app.kubernetes.io/instance": "raft", "app.kubernetes.io/component": "server"}
@@ -28,8 +31,8 @@ LIST_MACHINES = "docker ps --all --filter=label=io.x-k8s.kind.cluster=lab --form
 BACKUP, COPY = "now-demo.raft.backup", "now-demo.raft.volumes.tar.gz"
 
 
-def statefulset(namespace="demo", *, ours=True, disposable=False):
-    metadata = {"name": "raft", "namespace": namespace}
+def statefulset(namespace="demo", *, name="raft", ours=True, disposable=False):
+    metadata = {"name": name, "namespace": namespace}
     metadata["labels"] = SERVER | ({"raft-zmq/disposable": "true"} if disposable else {})
     metadata["annotations"] = {"raft-zmq/replicas": "1"} if ours else {}
     return {"metadata": metadata, "spec": {"replicas": 1, "template": {"spec": {"containers": [{"name": "raft"}]}}}}
@@ -45,7 +48,7 @@ class Lab:
 
     def __init__(self, folder):
         self.folder = folder
-        self.has_leader = True
+        self.set_node("leader")
         self.saver = Saver(folder / "now", "restore", timeout_s=60)
         (folder / "machines").write_text("control-plane running\n")
         for name in ("docker", "kubectl"):
@@ -71,15 +74,15 @@ class Lab:
     def calls(self):
         return (self.folder / "calls").read_text().splitlines()
 
-    def statuses(self):
-        return [{"role": "leader" if self.has_leader else "follower", "last_log_index": 1}]
+    def set_node(self, role, last_log_index=1):
+        status = {"role": role, "last_log_index": last_log_index}
+        (self.folder / "status").write_text(json.dumps([{"status": status}]))
 
 
 @pytest.fixture
 def lab(tmp_path, monkeypatch):
     lab = Lab(tmp_path)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
-    monkeypatch.setattr(online.Nodes, "statuses", lab.statuses)
     monkeypatch.setattr(online.Nodes, "download", lambda _, file: file.touch())
     return lab
 
@@ -112,7 +115,7 @@ def test_cluster_without_a_leader_is_copied_from_all_machines_while_they_are_pau
     (lab.folder / "machines").write_text("control-plane running\nworker running\n")
     lab.install(claim("data-raft-1"), machine="worker")
     lab.install(statefulset(), claim())
-    lab.has_leader = False
+    lab.set_node("follower")
 
     assert lab.save() == [COPY]
     assert lab.calls()[-6:] == [
@@ -178,6 +181,51 @@ def test_on_another_cluster_a_nodes_volume_needs_a_backup(lab, capsys):
         lab.saver.kubernetes(Release("shared", "demo"))
 
 
+@pytest.mark.parametrize(
+    ("namespace", "name", "options"),
+    [("", "", " --all-namespaces"), ("demo", "", ""), ("demo", "raft", " --selector=app.kubernetes.io/instance=raft")],
+)
+def test_releases_are_found_in_the_scope_and_saved_through_their_own_pods(lab, namespace, name, options):
+    lab.install(statefulset(), claim())
+
+    lab.saver.kind("lab", Release("kind-lab", namespace, name))
+
+    listing, status = (call for call in lab.calls() if "statefulsets" in call or " exec " in call)
+    assert listing.endswith(f" get statefulsets,persistentvolumeclaims --output=json{options}")
+    assert status.startswith("kubectl --context=kind-lab --namespace=demo exec raft-0 --container=raft -- raftctl ")
+
+
+@pytest.mark.parametrize("on_kind", [True, False])
+def test_two_clusters_of_one_release_get_a_file_each(lab, on_kind, capsys):
+    lab.install(statefulset(), claim(), statefulset(name="second"), claim("data-second-0"))
+
+    if on_kind:
+        lab.save()
+    else:
+        lab.saver.kubernetes(Release("shared", "demo"))
+
+    assert lab.files() == [BACKUP, "now-demo.raft.second.backup"]
+    assert capsys.readouterr().out.count("Saved a backup in") == 2
+
+
+def test_on_another_cluster_a_silent_release_is_an_error_but_an_empty_one_is_not(lab):
+    lab.install(statefulset(), claim())
+    lab.set_node("follower", last_log_index=0)
+    lab.saver.kubernetes(Release("shared", "demo"))
+    assert lab.files() == []
+
+    (lab.folder / "status").unlink()
+    with pytest.raises(RaftLabError, match=r"No backup of demo/raft could be saved\. No node responded"):
+        lab.saver.kubernetes(Release("shared", "demo"))
+
+
+def test_failure_of_docker_is_not_an_empty_cluster(lab):
+    (lab.folder / "machines").unlink()
+
+    with pytest.raises(RaftLabError, match="`docker ps` failed: cat: machines"):
+        lab.save()
+
+
 def test_first_build_is_recognized_but_not_a_new_chart_of_its_name():
     nodes = statefulset(ours=False)
     nodes["metadata"]["labels"]["helm.sh/chart"] = "raft-0.1.0"
@@ -194,6 +242,18 @@ def test_local_nodes_are_copied_even_without_their_settings(tmp_path):
 
     with tarfile.open(tmp_path / "now-local.volumes.tar.gz") as archive:
         assert "local/raft-0" in archive.getnames()
+
+
+def test_working_local_cluster_gets_a_backup_instead_of_a_copy(tmp_path, capsys):
+    folder, backup = tmp_path / "local", tmp_path / "now-local.backup"
+    assert CliRunner().invoke(raftctl, ["local", "up", "--nodes=1", f"--dir={folder}"]).exit_code == 0
+    try:
+        Saver(tmp_path / "now", "restore", timeout_s=60).local(folder)
+    finally:
+        cluster.down(folder)
+
+    assert list(tmp_path.glob("now-*")) == [backup]
+    assert capsys.readouterr().out.startswith(f"Saved a backup in {os.path.relpath(backup)}.")
 
 
 def test_empty_directory_gets_no_copy(tmp_path):
