@@ -6,6 +6,7 @@ import re
 import shlex
 import shutil
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -16,6 +17,9 @@ from raft_zmq.client import config
 from raft_zmq.client.client import RaftClient
 from raft_zmq.local import cluster as local
 from raftlab.events.sources import read_folder
+from raftlab.learning.lessons.grade import LESSONS, examine, run_all
+from raftlab.learning.lessons.marks import marks_of, total
+from raftlab.learning.runtime.load import load
 from tests.released import CLUSTERS, becomes_leader, different_keys, extract, unpack
 from tests.sampling import slow
 from tests.servers.foreign import raftlab
@@ -127,17 +131,28 @@ def test_released_experiment_and_server_run(tmp_path, archive):
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(900)  # all lessons, with each server in a process of its own
 def test_released_marks_keep_their_corrections(tmp_path):
     files = extract("23e9ff46-files", tmp_path)
-    code, output = raftlab(files, "grade", "submissions", "--table", "marks.csv", "--secret", "any text")
+
+    code, output = raftlab(files, "grade", "submissions", "--table=marks.csv", "--secret=any text", "--lesson=1")
+
     assert (code, "The scale has changed" in output) == (0, True), output
-    for table in ("marks.csv", "marks-earlier.csv"):
+    # The teacher gave the second team 2 of 83 points, and lesson 1 has 16.
+    for table, points in (("marks-earlier.csv", ("83", "2")), ("marks.csv", ("16", "0.39"))):
         rows = csv.DictReader((files / table).read_text(encoding="utf-8-sig").splitlines())
         assert [(row["submission"], row["points"], row["remark"]) for row in rows] == [
-            ("team-1.py", "83", "Clear code, very good"),
-            ("team-2.py", "2", 'ñ; not "finished", extended'),
+            ("team-1.py", points[0], "Clear code, very good"),
+            ("team-2.py", points[1], 'ñ; not "finished", extended'),
         ]
+
+
+@pytest.mark.slow
+def test_released_solution_keeps_all_its_points(tmp_path):
+    raft = load(extract("23e9ff46-files", tmp_path) / "submissions" / "team-1.py")
+
+    marks = marks_of(run_all(partial(examine, raft), LESSONS), LESSONS)
+
+    assert total(marks) == (83, 83)
 
 
 @pytest.mark.slow
