@@ -267,7 +267,7 @@ def _covered_by(node: NodeCoverage) -> str:
 def conclusion(verdict: Verdict) -> str:
     """Summarize the verdict in one line."""
     if outage(verdict):
-        return "VERDICT: inconclusive, because the cluster is down"
+        return "VERDICT: inconclusive, because the cluster does not work"
     if has_incomplete_logs(verdict):
         return "VERDICT: inconclusive, because the missing lines could hide a violation"
 

@@ -24,7 +24,7 @@ connection.sendall(b"GET /status HTTP/1.0\\r\\n\\r\\n")
 print(connection.makefile().read().partition("\\n\\n")[2])
 """
 # Other errors of `kubectl exec`, such as a missing permission, say nothing about the node.
-_NODE_IS_SILENT = re.compile("exit code|container not found|CONTAINER_EXITED|stopped|paused|no response within")
+_NODE_IS_SILENT = re.compile("exit code|container not found|CONTAINER_EXITED|a (stopped|paused) |no response within")
 
 
 def survey_pods(release: Release, selector: str) -> tuple[list[Object], list[Standing]]:

@@ -4,14 +4,13 @@ A recovery or restore begins a new cluster, whose terms and entries may contradi
 the earlier cluster therefore goes into cluster/, where nothing is checked.
 """
 
-import shutil
 from pathlib import Path
 
 from raftlab.checker.formats.evidence_file import LogFile
 from raftlab.checker.formats.lines import json_object
 from raftlab.checker.reading.gather import CLUSTER_FOLDER, SITUATIONS_FILE
 from raftlab.checker.times import to_unix_s
-from raftlab.evidence.container_log import Output, save_log, without_earlier_cluster
+from raftlab.evidence.container_log import Output, lines_of, save_log, without_earlier_cluster
 from raftlab.evidence.containers import Container
 from raftlab.evidence.stretches import last_recovery
 
@@ -22,7 +21,7 @@ def save_files(logs: Logs, scenarios: list[Path], folder: Path, now: str) -> tup
     """Save and describe each log. `scenarios` are directories that may hold the files of the fault scenario."""
     recovered = last_recovery(output.lines for outputs in logs.values() for output in outputs)
     for scenario in scenarios:
-        _copy_scenario(scenario, folder, recovered)
+        logs = logs | _read_scenario(scenario, recovered)
 
     has_earlier_client = bool(recovered) and _first_request_s(logs) < to_unix_s(recovered)
     files = []
@@ -31,7 +30,7 @@ def save_files(logs: Logs, scenarios: list[Path], folder: Path, now: str) -> tup
             files.append(save_log(_set_aside(container, container.path), outputs, folder, now))
             continue
 
-        current = without_earlier_cluster(outputs, recovered)
+        current = without_earlier_cluster(outputs, recovered) if container.role == "node" else outputs
         files.append(save_log(container, current, folder, now))
         if current != outputs:
             files.append(save_log(_set_aside(container, f"{container.pod}.whole.log"), outputs, folder, now))
@@ -42,13 +41,13 @@ def _set_aside(container: Container, name: str) -> Container:
     return container._replace(role="other", path=f"{CLUSTER_FOLDER}/{name}")
 
 
-def _copy_scenario(source: Path, folder: Path, recovered: str) -> None:
-    situations = source / SITUATIONS_FILE
-    record = json_object(situations.read_text(encoding="utf-8")) if situations.exists() else None
-    is_earlier = record and "" < record.get("begin", "") < recovered
+def _read_scenario(source: Path, recovered: str) -> Logs:
+    texts = {path.name: path.read_text(encoding="utf-8", errors="surrogateescape") for path in sorted(source.glob("*"))}
+    begin = (json_object(texts.get(SITUATIONS_FILE, "")) or {}).get("begin")
+    prefix = f"{CLUSTER_FOLDER}/" if begin and begin < recovered else ""
 
-    for file in source.glob("*"):
-        shutil.copy(file, folder / CLUSTER_FOLDER if is_earlier else folder)
+    files = {name: Container("", "", "other", prefix + name, "stopped") for name in texts}
+    return {file: [Output(None, lines_of(texts[name]))] for name, file in files.items()}
 
 
 def _first_request_s(logs: Logs) -> float:

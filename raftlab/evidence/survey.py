@@ -6,7 +6,7 @@ from collections.abc import Callable
 import msgspec
 
 from raft_zmq.wire.client_messages import NodeStatus
-from raftlab.checker.formats.standing import DELETED_DATA, FULL_DISK, FULL_MEMORY, Standing, working_leader
+from raftlab.checker.formats.standing import DELETED_DATA, FULL_DISK, FULL_MEMORY, Standing, working_leaders
 
 RESPONSE_S = 3  # as for the liveness probe
 ELECTION_S = 5.0  # ten times the default election timeout
@@ -24,7 +24,7 @@ def after_any_election(ask: Callable[[], list[Standing]]) -> list[Standing]:
 
 
 def _may_elect(standings: list[Standing]) -> bool:
-    return not working_leader(standings) and any(node.state != "down" for node in standings)
+    return len(working_leaders(standings)) != 1 and any(node.state != "down" for node in standings)
 
 
 def standing_in(response: str | bytes) -> Standing | None:

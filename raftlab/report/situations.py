@@ -207,9 +207,8 @@ class _Narrator:
 
     def outage_story(self, ending: Ending) -> Story:
         """The seconds in which the nodes lost their last leader."""
-        story = Story("The cluster is down", "inconclusive", "", _OUTAGE_DUTY, ending.summary)
-        words = last_words(self._run).values()
-        signs = (word.last_line if word.standing.leader else word.lost_leader or word.last_line for word in words)
+        story = Story("The cluster does not work", "inconclusive", "", _OUTAGE_DUTY, ending.summary)
+        signs = (word.last_sign for word in last_words(self._run).values())
         lines = tuple(line for line in signs if line and unix_s(line) >= self._begin_s)
         if not lines:
             return story

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from raft_zmq.events import Event, LogLinesDropped, MembershipChanged, NodeStarted
+from raft_zmq.events import ClusterRecovered, Event, LogLinesDropped, MembershipChanged, NodeStarted
 from raftlab.checker.explaining.finding_text import render
 from raftlab.checker.facts import Expectation, NodeLog, Run
 from raftlab.checker.formats.evidence_file import MANIFEST_FILE
@@ -39,6 +39,8 @@ def node_logs(run: Run) -> Checked:
         detail += f"; {others}, the first at {other_lines[0]}"
 
     excused = [] if run.period else [part.text for part in _missing_parts(run) if part.is_excused]
+    if run.manifest and (recovery := next(run.of(ClusterRecovered), None)):
+        excused.append(f"The nodes and any client before the restore or recovery at {clock(recovery.ts)}.")
     return Checked(len(run.logs), detail, missing=missing, untested_parts=excused)
 
 
@@ -105,12 +107,13 @@ def members(run: Run) -> dict[str, str]:
 
 
 def _is_needed(run: Run, node: str) -> bool:
-    """Whether the checks need this node's log. One without any runs was all about the cluster before a recovery."""
+    """Whether the checks need this node's log."""
     if run.period:
         return node in run.period.members
 
     file = run.manifest.file_of(node) if run.manifest else None
-    return file is None or bool(file.runs) or file.state == "deleted"
+    is_set_aside = file and not file.runs and file.state != "deleted"  # all its lines precede a recovery
+    return not is_set_aside
 
 
 def _missing_parts(run: Run) -> Iterator[_Missing]:

@@ -99,7 +99,8 @@ def state_machine_safety(run: Run) -> Checked:
 
 def _why_uncompared(run: Run) -> str:
     """Why a complete run has no entries to compare; "" if it should have some."""
-    is_single = any(len(line.event.voters) == 1 for line in configurations(run)[-1:])
+    changes = configurations(run)
+    is_single = changes and len(changes[-1].event.voters) == 1
     return "a single node has no other log to compare with" if is_single and not run.period else ""
 
 

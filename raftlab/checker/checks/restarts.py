@@ -35,11 +35,11 @@ class _Stored(msgspec.Struct):
 
 def state_survives_restarts(run: Run) -> Checked | None:
     """Compare what each node loaded with what it had logged before. The simulator checks its own disks instead."""
-    losses = [] if run.simulated else [loss for log in run.logs for loss in _losses(run, log)]
+    restarts = [] if run.simulated else [loss for log in run.logs for loss in _loss_of_each_restart(run, log)]
     missing = list(unseen_restarts(run))
-    if not losses and not missing:
+    if not restarts and not missing:
         return None
-    return Checked(len(losses), counted(len(losses), "restart"), list(filter(None, losses)), missing)
+    return Checked(len(restarts), counted(len(restarts), "restart"), list(filter(None, restarts)), missing)
 
 
 def is_repaired(run: Run, start: Line[Event]) -> bool:
@@ -52,8 +52,8 @@ def is_repaired(run: Run, start: Line[Event]) -> bool:
     return is_noticed and not is_of_the_scenario(run, start)
 
 
-def _losses(run: Run, log: NodeLog) -> Iterator[Violation | None]:
-    """What each restart has lost. Outside the fault scenario, a node with a new data directory is a new server."""
+def _loss_of_each_restart(run: Run, log: NodeLog) -> Iterator[Violation | None]:
+    """Yield a violation or None for each restart. Outside the fault scenario, a new disk makes a new server."""
     disks: dict[str, _Stored] = {}  # by incarnation
     last = None
     for line in log.events:

@@ -4,16 +4,18 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
-from raft_zmq.events import NodeStarted
+from raft_zmq.events import NodeStarted, PeerLost
 from raftlab.actions import action_named
 from raftlab.checker.explaining.fault_words import describe, faults_of
 from raftlab.checker.facts import Fault, Run
-from raftlab.checker.formats.standing import Standing, leaders, working_leader
+from raftlab.checker.formats.standing import Standing, leaders, working_leaders
+from raftlab.checker.node_logs.coverage import cover
 from raftlab.checker.node_logs.last_words import LastWord, last_words
-from raftlab.checker.times import without_milliseconds
+from raftlab.checker.times import unix_s, without_milliseconds
 from raftlab.checker.verdict import Ending
 from raftlab.checker.words import clock, in_order, listed, printable
 
+_TOGETHER_S = 2.0  # nodes that are stopped together lose their leader and exit within this time
 _OLD_VERSION = re.compile(r"0\.[0-7]\.")
 _REASON_LENGTH_MAX = 600  # enough for an error with its fix
 
@@ -25,16 +27,20 @@ def ending_of(run: Run) -> Ending | None:
         return None
 
     standings = [word.standing for word in words]
-    if leader := working_leader(standings):
-        return _working(run, leader, [node for node in standings if node.node in leader.members])
+    working = working_leaders(standings)
+    if len(working) > 1:
+        return _split(run, working)
+    if working:
+        return _working(run, working[0], [node for node in standings if node.node in working[0].members])
 
     newest = _newest_configuration(standings)
     members = [word for word in words if word.standing.node in newest.members]
     if _may_work(newest, standings):
         return Ending(state="unknown", ts=run.end_ts, summary="The logs do not show whether the cluster works now.")
-    if _is_shut_down(run, newest, members):
-        return _shut_down(members)
-    return _down(run, members)
+
+    is_running = any(node.state == "running" for node in standings)
+    shutdown = None if is_running else _shut_down(run, newest, members)
+    return shutdown or _down(run, newest, members)
 
 
 def active_faults(run: Run) -> list[Fault]:
@@ -65,27 +71,24 @@ def _newest_configuration(standings: list[Standing]) -> Standing:
 def _may_work(newest: Standing, standings: list[Standing]) -> bool:
     """Whether the cluster could be working, because the logs lack a node's role or its configuration."""
     unknown = {node.node for node in standings if node.state == "unknown"}
-    led = [node for node in standings if node.state == "running" and node.leader and not node.obstacle]
-    lacks_lines = bool(unknown & newest.members) or any(not node.voters for node in leaders(led))
-    return lacks_lines and newest.is_majority(unknown | {node.node for node in led})
-
-
-def _is_shut_down(run: Run, newest: Standing, members: list[LastWord]) -> bool:
-    """Whether somebody stopped the whole cluster while it worked. Pods that exist are meant to run."""
-    has_pods = run.manifest and run.manifest.standings and not run.manifest.directory
-    if has_pods or any(word.standing.state == "running" for word in members):
-        return False
-    return newest.is_majority({word.standing.node for word in members if word.is_shut_down})
+    with_leader = [node for node in standings if node.state == "running" and node.leader and not node.obstacle]
+    lacks_lines = bool(unknown & newest.members) or any(not node.voters for node in leaders(with_leader))
+    return lacks_lines and newest.is_majority(unknown | {node.node for node in with_leader})
 
 
 def _working(run: Run, leader: Standing, members: list[Standing]) -> Ending:
+    ts, reasons = run.end_ts, _reasons(members)
+    if run.manifest and leader not in run.manifest.standings:
+        ts = cover(run).end
+        reasons += (f"That is according to the logs, because the status of {leader.node} was not collected.",)
+
     followers = [node.node for node in members if node is not leader and node.follows(leader)]
-    summary = f"At {_time(run.end_ts)}, {leader.node} led term {leader.term}"
+    summary = f"At {_time(ts)}, {leader.node} led term {leader.term}"
     if followers:
         summary += f", and {_name_followers(followers, len(members) - 1)} followed it"
     if problems := _problems(members, leader):
         summary += f"; {problems}"
-    return Ending(state="working", ts=run.end_ts, summary=f"{summary}.", leader=leader.node, reasons=_reasons(members))
+    return Ending(state="working", ts=ts, summary=f"{summary}.", leader=leader.node, reasons=reasons)
 
 
 def _name_followers(followers: list[str], others: int) -> str:
@@ -94,37 +97,65 @@ def _name_followers(followers: list[str], others: int) -> str:
     return "both other nodes" if others == 2 else f"all {others} other nodes"
 
 
-def _shut_down(members: list[LastWord]) -> Ending:
-    ts = max(word.last_line.ts for word in members if word.last_line and word.is_shut_down)
-    others = [word.standing for word in members if not word.is_shut_down and word.last_line]
+def _split(run: Run, several: list[Standing]) -> Ending:
+    names = listed(in_order(leader.node for leader in several))
+    summary = f"At {_time(run.end_ts)}, the cluster was split: {names} each led a part that accepts writes."
+    return Ending(state="down", ts=run.end_ts, summary=summary)
+
+
+def _shut_down(run: Run, newest: Standing, members: list[LastWord]) -> Ending | None:
+    """Describe a cluster whose last working majority was stopped on purpose. Pods that exist are meant to run."""
+    has_pods = run.manifest and run.manifest.standings and not run.manifest.directory
+    if has_pods:
+        return None
+
+    signs_s = {word.standing.node: unix_s(word.last_sign) for word in members if word.lost_leader and word.last_sign}
+    end_s = max(signs_s.values(), default=0.0)
+    stops = [word.last_line for word in members if word.is_shut_down and word.last_line]
+    last_stops = {line.node: line for line in stops if signs_s[line.node] > end_s - _TOGETHER_S}
+    first = min(last_stops.values(), key=unix_s, default=None)
+    if not first or unix_s(first) > end_s + _TOGETHER_S or not newest.is_majority(last_stops):
+        return None
+
+    others = [word.standing for word in members if word.last_line and word.standing.node not in last_stops]
     without = f" without {listed(in_order(node.node for node in others))}" if others else ""
-    summary = f"The cluster worked{without} until it was shut down at {_time(ts)}."
-    return Ending(state="stopped", ts=ts, summary=summary, reasons=_reasons(others))
+    summary = f"The cluster worked{without} until it was shut down at {_time(first.ts)}."
+    return Ending(state="stopped", ts=first.ts, summary=summary, reasons=_reasons(others))
 
 
-def _down(run: Run, members: list[LastWord]) -> Ending:
+def _down(run: Run, newest: Standing, members: list[LastWord]) -> Ending:
     standings = [word.standing for word in members]
     leader = next(iter(leaders(standings)), None)
-    since = "" if leader else _leaderless_since(members)
+    since = "" if leader else _leaderless_since(run, members)
 
     if leader:
         outage = f"At {_time(run.end_ts)}, {leader.node} led term {leader.term}, but could not commit a write"
     else:
         outage = f"No leader since {_time(since)}" if since else f"No leader at {_time(run.end_ts)}"
 
-    problems = _problems(standings, leader) or "all nodes run, but none gets the votes of a majority"
+    problems = _problems(standings, leader)
+    if newest.is_majority({node.node for node in standings if not _problem(node, leader)}) and not leader:
+        rest = f"{problems}; the others" if problems else "all nodes"
+        problems = f"{rest} run, but none gets the votes of a majority"
+
     reasons = (*_reasons(standings), *(without_milliseconds(describe(fault)) for fault in active_faults(run)))
-    return Ending(state="down", ts=since or run.end_ts, summary=f"{outage}: {problems}.", reasons=reasons)
+    return Ending(
+        state="down", ts=since or run.end_ts, summary=f"{outage}: {problems or 'it lacks a majority'}.", reasons=reasons
+    )
 
 
-def _leaderless_since(members: list[LastWord]) -> str:
-    """When the last node lost its leader; "" unless a running node has been without one ever since."""
-    running = [word for word in members if word.standing.state == "running"]
-    if not any(word.lost_leader and not word.standing.leader for word in running):
+def _leaderless_since(run: Run, members: list[LastWord]) -> str:
+    """When the last node lost its leader; "" if some may have worked on, unseen by those that still run."""
+    running = {word.standing.node for word in members if word.standing.state == "running" and word.lost_leader}
+    vanished = {word.standing.node: word.standing for word in members if word.standing.leader}
+    with_end = {node.node for node in cover(run).nodes if all(gap.end for gap in node.gaps)}
+    if not running or any(word.standing.node not in with_end for word in members):
+        return ""
+    if any(node.unheard & running for node in vanished.values()):
         return ""
 
-    last_signs = (word.last_line if word.standing.leader else word.lost_leader for word in members)
-    return max(line.ts for line in last_signs if line)
+    losses = (line for line in run.of(PeerLost) if line.event.peer in vanished)
+    return max(line.ts for line in (*losses, *(word.last_sign for word in members)) if line)
 
 
 def _problems(members: list[Standing], leader: Standing | None) -> str:

@@ -31,6 +31,10 @@ class Standing(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     def members(self) -> set[str]:
         return {*self.voters, *self.outgoing, *self.learners}
 
+    @property
+    def is_leader(self) -> bool:
+        return self.state == "running" and self.leader == self.node
+
     def is_majority(self, nodes: Collection[str]) -> bool:
         """Whether these nodes are a majority of the voters, and also of the old voters during a change (§6)."""
         groups = [self.voters, self.outgoing or self.voters]
@@ -44,13 +48,14 @@ class Standing(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 def leaders(standings: Collection[Standing]) -> list[Standing]:
     """The nodes that consider themselves the leader, the latest first."""
-    return sorted((node for node in standings if node.follows(node)), key=lambda node: -node.term)
+    return sorted((node for node in standings if node.is_leader), key=lambda node: -node.term)
 
 
-def working_leader(standings: Collection[Standing]) -> Standing | None:
-    """The leader that can commit a write, because it and a majority of its followers can store one."""
-    for leader in leaders(standings):
-        storing = {node.node for node in standings if node.follows(leader) and not node.obstacle}
-        if leader.node in storing and leader.is_majority(storing):
-            return leader
-    return None
+def working_leaders(standings: Collection[Standing]) -> list[Standing]:
+    """The leaders that can commit a write. There are two if a node was recovered while the others kept working."""
+    return [leader for leader in leaders(standings) if _can_commit(leader, standings)]
+
+
+def _can_commit(leader: Standing, standings: Collection[Standing]) -> bool:
+    storing = {node.node for node in standings if node.follows(leader) and not node.obstacle}
+    return leader.node in storing and leader.is_majority(storing)

@@ -116,7 +116,11 @@ def _starts_with_data(events: list[Line[Event]]) -> bool:
 
 
 def _was_seen_before(run: Run, first: Line[Event]) -> bool:
-    """Whether a peer had reached the node before its log begins. This reveals a pod that also lost its volume."""
+    """Whether the node had run before its log begins. This reveals a pod that also lost its volume."""
+    writes = run.histories.acknowledged_writes
+    if writes and not run.period and all(writes[0].end / 1e9 < unix_s(line) - SLACK_S for line in run.of(Event)):
+        return True
+
     recovered = max((line.ts for line in run.of(ClusterRecovered)), default="")
     connections = (line for line in run.of(PeerConnected) if line.event.peer == first.node and line.ts > recovered)
     return any(unix_s(line) < unix_s(first) - SLACK_S for line in connections)
@@ -191,5 +195,5 @@ def _after_last_line(file: LogFile, events: list[Line[Event]], end: str) -> Iter
         yield Gap(end, "", f"kubectl: {last.error}")
     elif file.state != "deleted" and not last.lines:
         yield Gap(end, "", "the container's log is empty")
-    elif file.state == "deleted" and not any(isinstance(line.event, NodeStopped) for line in events[-1:]):
+    elif file.state == "deleted" and not (events and isinstance(events[-1].event, NodeStopped)):
         yield Gap(end, "", POD_GONE)

@@ -9,9 +9,7 @@ from raftlab.actions import action_named
 from raftlab.checker.facts import NodeLog, Run
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.formats.standing import DELETED_DATA, FULL_DISK, FULL_MEMORY, Standing
-from raftlab.checker.times import unix_s
 
-HANDOVER_S = 2.0  # nodes that are stopped together lose their leader at most this long before they exit
 _ERROR_PREFIX = "raft-node: "
 
 
@@ -21,7 +19,12 @@ class LastWord(NamedTuple):
     standing: Standing
     last_line: Line[events.Event] | None = None
     lost_leader: Line[events.Event] | None = None
-    is_shut_down: bool = False  # by a signal, while it worked
+    is_shut_down: bool = False  # a signal stopped a process that had known a leader, and could store entries
+
+    @property
+    def last_sign(self) -> Line[events.Event] | None:
+        """The line after which the node has shown no sign of having a leader."""
+        return self.last_line if self.standing.leader else self.lost_leader or self.last_line
 
 
 def last_words(run: Run) -> dict[str, LastWord]:
@@ -65,7 +68,7 @@ def _is_shut_down(word: LastWord) -> bool:
     stop, lost = word.last_line, word.lost_leader
     if not stop or not lost or not has(stop, events.NodeStopped) or word.standing.reason or word.standing.obstacle:
         return False
-    return lost.process == stop.process and unix_s(stop) - unix_s(lost) < HANDOVER_S
+    return lost.process == stop.process
 
 
 def _after(line: Line[events.Event], standing: Standing) -> Standing:

@@ -18,6 +18,7 @@ import pytest
 
 from raft_zmq import events
 from raftlab.checker.command import check_folder
+from raftlab.checker.formats.evidence_file import read_manifest, write_manifest
 from raftlab.checker.words import utc
 from raftlab.evidence.collect import collect
 from raftlab.node_simulator.cluster import SimulatedCluster
@@ -78,7 +79,7 @@ class Replica:
 
 
 class SimulatedRelease:
-    """With `keeps_all_lines`, Kubernetes shows every line that a node ever printed."""
+    """With `keeps_all_lines`, it stands for local nodes, whose files have every line that they ever printed."""
 
     def __init__(self, seed, nodes):
         self.cluster = SimulatedCluster(seed, nodes=0, start=False)
@@ -110,6 +111,9 @@ class SimulatedRelease:
             patch.setattr(time, "monotonic", self.now_s)
             patch.setattr(time, "sleep", self.cluster.run_for)
             collect(Release("kind-lab"), "raft", folder, folder / "removed")
+
+        if self.keeps_all_lines:
+            write_manifest(folder, msgspec.structs.replace(read_manifest(folder), directory="local"))
         return check_folder(folder)[1]
 
     # -- pods

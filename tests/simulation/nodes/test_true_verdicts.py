@@ -26,7 +26,7 @@ INCOMPLETE = "visibly missing lines never turn a verdict into a pass"
 def judge(seed, folder):
     """Return each promise that applies, with whether it was kept, and a description of the run.
 
-    The logs are collected twice: as Kubernetes has them, and with all lines, as local nodes have them.
+    The logs are collected as Kubernetes has them, then as local nodes have them, and again after a clean shutdown.
     """
     release = UsedRelease(seed, SIZES[seed % len(SIZES)])
     replicas = release.replicas.values()
@@ -38,12 +38,21 @@ def judge(seed, folder):
 
         release.keeps_all_lines = True
         whole = release.verdict(folder / "whole")
+        has_stopped_node = any("SIGTERM" in line for replica in replicas for line in replica.printed[-1:])
+        has_running_node = any(replica.is_running for replica in replicas)
         keys = release.surviving_keys()
 
-    kept = [*promises(release, keys, collected, lost_lines), *promises(release, keys, whole, set())]
+        release.terminate(*replicas)
+        stopped = release.verdict(folder / "stopped")
+
+    kept = list(promises(release, keys, collected, lost_lines))
+    if has_running_node or not has_stopped_node:  # otherwise it was shut down as a whole
+        kept += promises(release, keys, whole, set())
+    if keys or not has_stopped_node:  # otherwise the shutdown may have begun while it worked
+        kept += promises(release, keys, stopped, set())
     if any(not is_excluded(collected, node) for node in with_gaps):
         kept.append((INCOMPLETE, whole.ok or not collected.ok))
-    return kept, "\n  ".join([f"seed {seed}", *release.steps, describe(collected), describe(whole)])
+    return kept, "\n  ".join([f"seed {seed}", *release.steps, *map(describe, (collected, whole, stopped))])
 
 
 def promises(release, keys, verdict, lost_lines):
@@ -55,18 +64,12 @@ def promises(release, keys, verdict, lost_lines):
         yield HEALTHY, verdict.ok
     if not release.has_broken_rule and not release.has_harmed_disk:
         yield INNOCENT, verdict.result != "failed"
-    if not takes_writes and not is_shut_down(release):
+    if not takes_writes:
         yield DOWN, not verdict.ok
     if any(is_whole or lines - lost_lines for lines in lost_writes):  # otherwise, no trace of the writes is left
         yield LOST, not verdict.ok
     if release.forgetful_disks and is_whole:
         yield FORGETFUL, not verdict.ok
-
-
-def is_shut_down(release):
-    replicas = release.replicas.values()
-    has_signal = any("SIGTERM" in line for replica in replicas for line in replica.printed[-1:])
-    return has_signal and not any(replica.is_running for replica in replicas)
 
 
 def shows_gap(release, replica):

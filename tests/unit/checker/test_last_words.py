@@ -56,6 +56,16 @@ def test_shutdown_does_not_hide_an_outage(cluster, trouble):
     assert ending(cluster.collected()) == ("inconclusive", "No leader at 00:00:30: a, b and c are not running.")
 
 
+@pytest.mark.parametrize(("end", "result"), [(UsedCluster.stop, "passed"), (UsedCluster.kill, "inconclusive")])
+def test_only_the_last_majority_can_be_shut_down(cluster, end, result):
+    cluster.stop("c")
+    cluster.wait()
+    end(cluster, "b")
+    cluster.stop("a")
+
+    assert check_run(cluster.collected()).result == result
+
+
 def test_failed_start_after_a_shutdown_is_an_outage(cluster):
     for node in "abc":
         cluster.stop(node)

@@ -62,6 +62,10 @@ def test_working_majority_passes_and_the_rest_is_named(release, statuses, summar
         ([SILENT] * 3, "No leader at 12:01:00: raft-0, raft-1 and raft-2 do not respond."),
         ([LEADERLESS] * 3, "No leader since 12:00:09: all nodes run, but none gets the votes of a majority."),
         ([LEADERLESS, *[LEADERLESS | {"voters": ()}] * 2], "No leader since 12:00:09: raft-1 and raft-2 have no data."),
+        (
+            [{}, {"leader_id": "raft-1", "voters": ("raft-1",)}],
+            "At 12:01:00, the cluster was split: raft-0 and raft-1 each led a part that accepts writes.",
+        ),
         ([{"memory": "full"}], f"{STUCK}: raft-0 has no free memory."),
         ([{}, *[{"disk": "deleted"}] * 2], f"{STUCK}: raft-1 and raft-2 each have a deleted data directory."),
         ([inactive("raft-1", "raft-2")], f"{STUCK}: raft-1 and raft-2 have no contact with it."),
@@ -103,7 +107,7 @@ def test_outage_comes_first_with_its_reasons_and_commands(release, capsys):
 
     printed = capsys.readouterr().out.splitlines()
     assert printed[:7] == [
-        "No leader since 12:00:09: raft-1 and raft-2 are not running.",
+        "No leader at 12:01:00: raft-1 and raft-2 are not running.",  # without raft-2's log, the beginning is unknown
         r"  raft-1: <wal> is corrupt.\x1b[2J",
         "  raft-2: The StatefulSet raft is scaled to 2.",
         "Look at raft-1:",
@@ -111,9 +115,9 @@ def test_outage_comes_first_with_its_reasons_and_commands(release, capsys):
         "Start the missing pods:",
         f"  {KUBECTL} scale statefulset/raft --replicas=3",
     ]
-    assert printed[-1] == "VERDICT: inconclusive, because the cluster is down"
+    assert printed[-1] == "VERDICT: inconclusive, because the cluster does not work"
     assert f"Inconclusive:</span> {printed[0]}" in page
-    assert '<label for="choice-1"><b class="inconclusive">?</b> The cluster is down' in page
+    assert '<label for="choice-1"><b class="inconclusive">?</b> The cluster does not work' in page
     assert "✓" not in page
     assert "<wal>" not in page
 
@@ -138,6 +142,13 @@ def test_saved_beginning_of_a_deleted_pod_is_not_its_whole_log(release):
 
     assert missing_evidence(verdict) == [("Node logs", "raft-2 has no log after 12:00:02.001 (its pod is gone).")]
     assert verdict.ending.summary.endswith("raft-2 is not running.")
+
+
+def test_new_cluster_does_not_stand_in_for_the_one_that_served_the_client(release):
+    for node, lines in release.sample.logs.items():
+        release.set_node(node, [line | {"ts": line["ts"].replace("12:00:0", "12:00:3")} for line in lines])
+
+    assert missing_evidence(release.verdict())[0][1].startswith("raft-0 has no log before 12:00:30")
 
 
 def test_some_log_must_reach_the_clients_writes(release):
@@ -174,3 +185,4 @@ def test_client_and_faults_from_before_a_recovery_are_set_aside(release, recover
 
     for name in ("situations.json", "client.log", "history.jsonl"):
         assert list(release.folder.rglob(name)) == [release.folder / place / name]
+        assert name in (release.folder / "evidence.json").read_text()
