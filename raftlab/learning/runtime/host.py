@@ -22,6 +22,7 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import SettingsError
+from raftlab.learning.runtime.attributes import Attributes
 from raftlab.learning.runtime.kinds import KINDS, describe
 from raftlab.learning.runtime.limits import CALL_S_MAX, IMPORT_S_MAX, limit_process
 from raftlab.learning.runtime.load import import_class
@@ -56,7 +57,9 @@ def main(file: str, method: str = "", *, is_free: bool = False) -> None:
             return
         _limit_call(0)
         guest = KINDS[method].guest
-        decoder = msgspec.json.Decoder(guest.event)  # before the fork, because it takes longer than most servers run
+        # msgspec analyzes a type at its first use, which each forked server would otherwise repeat.
+        msgspec.json.Decoder(Attributes)
+        decoder = msgspec.json.Decoder(guest.event)
         serve = partial(_serve, partial(guest, student_class, file), decoder.decode)
         loaded = Loaded(Text(""), "", *describe(student_class))
     control.sendall(msgspec.json.encode(loaded, enc_hook=to_json) + b"\n")
