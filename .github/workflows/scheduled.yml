@@ -41,6 +41,8 @@ jobs:
             command: make mutants PACKAGE=raftlab/checker/checks MUTANTS=--floor=90
           - name: mutants of the experiments' verdicts
             command: make mutants PACKAGE=raftlab/experiments/judging MUTANTS=--floor=90
+          - name: mutants of the last backup
+            command: make mutants PACKAGE=raftlab/last_backup MUTANTS=--floor=85
           - name: other servers
             command: make test-servers
     steps:

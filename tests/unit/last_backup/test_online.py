@@ -26,6 +26,7 @@ class FakeNodes:
         ]
 
     def download(self, file, *options):
+        assert file == FILE
         source = options[0] if options else "cluster"
         if source in self._failing:
             raise RaftLabError(f"{source} failed")

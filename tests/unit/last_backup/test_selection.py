@@ -97,6 +97,7 @@ def lab(tmp_path, monkeypatch):
         pytest.param([claim()], [COPY], id="uninstalled"),
         pytest.param([statefulset(ours=False)], [], id="another chart"),
         pytest.param([statefulset(ours=False), claim()], [COPY], id="another chart with a volume"),
+        pytest.param([statefulset(ours=False, disposable=True), claim()], [COPY], id="another chart with our label"),
         pytest.param([statefulset("raft", disposable=True), claim()], [COPY], id="same name in another namespace"),
         pytest.param(
             [statefulset(disposable=True), claim("data-raft-2-0"), claim("raft-backups")],
