@@ -117,8 +117,9 @@ test-kind-more: $(DEV) ## replace the lab, and run the other tests for kind
 	pytest -n 2 --dist loadfile -m kind tests \
 	  $(addprefix --ignore=,$(SPLIT_ON_KIND) $(ALONE_ON_KIND) tests/infra/test_afternoon.py) && exit $$status
 
-test-servers: $(DEV) ## run all experiments with other servers (30 minutes)
-	pytest -m "not kind" tests/servers
+# An experiment has a fixed duration, so two at a time take about half as long.
+test-servers: $(DEV) ## run all experiments with other servers
+	pytest -n 2 --dist worksteal -m "not kind" tests/servers
 
 test-root: $(DEV) ## run the tests that need root, with sudo
 	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" "CI=$${CI-}" \
