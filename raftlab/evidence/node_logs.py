@@ -77,7 +77,7 @@ class NodeLogs:
         return {pod: text_of(*since(self._recovered, stretches)) for pod, stretches in self._known.items()}
 
     def read(self, pods: Sequence[str]) -> None:
-        _for_each(pods, self._read_all)
+        _for_each(pods, self._catch_up)
         self._recovered = last_recovery(chain(*self._known.values()))
 
     def read_until_stopped(self, pods: Sequence[str]) -> None:
@@ -86,13 +86,23 @@ class NodeLogs:
         _for_each(pods, lambda pod: self._add(pod, [self._read_current(pod, *options)]))
 
     def recent(self, pod: str) -> list[str]:
-        """The text of each stretch so far. This takes one call of kubectl, unless the container is new."""
+        """The text of each stretch so far. This takes one request, unless the container is new."""
         lines = self._read_current(pod)
         first = first_event(lines)
         if first and first not in events_in(chain(*self._known.get(pod, []))):
             self._read_all(pod)
         self._add(pod, [lines])
         return list(map(text_of, since(self._recovered, self._known[pod])))
+
+    def _catch_up(self, pod: str) -> None:
+        """Read the pod's new lines. Its journal and its previous container matter only if lines may be missing."""
+        known = self._known.get(pod, [])
+        has_no_gap = len(known) == 1 and begins_with_start(known[0])
+        lines = self._read_current(pod) if has_no_gap else []
+        if lines and first_event(lines) in events_in(known[0]):
+            self._add(pod, [lines])
+        else:
+            self._read_all(pod)
 
     def _read_current(self, pod: str, *options: str) -> Stretch:
         return _whole_lines(read_log(self._release, pod, NODE_CONTAINER, *options))

@@ -51,7 +51,8 @@ def client(context: str, namespace: str, timeout_s: float, verbosity: int) -> No
     """Wait until the pod `client` has exited. Print a summary if it has passed, and otherwise its log."""
     release = Release(context, namespace)
     try:
-        code = wait_until_exited(release, "client", ("client", "history"), timeout_s)
+        with release.proxied():
+            code = wait_until_exited(release, "client", ("client", "history"), timeout_s)
         problem = f"The client exited with code {code}. Its output is in client.log." if code else ""
     except PodsError as error:
         problem = f"The client did not run to its end.\n{error}"

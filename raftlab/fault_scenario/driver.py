@@ -28,7 +28,7 @@ from raftlab.rules import Rule
 T = TypeVar("T")
 
 POLL_S = 0.1
-LOGS_S = 3.0  # pause between reading the logs during a recovery, from which kubectl would take CPU time
+LOGS_S = 3.0  # pause between reading the logs during a recovery, from which their checks would take CPU time
 SITUATION_S = 5.0  # minimum timeout for a situation
 SITUATION_ELECTIONS = 10  # the same in election timeouts
 ELECTION_TIMEOUT_S_MAX = 5.0  # assumed until the logs show the nodes' own

@@ -76,7 +76,7 @@ def run_phases(lab: Driver, phases: Sequence[Phase]) -> None:
     """Stop once a violation is known, because whatever follows may only be its consequence.
 
     Each reading of the logs checks all that they hold. The phases read them for their proofs, so they are not read
-    between the phases as well, which would take half a second each time on Kubernetes.
+    between the phases as well.
     """
     try:
         lab.settle()

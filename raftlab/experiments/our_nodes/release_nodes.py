@@ -56,6 +56,7 @@ class ReleaseNodes(RaftNodes):
         """Start the client pod."""
         super().prepare(experiment, seed, folder)
         self.running.close()
+        self.running.enter_context(self._release.proxied())
         self.running.callback(self._delete_pod, wait=self._awaits_cleanup)
         with ThreadPoolExecutor(1) as pool:
             config = pool.submit(lambda: self._config)

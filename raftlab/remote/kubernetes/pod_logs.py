@@ -24,8 +24,11 @@ class Log(NamedTuple):
 
 
 def read_log(release: Release, pod: str, container: str = "", *options: str) -> Log:
-    """Without a container, kubectl takes the pod's default one."""
-    text, error = release.capture("logs", pod, *([f"--container={container}"] if container else []), *options)
+    """Read a container's log. Without a container, kubectl takes the pod's default one."""
+    text = release.proxy.log(pod, container) if release.proxy and container and not options else None
+    error = ""
+    if text is None:
+        text, error = release.capture("logs", pod, *([f"--container={container}"] if container else []), *options)
     return Log("", text.strip()) if text.startswith(KUBELET_ERRORS) else Log(text, error)
 
 

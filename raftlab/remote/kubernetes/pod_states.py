@@ -66,5 +66,6 @@ def named(pod: str) -> str:
 
 
 def get_pods(release: Release, selection: str) -> list[Pod]:
-    pods: list[Pod] = json.loads(release.kubectl("get", "pods", selection, "--output=json"))["items"]
+    listed = release.proxy.pods(selection) if release.proxy else None
+    pods: list[Pod] = json.loads(listed or release.kubectl("get", "pods", selection, "--output=json"))["items"]
     return pods

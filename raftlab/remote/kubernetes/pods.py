@@ -21,7 +21,7 @@ from raftlab.remote.kubernetes.objects import (
     labels_of,
     name_of,
 )
-from raftlab.remote.kubernetes.pod_states import named, wait_until_ready
+from raftlab.remote.kubernetes.pod_states import get_pods, named, wait_until_ready
 from raftlab.remote.kubernetes.release import Release
 
 NODES = "--selector=app.kubernetes.io/component=server"  # of the chart
@@ -56,8 +56,7 @@ def list_nodes(release: Release, selector: str = NODES) -> list[Object]:
 
 
 def node_pods(release: Release) -> list[Object]:
-    found = json.loads(release.kubectl("get", "pods", of_release(release), "--output=json"))["items"]
-    return list(filter(_has_node, found))
+    return list(filter(_has_node, get_pods(release, of_release(release))))
 
 
 def _has_node(pod: Object) -> bool:

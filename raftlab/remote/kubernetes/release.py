@@ -5,7 +5,7 @@ import copy
 import os
 import re
 import subprocess
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, Self
 
@@ -14,6 +14,7 @@ import yaml
 
 from raft_zmq.errors import RaftLabError
 from raftlab.remote import programs
+from raftlab.remote.kubernetes.pod_proxy import PodProxy, start_proxy
 
 NAMESPACE = "raft"  # of the lab
 TIMEOUT_S = 60.0
@@ -36,6 +37,7 @@ class Release:
     def __init__(self, context: str = "", namespace: str = NAMESPACE, name: str = "") -> None:
         self.context, self.namespace, self.name = context, namespace, name
         self.command = ["kubectl", *([f"--context={context}"] if context else []), f"--namespace={namespace}"]
+        self.proxy: PodProxy | None = None
         # A kuberc can change the default of any option. The one in Kubernetes' manual makes `delete` ask first.
         os.environ["KUBERC"] = "off"
 
@@ -43,6 +45,15 @@ class Release:
         release = copy.copy(self)
         release.name = name
         return release
+
+    @contextlib.contextmanager
+    def proxied(self) -> Iterator[None]:
+        """Make polling pods and logs cheap during the body. kubectl repeats a failed read, and explains the error."""
+        with start_proxy(self.command, self.namespace) as self.proxy:
+            try:
+                yield
+            finally:
+                self.proxy = None
 
     def kubectl(self, *arguments: str, text: str | None = None, timeout_s: float = TIMEOUT_S, accept: int = 0) -> str:
         """Run kubectl with `text` as input, and return its output.

@@ -3,6 +3,7 @@
 import json
 from contextlib import closing
 from itertools import chain, islice
+from unittest.mock import Mock
 
 import pytest
 
@@ -164,6 +165,29 @@ def test_journal_continues_what_the_lab_has_read(release, lab):
 
     assert collected(release) == [FIRST + SECOND + THIRD]
     assert lab.recent(NODE) == [written(FIRST, SECOND, THIRD)]
+
+
+@pytest.mark.parametrize(
+    ("earlier", "current", "needs_journal"),
+    [
+        (FIRST[:9], FIRST + SECOND, False),
+        (FIRST[:9], SECOND, True),
+        (FIRST[:9], [], True),
+        (FIRST[5:], FIRST[5:], True),
+    ],
+    ids=["same container", "new container", "no line yet", "rotated"],
+)
+def test_lab_reads_the_journal_only_if_lines_may_be_missing(release, lab, monkeypatch, earlier, current, needs_journal):
+    release.set_node(NODE, earlier)
+    lab.read([NODE])
+    release.journals[NODE] = written(FIRST, SECOND)
+    release.set_node(NODE, current)
+    monkeypatch.setattr(programs, "run", run := Mock(wraps=release.run))
+
+    lab.read([NODE])
+
+    assert lab.texts() == {NODE: written(FIRST, SECOND)}
+    assert any("exec" in call.args[0] for call in run.call_args_list) == needs_journal
 
 
 def test_lab_remembers_where_lines_are_missing(release, lab):

@@ -37,4 +37,4 @@ def release_with(*listings):
             return ""
         return json.dumps({"items": waiting.pop(0) if waiting[1:] else waiting[0]})
 
-    return MagicMock(**{"kubectl.side_effect": kubectl})
+    return MagicMock(proxy=None, **{"kubectl.side_effect": kubectl})
