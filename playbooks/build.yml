@@ -37,7 +37,7 @@
         tasks_from: push
 
     - name: Check that your server's images build  # before the old cluster is deleted; the experiment reuses the layers
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: ../../roles/experiment
         tasks_from: check
       vars:

@@ -13,7 +13,7 @@
       ansible.builtin.import_tasks: tasks/platform.yml
 
     - name: Run the experiment, collect the logs and check them
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: ../../roles/experiment
       when: not ansible_check_mode
 

@@ -78,13 +78,13 @@
         lab_ignored_values: "{{ raft_release_values | lab_ignored_locally }}"
 
     - name: Check the values for the chart
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: ../../roles/raft_release
         tasks_from: check_values
       when: lab_server == "" and lab_platform_used != "local"
 
     - name: Check your own server  # rendering its chart needs the tools
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: ../../roles/experiment
         tasks_from: check
       when: lab_server != "" and lab_platform_used != "local"
