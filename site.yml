@@ -6,8 +6,17 @@
     raft_release_gets_client: "{{ 'scenario' in lab_selected_steps }}"
     lab_later_steps: "{{ lab_selected_steps }}"
 
-- name: Prepare the cluster  # a first one boots during the safety tests and the build
+- name: Prepare the cluster  # a first one boots during the build and the safety tests
   ansible.builtin.import_playbook: playbooks/start_cluster.yml
+
+- name: Build the images
+  ansible.builtin.import_playbook: playbooks/build.yml
+
+# The first step that deletes, so all checks that can end the run come before it. In a whole run, the safety tests only
+# decide the verdict, so the new cluster boots during them. If a step is omitted, cluster.yml deletes the old one.
+- name: Delete the old cluster
+  ansible.builtin.import_playbook: playbooks/replace_cluster.yml
+  when: lab_steps is subset(lab_selected_steps) and not simulate_fail_now | default(false) | bool
 
 - name: Run the safety tests
   ansible.builtin.import_playbook: playbooks/simulate.yml
@@ -15,10 +24,7 @@
   vars:
     simulate_fail_now: "{{ 'validate' not in lab_selected_steps or 'collect_logs' not in lab_selected_steps }}"
 
-- name: Build the images
-  ansible.builtin.import_playbook: playbooks/build.yml
-
-- name: Create the cluster  # the first step that deletes, so all checks come before it
+- name: Create the cluster
   ansible.builtin.import_playbook: playbooks/cluster.yml
   vars:
     lab_deploys_next: "{{ 'deploy' in lab_selected_steps and lab_server == '' }}"

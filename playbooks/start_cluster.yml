@@ -1,5 +1,5 @@
 ---
-# Returns while a new or resumed cluster boots. cluster.yml waits for it, and is the one that replaces an old cluster.
+# Deletes nothing, and returns while a new or resumed cluster boots. cluster.yml waits for it.
 - name: Prepare the cluster
   hosts: localhost
   gather_facts: false

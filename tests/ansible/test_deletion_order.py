@@ -61,8 +61,18 @@ def test_images_must_exist_if_no_step_builds_them(refusal):
     assert "Build them with `ansible-playbook playbooks/build.yml`" in said
 
 
-def test_images_must_build(refusal):
-    said, _ = refusal("site.yml", "--tags=cluster,build", images_platform="linux/s390x")
+@pytest.mark.slow
+def test_safety_tests_must_pass_if_no_verdict_follows(refusal, tmp_path):
+    (tmp_path / "raftlab.py").write_text("raise MemoryError\n")
+
+    said, _ = refusal("site.yml", "--skip-tags=validate", simulate_source_dir=str(tmp_path))
+
+    assert "The safety tests did not pass." in said
+
+
+@pytest.mark.parametrize("tags", ["cluster,build", "all"])
+def test_images_must_build(refusal, tags):
+    said, _ = refusal("site.yml", f"--tags={tags}", images_platform="linux/s390x")
 
     assert "expected linux/amd64 or linux/arm64" in said
 

@@ -54,7 +54,7 @@ def test_playbook_needs_no_ansible_cfg(playbook: str) -> None:
     plays = yaml.safe_load(text)
     for play in plays:
         assert (play["hosts"], play["strategy"]) == ("localhost", "linear")
-        assert play["tags"] == playbook.removeprefix("start_").removesuffix(".yml")
+        assert play["tags"] == playbook.removeprefix("start_").removeprefix("replace_").removesuffix(".yml")
     assert plays[0]["tasks"][0]["ansible.builtin.import_tasks"] == "tasks/settings.yml"
     assert text.count("_role:") == text.count("name: ../../roles/")
 

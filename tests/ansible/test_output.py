@@ -49,7 +49,7 @@ def test_list_of_tasks_shows_the_work_of_the_roles() -> None:
 def test_unknown_tag_is_rejected() -> None:
     shown = run("--tags=deploy,clutser", playbook=SITE)
     assert shown.startswith("✗")
-    assert "Unknown tag: clutser. The valid tags are preflight, cluster, simulate, build," in shown
+    assert "Unknown tag: clutser. The valid tags are preflight, cluster, build, simulate," in shown
 
 
 def test_check_mode_describes_the_changes_and_makes_none(tmp_path: Path) -> None:

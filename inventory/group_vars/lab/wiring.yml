@@ -39,7 +39,7 @@ lab_no_proxy: >-
   {{ [lookup('ansible.builtin.env', 'no_proxy') or lookup('ansible.builtin.env', 'NO_PROXY'),
       'localhost,127.0.0.1,::1', registry_name | default('')] | select | join(',') }}
 
-lab_steps: [preflight, cluster, simulate, build, deploy, scenario, collect_logs, validate, experiment]
+lab_steps: [preflight, cluster, build, simulate, deploy, scenario, collect_logs, validate, experiment]
 lab_selected_steps: >-
   {{ (lab_steps if ansible_run_tags | intersect(['all', 'tagged']) else ansible_run_tags)
      | reject('in', ansible_skip_tags) }}

@@ -10,7 +10,6 @@
       - cluster
       - --name={{ kind_cluster_name }}  # KIND_CLUSTER_NAME would override the name in the file
       - --config={{ kind_cluster_config_file }}
-      - --wait={{ kind_cluster_ready_timeout_s }}s
       - "{{ '--image=' ~ kind_cluster_node_image if kind_cluster_node_image else '' }}"
 
 - name: Describe the change

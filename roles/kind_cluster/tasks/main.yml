@@ -7,16 +7,6 @@
   ansible.builtin.include_tasks: replace.yml
   when: kind_cluster_plan == "replace"
 
-- name: Wait until the existing cluster is ready
-  ansible.builtin.command:
-    argv: "{{ kind_cluster_kubectl + ['wait', 'nodes', '--all', '--for=condition=Ready', '--timeout=1s'] }}"
-  register: kind_cluster_ready
-  until: kind_cluster_ready.rc == 0
-  retries: "{{ kind_cluster_ready_timeout_s // 3 }}"
-  delay: 2
-  changed_when: false
-  when: kind_cluster_plan == "keep"
-
 - name: Finish the new cluster
   when: kind_cluster_plan == "create"
   block:
@@ -33,3 +23,13 @@
 - name: Connect the registry
   ansible.builtin.import_tasks: registry.yml
   when: not ansible_check_mode
+
+- name: Wait until the cluster is ready  # a release can wait for one machine, but would not spread over late workers
+  ansible.builtin.command:
+    argv: "{{ kind_cluster_kubectl + ['wait', 'nodes', '--all', '--for=condition=Ready', '--timeout=1s'] }}"
+  register: kind_cluster_ready
+  until: kind_cluster_ready.rc == 0
+  retries: "{{ kind_cluster_ready_timeout_s // 3 }}"
+  delay: 2
+  changed_when: false
+  when: kind_cluster_plan == "keep" or kind_cluster_workers > 0 or not lab_deploys_next | default(false)

@@ -14,18 +14,16 @@
     quiet: true
   when: kind_cluster_plan != "keep"
 
-- name: Create the configuration directory
-  ansible.builtin.file:
-    path: "{{ kind_cluster_build_dir }}"
-    state: directory
-    mode: "0755"
-  when: kind_cluster_build_dir is not directory
-
-- name: Write kind's configuration  # it also tells `raftlab` which cluster is the lab's
-  ansible.builtin.template:
-    src: cluster.yaml.j2
-    dest: "{{ kind_cluster_config_file }}"
-    mode: "0644"
+- name: Write kind's configuration  # it also tells `raftlab` which cluster is the lab's; `template` starts two modules
+  ansible.builtin.shell:
+    cmd: mkdir -p {{ kind_cluster_build_dir | quote }} && cat > {{ kind_cluster_config_file | quote }}
+    stdin: "{{ kind_cluster_config }}"
+  changed_when: true
+  when: >-
+    kind_cluster_config_file is not exists
+    or lookup('ansible.builtin.file', kind_cluster_config_file | realpath) != kind_cluster_config
+  vars:
+    kind_cluster_config: "{{ lookup('ansible.builtin.template', 'cluster.yaml.j2') | trim }}"
   register: kind_cluster_configured
 
 - name: Start creating the cluster, or resume the one that is kept
