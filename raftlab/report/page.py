@@ -6,6 +6,7 @@ The report is self-contained, because it is often read offline on another machin
 import base64
 import hashlib
 import re
+from functools import cache
 from pathlib import Path
 
 import jinja2
@@ -85,8 +86,13 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
 
 def fill(template: Path, **values: object) -> str:
     """Render a template. Values can come from untrusted files, so they are escaped."""
+    return _environment(template.parent).get_template(template.name).render(**values)
+
+
+@cache  # an environment keeps its compiled templates
+def _environment(folder: Path) -> jinja2.Environment:
     environment = jinja2.Environment(
-        loader=jinja2.FileSystemLoader(template.parent),
+        loader=jinja2.FileSystemLoader(folder),
         autoescape=True,
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,
@@ -94,7 +100,7 @@ def fill(template: Path, **values: object) -> str:
     )
     environment.filters["code"] = _with_code
     environment.filters["seconds"] = seconds
-    return environment.get_template(template.name).render(**values)
+    return environment
 
 
 def _with_code(text: str) -> Markup:
