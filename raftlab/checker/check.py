@@ -61,6 +61,7 @@ CHECKS: dict[Rule, Check] = {
     rules.COLLECTED_FILES: inputs.collected_files,
     rules.SIMULATOR: inputs.simulator,
     rules.EXPECTATION: inputs.expectations,
+    rules.WORKS_AT_THE_END: inputs.works_at_the_end,
 }
 
 
@@ -69,9 +70,6 @@ def check_run(run: Run) -> Verdict:
     not_checked = tuple(CHECKS_OF_EVENTS) if run.outputs or run.has_only_history else ()
     applicable = {rule: check for rule, check in CHECKS.items() if rule not in not_checked}
     done = {rule: with_seen_violations(run, rule, check(run)) for rule, check in applicable.items()}
-    ending = ending_of(run)
-    done[rules.WORKS_AT_THE_END] = inputs.works_at_the_end(ending)
-
     untested: tuple[str, ...] = ()
     if run.period:
         done, untested = judge_period(run.period, done)
@@ -94,6 +92,7 @@ def check_run(run: Run) -> Verdict:
     violations.sort(key=partial(_order, run))
     simulated = run.safety_tests.violations if run.safety_tests else []
     result = _result({check.status for check in checks})
+    ending = ending_of(run)
     return Verdict(
         ok=result == "passed",
         result=result,

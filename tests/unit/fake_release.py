@@ -4,6 +4,7 @@ import json
 import re
 from pathlib import Path
 from subprocess import CompletedProcess
+from types import SimpleNamespace
 
 import msgspec
 
@@ -30,6 +31,13 @@ def restarted(node, at_s):
     writer.started(2, last_log_index=600, last_log_term=2)
     writer.applied(2, 1, 600)
     return writer.lines
+
+
+def use_clock(monkeypatch, now_s, sleep, monotonic_s=None):
+    """Replace the clock of the collector alone, because other threads of this process need the real one."""
+    clock = SimpleNamespace(time=now_s, monotonic=monotonic_s or now_s, sleep=sleep)
+    for module in ("collect", "survey"):
+        monkeypatch.setattr(f"raftlab.evidence.{module}.time", clock)
 
 
 class FakeRelease:

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from raft_zmq.events import ClusterRecovered, Event, LogLinesDropped, MembershipChanged, NodeStarted
+from raftlab.checker.explaining.ending import ending_of
 from raftlab.checker.explaining.finding_text import render
 from raftlab.checker.facts import Expectation, NodeLog, Run
 from raftlab.checker.formats.evidence_file import MANIFEST_FILE
@@ -11,7 +12,7 @@ from raftlab.checker.node_logs.configurations import removal
 from raftlab.checker.node_logs.coverage import cover
 from raftlab.checker.node_logs.gaps import POD_GONE, ROTATED, describe_gap, unlogged_terms
 from raftlab.checker.times import to_utc, utc_offset_s
-from raftlab.checker.verdict import Checked, Ending, Violation
+from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import clock, counted, printable
 
 _QUOTE_LENGTH_MAX = 400  # enough for an error with its fix
@@ -57,8 +58,9 @@ def collected_files(run: Run) -> Checked | None:
     return Checked(0, f"they differ from {MANIFEST_FILE}", missing=run.altered_files) if run.altered_files else None
 
 
-def works_at_the_end(ending: Ending | None) -> Checked | None:
+def works_at_the_end(run: Run) -> Checked | None:
     """Report a cluster that is down, or may be. That violates no rule, but nothing shows that its writes survive."""
+    ending = ending_of(run)
     if ending and ending.state in ("down", "unknown"):
         return Checked(0, "no working majority was found", missing=[ending.summary])
     return None

@@ -9,7 +9,6 @@ As with real pods:
 """
 
 import json
-import time
 from functools import partial
 from subprocess import CompletedProcess
 
@@ -25,6 +24,7 @@ from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.remote import programs
 from raftlab.remote.kubernetes.release import Release
 from raftlab.simulator.trace import BEGIN_S
+from tests.unit.fake_release import use_clock
 
 START_S = 1.0  # of a container
 BACKOFF_S = 10.0
@@ -107,9 +107,7 @@ class SimulatedRelease:
         """Run the real collector and checker. The nodes keep running meanwhile, but no container starts."""
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(programs, "run", self._kubectl)
-            patch.setattr(time, "time", self.now_s)
-            patch.setattr(time, "monotonic", self.now_s)
-            patch.setattr(time, "sleep", self.cluster.run_for)
+            use_clock(patch, self.now_s, self.cluster.run_for)
             collect(Release("kind-lab"), "raft", folder, folder / "removed")
 
         if self.keeps_all_lines:

@@ -2,7 +2,6 @@
 
 import itertools
 import json
-import time
 
 import pytest
 
@@ -14,7 +13,7 @@ from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import missing_evidence
 from raftlab.remote import programs
 from raftlab.report.page import render
-from tests.unit.fake_release import FakeRelease
+from tests.unit.fake_release import FakeRelease, use_clock
 from tests.unit.verify_samples import MEMBERS, Writer
 
 KUBECTL = "kubectl --context=prod --namespace=shop"
@@ -29,9 +28,7 @@ STUCK = f"{LED}, but could not commit a write"
 def release(tmp_path, monkeypatch):
     release = FakeRelease(tmp_path)
     monkeypatch.setattr(programs, "run", release.run)
-    monkeypatch.setattr(time, "time", lambda: to_unix_s("2026-05-04T12:01:00Z"))
-    monkeypatch.setattr(time, "monotonic", itertools.count().__next__)
-    monkeypatch.setattr(time, "sleep", lambda _: None)
+    use_clock(monkeypatch, lambda: to_unix_s("2026-05-04T12:01:00Z"), lambda _: None, itertools.count().__next__)
     return release
 
 
@@ -82,7 +79,7 @@ def test_cluster_that_cannot_commit_is_inconclusive(release, statuses, summary):
 
 def test_collection_waits_for_an_election(release, monkeypatch):
     release.statuses = dict.fromkeys(MEMBERS, LEADERLESS)
-    monkeypatch.setattr(time, "sleep", lambda _: release.statuses.clear())
+    monkeypatch.setattr("raftlab.evidence.survey.time.sleep", lambda _: release.statuses.clear())
 
     assert release.verdict().ok
 

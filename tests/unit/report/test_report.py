@@ -26,6 +26,7 @@ from tests.unit.verify_samples import Sample
 OF_OTHER_RUNS = (
     rules.AS_REQUESTED,
     rules.COLLECTED_FILES,
+    rules.WORKS_AT_THE_END,
     rules.TRUNCATES_ONLY_A_CONFLICT,
     SIMULATOR,
     EXPECTATION,
