@@ -24,7 +24,9 @@ connection.sendall(b"GET /status HTTP/1.0\\r\\n\\r\\n")
 print(connection.makefile().read().partition("\\n\\n")[2])
 """
 # Other errors of `kubectl exec`, such as a missing permission, say nothing about the node.
-_NODE_IS_SILENT = re.compile("exit code|container not found|CONTAINER_EXITED|a (stopped|paused) |no response within")
+_NODE_IS_SILENT = re.compile(
+    "exit code|container not found|NotFound|CONTAINER_EXITED|a (stopped|paused) |no response within"
+)
 
 
 def survey_pods(release: Release, selector: str) -> tuple[list[Object], list[Standing]]:
@@ -60,7 +62,9 @@ def with_diagnosis(release: Release, node: Standing, findings: Sequence[Finding]
     finding = next((found for found in findings if found.target == f"pod/{node.node}"), None)
     arguments = finding.arguments if finding else ("describe", "pod", node.node)
     fix = f"Look at {node.node}", shlex.join([*release.command, *arguments])
-    return replace(node, reason=finding.sentence() if finding else node.reason, fix=fix)
+    if finding:  # without the pod's name, several nodes can share one reason
+        node = replace(node, reason=re.sub(f" {re.escape(finding.target)}[,:]", "", finding.sentence()))
+    return replace(node, fix=fix)
 
 
 def without_pods(

@@ -4,10 +4,12 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
-from raft_zmq.events import NodeStarted, PeerLost
+from raft_zmq.events import Event, NodeStarted, PeerConnected, PeerLost, PeerRejected, PeerUnresolved
+from raft_zmq.sentences import sentence
 from raftlab.actions import action_named
 from raftlab.checker.explaining.fault_words import describe, faults_of
 from raftlab.checker.facts import Fault, Run
+from raftlab.checker.formats.node_events import has
 from raftlab.checker.formats.standing import Standing, leaders, working_leaders
 from raftlab.checker.node_logs.coverage import cover
 from raftlab.checker.node_logs.last_words import LastWord, last_words
@@ -138,10 +140,22 @@ def _down(run: Run, newest: Standing, members: list[LastWord]) -> Ending:
         rest = f"{problems}; the others" if problems else "all nodes"
         problems = f"{rest} run, but none gets the votes of a majority"
 
-    reasons = (*_reasons(standings), *(without_milliseconds(describe(fault)) for fault in active_faults(run)))
-    return Ending(
-        state="down", ts=since or run.end_ts, summary=f"{outage}: {problems or 'it lacks a majority'}.", reasons=reasons
-    )
+    summary = f"{outage}: {problems or 'it lacks a majority'}."
+    faults = (without_milliseconds(describe(fault)) for fault in active_faults(run))
+    reasons = (*_reasons(standings), *faults, *_connection_errors(run, standings)[:1])
+    return Ending(state="down", ts=since or run.end_ts, summary=summary, reasons=reasons)
+
+
+def _connection_errors(run: Run, standings: list[Standing]) -> list[str]:
+    """Quote the errors between running nodes that no connection has followed."""
+    running = {node.node for node in standings if node.state == "running"}
+    latest = {}
+    for line in run.of(Event):
+        if isinstance(line.event, PeerConnected | PeerUnresolved | PeerRejected):
+            latest[line.node, line.event.peer] = line
+
+    errors = (line for link, line in latest.items() if running.issuperset(link) and not has(line, PeerConnected))
+    return [printable(f"{line.node} {sentence(line.raw).removesuffix('.')}.", _REASON_LENGTH_MAX) for line in errors]
 
 
 def _leaderless_since(run: Run, members: list[LastWord]) -> str:

@@ -131,6 +131,19 @@ def test_active_fault_has_no_end_and_can_be_cleared(release):
     assert verdict.remedies[0].command == f"{KUBECTL} exec raft-1 -- raftctl fault raft-1 clear"
 
 
+@pytest.mark.parametrize(("last_event", "reasons"), [("message", 1), ("peer_connected", 0)])
+def test_outage_quotes_why_running_nodes_cannot_connect(release, last_event, reasons):
+    later = Writer("raft-1").at(30)
+    later.line("peer_unresolved", 2, peer="raft-2", address="", reason="its name does not resolve")
+    later.line(last_event, 2, peer="raft-2", address="", text="")
+    release.set_node("raft-1", release.sample.logs["raft-1"][:-1] + later.lines)
+    release.statuses = dict.fromkeys(MEMBERS, LEADERLESS)
+
+    assert (
+        release.verdict().ending.reasons == ("raft-1 cannot connect to raft-2: its name does not resolve.",) * reasons
+    )
+
+
 def test_saved_beginning_of_a_deleted_pod_is_not_its_whole_log(release):
     release.save_removed("raft-2", release.sample.logs["raft-2"][:9])
     del release.pods["raft-2"]
