@@ -1,6 +1,7 @@
 """An experiment needs more pods than Kubernetes gives to the release."""
 
 import json
+from contextlib import nullcontext
 from types import SimpleNamespace
 
 import pytest
@@ -23,6 +24,8 @@ class Cluster:
     """Stands in for a Release and for the Control of its nodes. A quota allows four pods, which join at once."""
 
     command = ()
+    proxy = None
+    proxied = nullcontext
     context = namespace = name = ""
 
     def __init__(self):
