@@ -13,6 +13,7 @@ from pathlib import Path
 import click
 
 from raft_zmq.client import command_line
+from raft_zmq.errors import SettingsError
 from raft_zmq.local.folder import LocalNode, load
 from raft_zmq.local.ports import HOST
 from raft_zmq.local.processes import process_id
@@ -37,7 +38,7 @@ def evidence(directory: Path, folder: Path) -> None:
 
 
 def collect_local(directory: Path, folder: Path) -> None:
-    """Fill `folder` as for a release. Raises SettingsError if the directory has no cluster."""
+    """Fill `folder` as for a release."""
     standings = after_any_election(partial(_survey, directory))
     now = utc(time.time())
 
@@ -51,8 +52,9 @@ def collect_local(directory: Path, folder: Path) -> None:
 
 
 def _survey(directory: Path) -> list[Standing]:
-    with ThreadPoolExecutor() as pool:
+    with suppress(SettingsError), ThreadPoolExecutor() as pool:
         return list(pool.map(partial(_ask, directory), load(directory).nodes))
+    return []  # cluster.yaml is damaged, but the logs are still useful
 
 
 def _ask(directory: Path, node: LocalNode) -> Standing:
@@ -74,14 +76,13 @@ def _get_status(node: LocalNode) -> bytes:
 
 def _read_logs(directory: Path, standings: list[Standing]) -> Logs:
     """Read each log as one run of a container, because all processes of a node append to the same file."""
-    roles: dict[str, Role] = {f"{node.node}.log": "node" for node in standings}
-    roles |= {CLIENT_LOG: "client", HISTORY: "history"}
-    running = {node.node for node in standings if node.state != "down"}
+    roles: dict[str, Role] = {CLIENT_LOG: "client", HISTORY: "history"}
+    down = {node.node for node in standings if node.state == "down"}
 
     logs = {}
     for path in sorted([*directory.glob("*.log"), *directory.glob(HISTORY)]):
-        state = "running" if path.stem in running else "stopped"
-        container = Container(path.stem, "", roles.get(path.name, "other"), path.name, state)
+        state = "stopped" if path.stem in down or path.name in roles else "running"
+        container = Container(path.stem, "", roles.get(path.name, "node"), path.name, state)
         logs[container] = [Output(0, lines_of(path.read_text(encoding="utf-8", errors="surrogateescape")))]
     return logs
 
