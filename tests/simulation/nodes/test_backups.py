@@ -1,11 +1,15 @@
 """A backup succeeds while a majority is healthy, and can be restored."""
 
+from unittest.mock import Mock
+
 import pytest
+from msgspec.structs import replace
 
 from raft_zmq.cli import backup_source
 from raft_zmq.cli.backup_files import download, save, save_to_folder
 from raft_zmq.cli.data_directory import read_backup
 from raftlab.node_simulator.run import run_seed
+from tests.unit.node_status import STATUS
 
 KEYS = 16
 
@@ -80,6 +84,25 @@ def test_backup_with_a_future_date_displaces_no_newer_one(simulate, tmp_path, ke
         client.put(b"k", b"v")
         newer.append(save_to_folder(client, folder, keep)[0])
     assert sorted(folder.iterdir()) == newer
+
+
+def test_backups_from_before_a_recovery_are_deleted_first(simulate, tmp_path):
+    cluster, folder = simulate(1), tmp_path / "kept"
+    save_to_folder(cluster.client(), folder, 2)
+    cluster.kill("n1")
+    cluster["n1"].start(recovers=True)
+    cluster.wait_for_voters()
+
+    newer = [save_to_folder(cluster.client(), folder, 2)[0] for _ in range(2)]
+
+    assert sorted(folder.iterdir()) == newer
+
+
+def test_leader_that_was_elected_again_must_confirm_its_commit_index():
+    terms_and_indexes = [(1, 9), (2, 0), (2, 10)]
+    statuses = [replace(STATUS, term=term, commit_index=index) for term, index in terms_and_indexes]
+
+    assert backup_source._confirmed_leader(Mock(status=Mock(side_effect=statuses))).commit_index == 10
 
 
 def test_snapshot_that_began_before_an_acknowledged_write_is_not_used(simulate, tmp_path):

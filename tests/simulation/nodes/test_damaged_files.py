@@ -59,6 +59,18 @@ def test_follower_catches_up_although_the_snapshot_is_damaged(behind, kind, offs
     assert cluster.leader() == leader.name
 
 
+def test_node_with_a_damaged_file_does_not_restart_for_a_recovery(behind):
+    cluster, leader, follower = behind
+    damage(leader, ".snap", "flipped", 500 * KIB)
+    leader.disk.fill()
+    cluster.start(follower.name)
+    cluster.run_until(lambda: leader.status.damaged_files)
+    cluster.kill(*cluster.followers())
+    cluster.run_for(2.0)
+
+    assert "a restart would lose its data" in cluster.raftctl("recover", "--yes").error
+
+
 def test_status_explains_a_voter_that_waits_for_a_repair(behind):
     cluster, leader, follower = behind
     name = damage(leader, ".snap", "flipped", 500 * KIB)

@@ -110,3 +110,10 @@ def test_stale_disk_fails_unless_the_node_discards_it(cluster, notices, scenario
     verdict = check_run(replace(cluster.collected(), fault_scenario=scenario))
 
     assert len(verdict.violations) == violations  # its term and its entries
+
+
+def test_discarded_disk_does_not_excuse_a_running_node_whose_term_decreased(cluster):
+    cluster.logs("c", follows(0))
+    cluster.logs("c", event("synced_entries_lost", 1, last_log_index=1, acknowledged_index=4))
+
+    assert [found.rule for found in check_run(cluster.collected()).violations] == ["Terms never decrease"]
