@@ -22,7 +22,7 @@ _TESTS: Final = {
     "raft_zmq/requests": "tests/unit/requests",
     "raftlab/checker/checks": "tests/unit/checker",
     "raftlab/experiments/judging": "tests/unit/experiments",
-    "raftlab/evidence": "tests/unit/evidence",
+    "raftlab/evidence": "tests/unit/evidence tests/unit/remote/test_one_release.py tests/chart/test_probe_pod.py",
     "raftlab/last_backup": "tests/unit/last_backup",
 }
 _NOTICED: Final = ("killed", "timeout")  # a mutant that loops forever fails its test too
@@ -46,7 +46,7 @@ def _write_settings(folder: Path, package: str) -> None:
         "source_paths": [source],
         "only_mutate": [f"{package}/*"],
         "also_copy": [path.name for path in folder.iterdir() if path.name != source],
-        "pytest_add_cli_args_test_selection": ["-m", "fast", _TESTS[package]],
+        "pytest_add_cli_args_test_selection": ["-m", "fast", *_TESTS[package].split()],
         # pytest starts once for each mutant, so it loads and prints as little as possible.
         "pytest_add_cli_args": ["--disable-plugin-autoload", "-p", "timeout", "--assert=plain", "--tb=line"],
     }

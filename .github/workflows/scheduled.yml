@@ -43,6 +43,8 @@ jobs:
             command: make mutants PACKAGE=raftlab/experiments/judging MUTANTS=--floor=90
           - name: mutants of the last backup
             command: make mutants PACKAGE=raftlab/last_backup MUTANTS=--floor=85
+          - name: mutants of the collector
+            command: make mutants PACKAGE=raftlab/evidence MUTANTS=--floor=60
           - name: other servers
             command: make test-servers
     steps:
