@@ -140,7 +140,7 @@ def test_check_is_inconclusive_while_members_are_missing(demo: Demo) -> None:
         demo.kubectl("wait", f"pod/{NODES}-{replicas}", "--for=delete", "--timeout=60s")
         verdict = demo.check()
         assert verdict.result == "inconclusive"
-        assert any(remedy.command.endswith("raftctl status") for remedy in verdict.remedies)
+        assert any(remedy.command.endswith("--replicas=3") for remedy in verdict.remedies)
 
     demo.kubectl("scale", f"statefulset/{NODES}", "--replicas=3")
     assert demo.check().ok

@@ -47,8 +47,8 @@ def _as_collected(found: Standing, logged: LastWord) -> LastWord:
     if found.state == "running":
         return logged._replace(standing=found, is_shut_down=False)
 
-    reason = logged.standing.reason or found.reason
-    return logged._replace(standing=replace(logged.standing, state=found.state, reason=reason, fix=found.fix))
+    cause = logged.standing if logged.standing.reason else found
+    return logged._replace(standing=replace(logged.standing, state=cause.state, reason=cause.reason, fix=found.fix))
 
 
 def _of_log(log: NodeLog) -> LastWord:

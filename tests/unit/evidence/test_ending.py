@@ -12,6 +12,7 @@ from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import missing_evidence
 from raftlab.remote import programs
+from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.report.page import render
 from tests.unit.fake_release import FakeRelease, use_clock
 from tests.unit.verify_samples import MEMBERS, Writer
@@ -117,6 +118,25 @@ def test_outage_comes_first_with_its_reasons_and_commands(release, capsys):
     assert '<label for="choice-1"><b class="inconclusive">?</b> The cluster does not work' in page
     assert "✓" not in page
     assert "<wal>" not in page
+
+
+@pytest.mark.parametrize(
+    ("targets", "reason"),
+    [((), "Kubernetes reports ErrImagePull."), (("pod/raft-1", "pod/raft-2"), "No image. raft:typo.")],
+)
+def test_nodes_share_their_reason_from_the_diagnosis(release, monkeypatch, targets, reason):
+    findings = [Finding(problem="No image.", target=target, evidence="raft:typo") for target in targets]
+    monkeypatch.setattr("raftlab.evidence.collect.diagnose_nodes", lambda *_: findings)
+    for node in MEMBERS[1:]:
+        release.set_node(node, [], state={"waiting": {"reason": "ErrImagePull"}})
+
+    assert release.verdict().ending.reasons == (f"raft-1 and raft-2: {reason}",)
+
+
+def test_advice_starts_all_members_even_if_the_chart_has_fewer(release):
+    release.statuses = dict.fromkeys(MEMBERS, LEADERLESS | {"voters": (*MEMBERS, "raft-3", "raft-4")})
+
+    assert release.verdict().remedies[0].command.endswith("--replicas=5")
 
 
 def test_active_fault_has_no_end_and_can_be_cleared(release):
