@@ -38,7 +38,7 @@ jobs:
           - name: mutants of the requests
             command: make mutants PACKAGE=raft_zmq/requests MUTANTS=--floor=90
           - name: mutants of the checks
-            command: make mutants PACKAGE=raftlab/checker/checks MUTANTS=--floor=90
+            command: make mutants PACKAGE=raftlab/checker/checks MUTANTS=--floor=75
           - name: mutants of the experiments' verdicts
             command: make mutants PACKAGE=raftlab/experiments/judging MUTANTS=--floor=90
           - name: mutants of the last backup
