@@ -18,7 +18,7 @@ from raft_zmq.wire.client_messages import Request, Response
 from raft_zmq.wire.frames import PROTOCOL_VERSION, ClientHeader
 
 _MESSAGES_PER_RECEIVE = 256
-CHECK_ADDRESS_S = 0.25  # two checks find another address within the timeout of `raftctl status`, 1 s
+_CHECK_ADDRESS_S = 0.25  # two checks find another address within the timeout of `raftctl status`, 1 s
 
 
 class Connection:
@@ -35,16 +35,14 @@ class Connection:
         keys: ClientKeys | None,
         options: Mapping[Any, int],
         clock: Callable[[], float] = time.monotonic,
-        check_address_s: float = CHECK_ADDRESS_S,
     ) -> None:
         """Connect in the background. Raises SettingsError if the address is invalid."""
         self.address = address
         self._keys = keys
         self._key_in_turn = 0
         self._search: threading.Thread | None = None
-        self._check_address_s = check_address_s
         # When to call `uses_wrong_address` next.
-        self.check_address_at = clock() + CHECK_ADDRESS_S if families.is_name(address) else math.inf
+        self.check_address_at = clock() + _CHECK_ADDRESS_S if families.is_name(address) else math.inf
         self.socket = sockets.new_socket(context, zmq.DEALER, sockets.io_thread_for(context, address))
         for option, value in options.items():
             self.socket.set(option, value)
@@ -94,7 +92,7 @@ class Connection:
         """Whether the host accepts connections only at another of its addresses. Never blocks."""
         if now_s < self.check_address_at:
             return False
-        self.check_address_at = now_s + self._check_address_s
+        self.check_address_at = now_s + _CHECK_ADDRESS_S
         if self.monitor.accepted:
             families.note_resolved(self.address)
             return False

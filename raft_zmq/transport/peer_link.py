@@ -10,7 +10,7 @@ from raft_zmq.addresses.reach import Reach, Stage
 from raft_zmq.errors import PeerError
 from raft_zmq.keys.pairs import ClientKeys
 from raft_zmq.transport import sockets
-from raft_zmq.transport.dealer import CHECK_ADDRESS_S, Connection
+from raft_zmq.transport.dealer import Connection
 from raft_zmq.transport.monitor import Change
 from raft_zmq.wire import codec
 from raft_zmq.wire.frames import PeerHeader
@@ -22,11 +22,6 @@ _OPTIONS: dict[int, int] = {
     zmq.IMMEDIATE: 1,  # no queue without a connection: old messages are useless
     zmq.SNDHWM: 10_000,  # 12 minutes of heartbeats, which wait that long behind a full window at 22 KiB/s
 }
-_BACKOFF_OPTIONS = _OPTIONS | {
-    zmq.RECONNECT_IVL: 500,  # ms; libzmq adds up to as much again at random
-    zmq.RECONNECT_IVL_MAX: 0,
-}
-_BACKOFF_CHECK_ADDRESS_S = 5.0
 
 
 class PeerLink(Connection):
@@ -38,14 +33,8 @@ class PeerLink(Connection):
         address: str,
         keys: ClientKeys | None,
         clock: Callable[[], float] = time.monotonic,
-        *,
-        backs_off: bool = False,
     ) -> None:
-        """A link that `backs_off` tries to connect about once a second, instead of ten times."""
-        options = _BACKOFF_OPTIONS if backs_off else _OPTIONS
-        check_address_s = _BACKOFF_CHECK_ADDRESS_S if backs_off else CHECK_ADDRESS_S
-        super().__init__(context, address, keys, options, clock, check_address_s)
-        self.backs_off = backs_off
+        super().__init__(context, address, keys, _OPTIONS, clock)
         self._clock = clock
         self.header = b""  # encoded, for all messages
         self.is_reported = False  # whether the caller has announced this connection

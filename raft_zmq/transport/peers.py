@@ -11,13 +11,13 @@ from collections.abc import Callable, Iterable, Sequence
 import msgspec
 import zmq
 
-from raft_zmq.addresses.book import ANNOUNCE_S, AddressBook
+from raft_zmq.addresses.book import AddressBook
 from raft_zmq.core.membership import Member
 from raft_zmq.errors import PeerError, RaftLabError, SettingsError
 from raft_zmq.keys.key_folder import KeyRing
 from raft_zmq.keys.pairs import ClientKeys
 from raft_zmq.settings import Settings
-from raft_zmq.transport import families, sockets
+from raft_zmq.transport import sockets
 from raft_zmq.transport.monitor import Change
 from raft_zmq.transport.peer_link import PeerLink
 from raft_zmq.transport.reader import Frame, MessageReader, user_key
@@ -37,7 +37,6 @@ _LINKS_MAX = 100  # above this number, do not connect to senders that are not me
 _BROKEN_HANDSHAKES = 3  # consecutive failures; a few can also fail when a node stops
 _BROKEN_S_MAX = 5.0  # maximum gap between those failures; a node retries many times per second
 _RENEW_AFTER_S = 1.0  # replace a lost connection after this time, because libzmq may not reconnect
-_BACK_OFF_AFTER_S = 2 * ANNOUNCE_S  # a running node greets its peers more often
 _AWAY_S_MAX = 60.0  # give up on a non-member after this long; each attempt looks up a name that may not exist
 
 
@@ -76,7 +75,6 @@ class PeerTransport:
         self._leaving: set[str] = set()  # members being removed
         self._away_since_s: dict[str, float] = {}  # lost nodes that are not members of the cluster
         self._links: dict[str, PeerLink] = {}
-        self._seen_at_s: dict[str, float] = {}  # the last sign that each node with a link is running
         self._other_keys: dict[str, float] = {}  # when the last handshake with each peer failed
         self._incarnation = incarnation
         self._version = 1  # protocol version in use
@@ -112,7 +110,7 @@ class PeerTransport:
         self._version, self._bootstrap_id, self._predecessors = protocol_version, bootstrap_id, predecessors
         self._usual_headers.clear()
         for node_id in sorted(self._links.keys() - self._members):
-            self._forget(node_id)
+            self._disconnect(node_id)
         self._follow_addresses()
 
     def send(self, peers: Sequence[str], messages: Sequence[NodeMessage]) -> None:
@@ -179,11 +177,11 @@ class PeerTransport:
             if self._is_gone(node_id, link, now_s):
                 self._members.discard(node_id)
                 self._away_since_s.pop(node_id)
-                self._forget(node_id)
+                self._disconnect(node_id)
             elif is_lost or link.has_failed(now_s, self.addresses.try_s(node_id)):
                 self.addresses.failed(node_id)
                 self._reconnect(node_id)
-            elif link.uses_wrong_address(now_s) or self._has_wrong_pace(node_id, link):
+            elif link.uses_wrong_address(now_s):
                 self._reconnect(node_id)
             elif link.reaches_node and not link.is_reported:
                 link.is_reported = True
@@ -200,19 +198,6 @@ class PeerTransport:
             return False
         return now_s >= self._away_since_s.setdefault(node_id, now_s) + _AWAY_S_MAX
 
-    def _has_wrong_pace(self, node_id: str, link: PeerLink) -> bool:
-        return not link.monitor.accepted and link.backs_off != self._should_back_off(node_id, link.address)
-
-    def _should_back_off(self, node_id: str, address: str) -> bool:
-        """Each attempt to reach a host name costs several DNS queries. A node that returns greets its peers anyway."""
-        now_s = self._clock()
-        return now_s >= self._seen_at_s.setdefault(node_id, now_s) + _BACK_OFF_AFTER_S and families.is_name(address)
-
-    def _end_backoff(self, node_id: str) -> None:
-        self._seen_at_s[node_id] = self._clock()
-        if self._has_wrong_pace(node_id, self._links[node_id]):
-            self._reconnect(node_id)
-
     def _handle_changes(self, node_id: str, link: PeerLink) -> None:
         for change in link.changes():
             if change is Change.REJECTED:
@@ -223,7 +208,6 @@ class PeerTransport:
                 link.is_reported = False
                 self._on_connection(node_id, False)
         if link.connected:
-            self._seen_at_s[node_id] = self._clock()
             self._other_keys.pop(node_id, None)
         elif link.monitor.broken_handshakes >= _BROKEN_HANDSHAKES:
             self._other_keys[node_id] = link.monitor.broken_at
@@ -292,10 +276,8 @@ class PeerTransport:
         """Connect to the current address, or to the next one if it is invalid."""
         keys = ClientKeys(self._keys.current.own, self._keys.current.nodes) if self._keys else None
         for _ in range(len(self.addresses.choices(node_id))):
-            address = self.addresses.contact(node_id).peer_address
-            backs_off = self._should_back_off(node_id, address)
             try:
-                link = PeerLink(self._context, address, keys, self._clock, backs_off=backs_off)
+                link = PeerLink(self._context, self.addresses.contact(node_id).peer_address, keys, self._clock)
             except SettingsError as error:
                 self._reject(node_id, "bad_address", error)  # it must not stop the node
                 self.addresses.failed(node_id)
@@ -307,10 +289,6 @@ class PeerTransport:
     def _reconnect(self, node_id: str) -> None:
         self._disconnect(node_id)
         self._connect(node_id)
-
-    def _forget(self, node_id: str) -> None:
-        self._disconnect(node_id)
-        del self._seen_at_s[node_id]
 
     def _disconnect(self, node_id: str) -> None:
         link = self._links.pop(node_id)
@@ -360,7 +338,6 @@ class PeerTransport:
             self._connect(header.sender)
         if header.sender in self._links:
             self._newest_versions[header.sender] = header.version_max
-            self._end_backoff(header.sender)
         return header
 
     def _answer(self, routing_id: bytes, greeting: PeerHeader, reason: str) -> None:
