@@ -2,6 +2,8 @@
 
 import os
 from collections import defaultdict
+from contextlib import suppress
+from pathlib import Path
 from typing import NamedTuple
 
 from raft_zmq.storage.disk import Bytes, Disk
@@ -35,10 +37,25 @@ class ForgetfulDisk(Disk):
     def fdatasync(self, descriptor: int) -> None:
         """Sync, and clear the file's undo log."""
         super().fdatasync(descriptor)
-        inode = os.fstat(descriptor).st_ino
+        self._forget(os.fstat(descriptor).st_ino)
+
+    def unlink(self, path: Path) -> None:
+        """Delete the file with its undo log, whose descriptor would keep its space in use."""
+        with suppress(FileNotFoundError):
+            self._forget(path.stat().st_ino)
+        super().unlink(path)
+
+    def close_file(self, descriptor: int) -> None:
+        """Close the file, and clear its undo log if it was deleted."""
+        file = os.fstat(descriptor)
+        if not file.st_nlink:
+            self._forget(file.st_ino)
+        super().close_file(descriptor)
+
+    def _forget(self, inode: int) -> None:
         self._unsynced.pop(inode, None)
-        if inode in self._descriptors:
-            os.close(self._descriptors.pop(inode))
+        if (duplicate := self._descriptors.pop(inode, None)) is not None:
+            os.close(duplicate)
 
     def lose_unsynced(self) -> int:
         """Undo all writes that were not synced."""
