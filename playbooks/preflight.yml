@@ -7,6 +7,13 @@
   environment: "{{ lab_environment | default({}) }}"
   tags: preflight
   pre_tasks:
+    - name: Check that this Ansible has the lab's packages
+      ansible.builtin.fail:
+        msg: >-
+          This Ansible runs with {{ ansible_playbook_python }}, which lacks the lab's packages. Run
+          `make .venv && source .venv/bin/activate` in {{ lab_root }}, and try again.
+      when: lab_later_steps is defined and not 'raftlab' | lab_is_importable
+
     - name: Hide the previous run's result
       ansible.builtin.import_role:
         name: ../../roles/logs

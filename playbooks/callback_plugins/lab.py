@@ -1,6 +1,6 @@
 """Concise Ansible output: one line per step (a play), plus messages and errors.
 
-Ansible's own output goes to build/ansible.log. With `ansible-playbook -v`, it goes to the screen instead.
+Ansible's own output goes to build/ansible.log. With `ansible-playbook -v` or without rich, it goes to the screen.
 """
 
 import atexit
@@ -11,6 +11,7 @@ import textwrap
 import threading
 import time
 from collections.abc import Callable, Iterator
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any, TextIO
 
@@ -23,9 +24,12 @@ from ansible.playbook.task import Task
 from ansible.playbook.task_include import TaskInclude
 from ansible.plugins.callback.default import CallbackModule as AnsibleOutput
 from ansible.utils.display import Display
-from rich.console import Console
-from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
-from rich.text import Text
+
+HAS_RICH = find_spec("rich") is not None  # an Ansible that was installed apart from the lab may lack it
+if HAS_RICH:
+    from rich.console import Console
+    from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
+    from rich.text import Text
 
 DOCUMENTATION = """
 name: lab
@@ -72,7 +76,7 @@ class CallbackModule(AnsibleOutput):
         self._error = ""
         self._is_check = bool(context.CLIARGS.get("check"))
         self._ran_a_task = False
-        if self._display.verbosity == 0:
+        if self._display.verbosity == 0 and HAS_RICH:
             self._display = LogFile(LOG)
             self._screen = Screen(self._is_check)
             atexit.register(self._screen.interrupt)  # Ansible sends no event after Ctrl-C

@@ -2,18 +2,29 @@
 
 from typing import Any
 
-from raftlab.remote.kubernetes.objects import is_chart_statefulset
-
 Status = dict[str, Any]
+
+_LABELS_OF_FIRST_BUILD = {  # which has no annotation
+    "helm.sh/chart": "raft-0.1.0",
+    "app.kubernetes.io/part-of": "raft",
+    "app.kubernetes.io/component": "server",
+}
 
 
 def only_nodes(sets: list[dict[str, Any]]) -> dict[str, Any]:
     """The nodes' StatefulSet, or {}. Other charts in the release may also have the component `server`."""
-    found = list(filter(is_chart_statefulset, sets))
+    found = list(filter(_is_of_the_chart, sets))
     if len(found) > 1:
         names = ", ".join(each["metadata"]["name"] for each in found)
         raise ValueError(f"Expected one Raft cluster in the release, found {names}. Use helm and raftctl for these.")
     return found[0] if found else {}
+
+
+def _is_of_the_chart(statefulset: dict[str, Any]) -> bool:
+    """Whether our chart has created it. raftlab has the same rule, but the user's own Ansible may lack raftlab."""
+    metadata = statefulset["metadata"]
+    is_of_first_build = _LABELS_OF_FIRST_BUILD.items() <= metadata.get("labels", {}).items()
+    return is_of_first_build or "raft-zmq/replicas" in metadata.get("annotations", {})
 
 
 def newest_leader(statuses: list[Status]) -> Status:
