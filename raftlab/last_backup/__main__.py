@@ -45,12 +45,7 @@ class Saver:
 
     def kind(self, name: str, scope: Release) -> None:
         states = volumes.node_states(name)
-        objects = []
-        if scope.namespace:
-            objects = selection.read_objects(scope, self.timeout_s)
-        elif set(states.values()) == {"running"}:
-            with suppress(RaftLabError):  # then no volume is known to be disposable
-                objects = selection.read_objects(scope, self.timeout_s)
+        objects = self._objects_on_kind(scope, states)
 
         settled = selection.disposable_volumes(objects)
         for statefulset in selection.needed_releases(objects):
@@ -64,6 +59,17 @@ class Saver:
         elif claimed := selection.claims_by_volume(objects).keys() - settled:
             settled |= self._copy(states, lambda volume: volume in claimed)
         _check_the_rest(objects, settled)
+
+    def _objects_on_kind(self, scope: Release, states: dict[str, str]) -> list[Object]:
+        """List the releases and claims. If the cluster does not respond, no volume is known to be disposable."""
+        if scope.namespace:
+            return selection.read_objects(scope, self.timeout_s)
+        if set(states.values()) == {"running"}:
+            with suppress(RaftLabError):
+                return selection.read_objects(scope, self.timeout_s)
+
+        click.echo("The cluster does not respond, so any volumes of another storage class than kind's are not saved.")
+        return []
 
     def kubernetes(self, scope: Release) -> None:
         objects = selection.read_objects(scope, self.timeout_s)

@@ -41,6 +41,9 @@ def node_states(cluster: str) -> dict[str, str]:
 
 def copy_volumes(states: dict[str, str], is_needed: Callable[[str], bool], prefix: Path) -> list[Copy]:
     """Copy the volumes as they are at one instant. Raises RaftLabError and OSError, and then leaves no file."""
+    if all(state == "running" and _has_nothing_needed(node, is_needed) for node, state in states.items()):
+        return []  # some engines cannot pause a container
+
     copies: dict[Path, Copy] = {}
     with ExitStack() as stack:
         for node, state in states.items():
@@ -62,6 +65,12 @@ def copy_volumes(states: dict[str, str], is_needed: Callable[[str], bool], prefi
             copy.claims[place["volume"]] = f"{place['namespace']}/{place['claim']}"
             copy.has_node_data |= member.name == f"{place[0]}/data/{IDENTITY_FILE}"
     return list(copies.values())
+
+
+def _has_nothing_needed(node: str, is_needed: Callable[[str], bool]) -> bool:
+    """Whether a list of the running node's volumes proves it."""
+    listed, problem = programs.capture(["docker", "exec", node, "sh", "-c", f"[ ! -e {VOLUMES} ] || ls {VOLUMES}"])
+    return not problem and not any(is_needed(name.partition("_")[0]) for name in listed.splitlines())
 
 
 @contextmanager

@@ -14,12 +14,14 @@ from raftlab.last_backup import online
 from raftlab.last_backup.__main__ import Saver
 from raftlab.remote.kubernetes.objects import is_chart_statefulset
 from raftlab.remote.kubernetes.release import Release
+from roles.operations.filter_plugins.operations_filters import only_nodes
 
 TOOL = """#!/bin/sh
 cd "${0%/*}"
 echo "${0##*/} $*" >>calls
 case "${0##*/} $1" in
   "docker ps") cat machines ;;
+  "docker exec") ls "$2/local-path-provisioner" ;;
   "docker cp") [ -d "${2%:*}" ] || { echo "Error: No such container:path: $2" >&2; exit 1; }
     tar -C "${2%:*}" -cf - local-path-provisioner
     [ ! -e broken ] || { echo "input/output error" >&2; exit 1; } ;;
@@ -138,12 +140,28 @@ def test_cluster_without_a_leader_is_copied_from_all_machines_while_they_are_pau
 
 
 @pytest.mark.parametrize("state", ["exited", "paused"])
-def test_idle_cluster_is_copied_as_it_is(lab, state):
+def test_idle_cluster_is_copied_as_it_is(lab, state, capsys):
     lab.install(statefulset(), claim())
     (lab.folder / "machines").write_text(f"control-plane {state}\n")
 
     assert lab.save() == [COPY]
     assert lab.calls() == [LIST_MACHINES, "docker cp control-plane:/var/local-path-provisioner -"]
+    assert "another storage class" in capsys.readouterr().out
+
+
+def test_cluster_with_nothing_to_copy_is_not_paused(lab, capsys):
+    lab.install(statefulset(disposable=True), claim())
+
+    assert lab.save() == []
+    assert "docker pause control-plane" not in lab.calls()
+    assert capsys.readouterr().out == ""
+
+
+def test_volumes_are_copied_if_they_cannot_be_listed(lab):
+    lab.install(claim())
+    (lab.folder / "docker").write_text(TOOL.replace('exec") ls', 'exec") false'))
+
+    assert lab.save() == [COPY]
 
 
 def test_nothing_is_disposable_without_the_api_server(lab):
@@ -191,7 +209,7 @@ def test_releases_are_found_in_the_scope_and_saved_through_their_own_pods(lab, n
 
     lab.saver.kind("lab", Release("kind-lab", namespace, name))
 
-    listing, status = (call for call in lab.calls() if "statefulsets" in call or " exec " in call)
+    listing, status = (call for call in lab.calls() if call.startswith("kubectl"))
     assert listing.endswith(f" get statefulsets,persistentvolumeclaims --output=json{options}")
     assert status.startswith("kubectl --context=kind-lab --namespace=demo exec raft-0 --container=raft -- raftctl ")
 
@@ -227,13 +245,14 @@ def test_failure_of_docker_is_not_an_empty_cluster(lab):
         lab.save()
 
 
-def test_first_build_is_recognized_but_not_a_new_chart_of_its_name():
+@pytest.mark.parametrize("is_ours", [is_chart_statefulset, lambda nodes: only_nodes([nodes])], ids=["lab", "role"])
+def test_first_build_is_recognized_but_not_a_new_chart_of_its_name(is_ours):
     nodes = statefulset(ours=False)
     nodes["metadata"]["labels"]["helm.sh/chart"] = "raft-0.1.0"
-    assert not is_chart_statefulset(nodes)
+    assert not is_ours(nodes)
 
     nodes["metadata"]["labels"]["app.kubernetes.io/part-of"] = "raft"
-    assert is_chart_statefulset(nodes)
+    assert is_ours(nodes)
 
 
 def test_local_nodes_are_copied_even_without_their_settings(tmp_path):
