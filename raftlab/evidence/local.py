@@ -17,7 +17,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.local.folder import LocalNode, load
 from raft_zmq.local.ports import HOST
 from raft_zmq.local.processes import process_id
-from raftlab.checker.formats.evidence_file import Manifest, Role, write_manifest
+from raftlab.checker.formats.evidence_file import Diagnosis, Manifest, Role, write_manifest
 from raftlab.checker.formats.standing import Standing
 from raftlab.checker.reading.gather import CLIENT_LOG, CLUSTER_FOLDER, FAULTS_FOLDER, HISTORY
 from raftlab.checker.words import utc
@@ -39,7 +39,11 @@ def evidence(directory: Path, folder: Path) -> None:
 
 def collect_local(directory: Path, folder: Path) -> None:
     """Fill `folder` as for a release."""
-    standings = after_any_election(partial(_survey, directory))
+    try:
+        standings, diagnosis = after_any_election(partial(_survey, directory)), None
+    except SettingsError as error:  # the logs are useful even if no node can be asked
+        show_file = shlex.join(["cat", str(directory / "cluster.yaml")])
+        standings, diagnosis = [], Diagnosis(summary=str(error), command=show_file)
     now = utc(time.time())
 
     (folder / CLUSTER_FOLDER).mkdir(parents=True, exist_ok=True)
@@ -48,13 +52,15 @@ def collect_local(directory: Path, folder: Path) -> None:
     (folder / CLUSTER_FOLDER / "versions.txt").write_text("".join(versions), encoding="utf-8")
 
     files = save_files(_read_logs(directory, standings), [directory / FAULTS_FOLDER], folder, now)
-    write_manifest(folder, Manifest(directory=str(directory), collected=now, files=files, standings=tuple(standings)))
+    manifest = Manifest(
+        directory=str(directory), collected=now, files=files, standings=tuple(standings), diagnosis=diagnosis
+    )
+    write_manifest(folder, manifest)
 
 
 def _survey(directory: Path) -> list[Standing]:
-    with suppress(SettingsError), ThreadPoolExecutor() as pool:
+    with ThreadPoolExecutor() as pool:
         return list(pool.map(partial(_ask, directory), load(directory).nodes))
-    return []  # cluster.yaml is damaged, but the logs are still useful
 
 
 def _ask(directory: Path, node: LocalNode) -> Standing:

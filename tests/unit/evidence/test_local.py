@@ -40,3 +40,14 @@ def test_nodes_that_were_killed_together_are_down_although_no_line_says_so(colle
 
     assert (verdict.result, verdict.ending.state) == ("inconclusive", "down")
     assert verdict.remedies[0].command == f"raftctl local start --dir '{tmp_path}/the nodes' raft-0"
+
+
+def test_logs_are_saved_but_do_not_pass_if_the_list_of_nodes_is_damaged(collected, tmp_path):
+    run = collected()
+    (tmp_path / "the nodes/cluster.yaml").write_text("nodes: [")
+    collect_local(tmp_path / "the nodes", run)
+
+    _, verdict = check_folder(run)
+
+    assert (verdict.result, len(verdict.coverage.nodes)) == ("inconclusive", 3)
+    assert "cluster.yaml" in verdict.checks[0].missing[0]
