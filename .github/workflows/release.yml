@@ -10,13 +10,16 @@ permissions:
   packages: write
 
 jobs:
-  test-kind-more:
+  test-on-kind:
+    strategy:
+      matrix:
+        target: [test-kind, test-kind-more]
     uses: ./.github/workflows/make.yml
     with:
-      target: test-kind-more
+      target: ${{ matrix.target }}
 
   publish:
-    needs: test-kind-more
+    needs: test-on-kind
     runs-on: ubuntu-latest
     timeout-minutes: 30
     env:
