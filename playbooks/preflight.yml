@@ -12,7 +12,10 @@
         msg: >-
           This Ansible runs with {{ ansible_playbook_python }}, which lacks the lab's packages. Run
           `make .venv && source .venv/bin/activate` in {{ lab_root }}, and try again.
-      when: lab_later_steps is defined and not 'raftlab' | lab_is_importable
+      when:
+        - lab_later_steps | default([]) | difference(['cluster', 'build']) | length > 0
+        - not 'raftlab' | lab_is_importable
+      tags: always
 
     - name: Hide the previous run's result
       ansible.builtin.import_role:

@@ -28,7 +28,7 @@ def test_every_plugin_loads(tmp_path):
 
 
 def test_lab_names_the_command_that_fixes_it(tmp_path):
-    arguments = ROOT / "site.yml", "--check", "--extra-vars=lab_platform=local"
+    arguments = ROOT / "site.yml", "--check", "--tags=deploy", "--extra-vars=lab_platform=local"
 
     done = python("from ansible.cli.playbook import main; main()", *arguments, cwd=tmp_path)
 
