@@ -192,7 +192,7 @@ bench: $(DEV) ## run the benchmarks; BENCH="--only failover" selects one
 site: $(VENV) ## write the lab as a static web page to build/site
 	@raftlab site --build-only build/site
 
-clean: ## delete generated files except backups; first run `make destroy`
+clean: ## delete generated files, but no *.backup; after `make destroy`
 	@[ ! -d artifacts ] || find artifacts -depth ! -name '*.backup' ! -name '*.volumes.tar.gz' \( ! -type d -o -empty \) -delete
 	@[ ! -d artifacts ] || echo 'Kept the backups in artifacts/. To delete them too: rm -r artifacts'
 	rm -rf build .venv .ansible .mypy_cache .ruff_cache .pytest_cache .hypothesis .import_linter_cache
