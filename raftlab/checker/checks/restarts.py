@@ -61,7 +61,8 @@ def _loss_of_each_restart(run: Run, log: NodeLog) -> Iterator[Violation | None]:
             disk = last.incarnation if is_of_the_scenario(run, line) else line.incarnation
             if disk in disks:
                 loss = _loss(run, disks[disk], last, line)
-                yield None if loss and is_repaired(run, line) else loss
+                loss = None if loss and is_repaired(run, line) else loss
+                yield loss
                 if loss:  # later restarts are not blamed for it again
                     del disks[disk]
 

@@ -117,3 +117,12 @@ def test_discarded_disk_does_not_excuse_a_running_node_whose_term_decreased(clus
     cluster.logs("c", event("synced_entries_lost", 1, last_log_index=1, acknowledged_index=4))
 
     assert [found.rule for found in check_run(cluster.collected()).violations] == ["Terms never decrease"]
+
+
+def test_stale_disk_that_was_discarded_once_is_not_excused_when_it_returns(cluster):
+    cluster.logs("c", started(1, last_log_index=1))
+    cluster.logs("c", event("synced_entries_lost", 1, last_log_index=1, acknowledged_index=4))
+    cluster.logs("c", started(incarnation="new"))
+    cluster.logs("c", started(1, last_log_index=1))
+
+    assert [found.rule for found in check_run(cluster.collected()).violations] == ["State survives restarts"]
