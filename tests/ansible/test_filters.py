@@ -1,11 +1,14 @@
 """The roles' filter plugins, as plain functions."""
 
 import pytest
+from ansible.plugins.loader import filter_loader
+from ansible.template import Templar, trust_as_template
 
 from roles.images.filter_plugins.images_filters import builds, content_hash
 from roles.kind_cluster.filter_plugins.kind_cluster_filters import decide
 from roles.lab_platform.filter_plugins.lab_platform_filters import abandoned_labs, lacks_registry, select_lab
 from roles.operations.filter_plugins.operations_filters import newest_leader, only_nodes, unready_voters
+from tests.ansible.conftest import ROOT
 
 pytestmark = pytest.mark.smoke
 
@@ -91,6 +94,16 @@ def test_operations_take_no_other_charts_statefulset_and_do_not_guess():
     assert only_nodes([vault, raft]) == raft
     with pytest.raises(ValueError, match="Expected one Raft cluster"):
         only_nodes([raft, raft])
+
+
+def test_statefulset_is_recognized_in_the_dictionaries_that_ansible_passes():
+    """Their `items()` is a generator, not a view."""
+    labels = {"app.kubernetes.io/part-of": "raft", "app.kubernetes.io/component": "server"}
+    first_build = {"metadata": {"labels": labels | {"helm.sh/chart": "raft-0.1.0"}}}
+    variables = {"sets": [{"metadata": {"labels": labels}}, first_build]}
+    filter_loader.add_directory(str(ROOT / "roles" / "operations" / "filter_plugins"))
+
+    assert Templar(variables=variables).template(trust_as_template("{{ sets | operations_only_nodes }}")) == first_build
 
 
 def test_cluster_whose_registry_was_deleted_is_noticed():

@@ -23,7 +23,8 @@ def only_nodes(sets: list[dict[str, Any]]) -> dict[str, Any]:
 def _is_of_the_chart(statefulset: dict[str, Any]) -> bool:
     """Whether our chart has created it. raftlab has the same rule, but the user's own Ansible may lack raftlab."""
     metadata = statefulset["metadata"]
-    is_of_first_build = _LABELS_OF_FIRST_BUILD.items() <= metadata.get("labels", {}).items()
+    labels = metadata.get("labels", {})
+    is_of_first_build = all(labels.get(name) == value for name, value in _LABELS_OF_FIRST_BUILD.items())
     return is_of_first_build or "raft-zmq/replicas" in metadata.get("annotations", {})
 
 
