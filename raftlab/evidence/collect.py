@@ -8,6 +8,7 @@ from pathlib import Path
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.formats.evidence_file import Diagnosis, Manifest, Period, write_manifest
+from raftlab.checker.formats.standing import Standing, working_leaders
 from raftlab.checker.reading.gather import CLUSTER_FOLDER, FAULTS_FOLDER
 from raftlab.checker.words import utc
 from raftlab.evidence.allowed import allowed_finding
@@ -87,7 +88,7 @@ def collect(
         collected=now,
         files=save_files(dict(zip(containers, outputs, strict=True)), scenarios, folder, now),
         period=period,
-        diagnosis=_save_diagnosis(release, [found for found in findings if cause or not found.may_heal], folder),
+        diagnosis=_save_diagnosis(release, findings if cause else _fatal(findings, standings), folder),
         standings=tuple(standings),
     )
     write_manifest(folder, manifest)
@@ -98,6 +99,13 @@ def _diagnose(release: Release, sets: list[Object]) -> list[Finding]:
     with contextlib.suppress(RaftLabError):  # the logs are useful even without a diagnosis
         return diagnose_nodes(release, sets[0]) if len(sets) == 1 else []
     return []
+
+
+def _fatal(findings: list[Finding], standings: list[Standing]) -> list[Finding]:
+    """The findings that keep the deployment from working. A working majority does not need the nodes that are down."""
+    down = {f"pod/{node.node}" for node in standings if node.state == "down"}
+    tolerated = down if working_leaders(standings) else set()
+    return [found for found in findings if not found.may_heal and found.target not in tolerated]
 
 
 def _save_diagnosis(release: Release, findings: list[Finding], folder: Path) -> Diagnosis | None:

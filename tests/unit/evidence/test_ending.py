@@ -12,7 +12,7 @@ from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import missing_evidence
 from raftlab.remote import programs
-from raftlab.remote.kubernetes.diagnosis.finding import Finding
+from raftlab.remote.kubernetes.diagnosis.finding import CERTAIN, Finding
 from raftlab.report.page import render
 from tests.unit.fake_release import FakeRelease, use_clock
 from tests.unit.verify_samples import MEMBERS, Writer
@@ -131,6 +131,18 @@ def test_nodes_share_their_reason_from_the_diagnosis(release, monkeypatch, targe
         release.set_node(node, [], state={"waiting": {"reason": "ErrImagePull"}})
 
     assert release.verdict().ending.reasons == (f"raft-1 and raft-2: {reason}",)
+
+
+@pytest.mark.parametrize(("target", "result"), [("pod/raft-2", "passed"), ("service/service-raft", "inconclusive")])
+def test_known_cause_of_a_minority_being_down_does_not_prevent_a_pass(release, monkeypatch, target, result):
+    finding = Finding(problem="It is broken.", target=target, evidence="A typo", timeout_s=CERTAIN)
+    monkeypatch.setattr("raftlab.evidence.collect.diagnose_nodes", lambda *_: [finding])
+    release.set_node("raft-2", release.sample.logs["raft-2"], state=CRASH_LOOP)
+
+    verdict = release.verdict()
+
+    assert verdict.result == result
+    assert verdict.ending.summary.endswith("; raft-2 is not running.")
 
 
 def test_advice_starts_all_members_even_if_the_chart_has_fewer(release):

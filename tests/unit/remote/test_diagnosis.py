@@ -202,6 +202,20 @@ def test_mistake_ends_the_wait_with_its_cause(cluster, name):
     assert "kubectl --context=kind-lab --namespace=default " in command
 
 
+def test_image_that_was_changed_in_a_running_pod_is_named(cluster):
+    """The status and the log are still those of the previous image."""
+    pull_error = {"waiting": {"reason": "ErrImagePull", "message": "srv:typo: not found"}}
+    cluster.set_state(pull_error, lastState={"terminated": {"exitCode": 0}})
+    cluster.logs["ss-0"] = "Shutting down\n"
+    cluster.pods[0]["spec"]["containers"][0]["image"] = "srv:typo"
+
+    with pytest.raises(DeploymentError) as caught:
+        deploy(cluster)
+
+    first = caught.value.findings[0]
+    assert (first.evidence, first.log, first.arguments[0]) == ("srv:typo", (), "describe")
+
+
 @pytest.mark.parametrize("has_event", [False, True])
 @pytest.mark.parametrize("reason", ["ErrImagePull", "ContainerCreating"])
 def test_run_folder_gets_no_signed_url_from_a_failed_pull(cluster, reason, has_event):

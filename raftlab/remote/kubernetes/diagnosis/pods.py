@@ -165,7 +165,8 @@ def _without_image(finding: Finding, pod: Object, status: Object) -> Finding:
         message = finding.warning.message
         finding = replace(finding, warning=None)
 
-    image = status.get("image", "")
+    image = _spec_of(pod, status).get("image") or status.get("image", "")
+    finding = replace(finding, log=(), look=())  # any log is that of an earlier image
     reason = message.rpartition(image)[2].lstrip('": ') if image else ""  # the message repeats the name several times
     finding = replace(finding, problem="An image cannot be pulled.", evidence=image, message=reason or message)
 
