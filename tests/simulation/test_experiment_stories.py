@@ -1,10 +1,12 @@
 """The story of an experiment answers its own question."""
 
 import re
+from itertools import pairwise
 
 import pytest
 from click.testing import CliRunner
 
+from raftlab.checker.reading.gather import gather
 from raftlab.cli import raftlab
 from tests.unit.report.pages import stories_of
 
@@ -44,3 +46,11 @@ def test_run_that_stops_at_a_violation_tells_no_later_step(told):
     assert "was killed" in kill
     assert "restarted" not in kill
     assert re.search(r"(n\d) became candidate in term (\d+).* \1 voted for n\d in term \2", kill)
+
+
+@pytest.mark.slow
+def test_outage_on_a_slow_network_comes_from_the_elections(told, tmp_path):
+    told("split-votes")
+
+    times_s = sorted(write.end / 1e9 for write in gather(tmp_path / "run").histories.acknowledged_writes)
+    assert max(later - earlier for earlier, later in pairwise(times_s)) < 3, "a leader is killed every 3 s"

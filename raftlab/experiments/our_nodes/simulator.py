@@ -24,8 +24,8 @@ from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import BEGIN_S
 from raftlab.simulator.world import World
 
-# Entries are sent one at a time so that a crash can separate them, as Figure 8 of the paper requires.
-ENTRY_BY_ENTRY: dict[str, Any] = {"append_bytes_max": 50, "inflight_messages_max": 1}
+# By experiment. The others have the engine's limits, because lower ones prolong every outage.
+LIMITS: dict[str, dict[str, Any]] = {"figure-8": {"append_bytes_max": 50, "inflight_messages_max": 1}}
 SNAPSHOT_ENTRIES = 20  # between snapshots, if the experiment needs them
 
 BUG_NAMES = {bug.name.replace("_", "-"): bug for bug in BUGS if bug.scenario is None}
@@ -42,7 +42,7 @@ class Simulator(Platform):
             raise SettingsError("--bug applies only to the built-in Raft. Remove --raft.")
 
         self._make_raft = load_factory(raft) if raft else Raft
-        self._options = {} if raft else ENTRY_BY_ENTRY
+        self._limits = {} if raft else LIMITS
         if raft:
             self.actions = self.actions - LACKS
         self._bug = bug
@@ -58,7 +58,7 @@ class Simulator(Platform):
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         super().prepare(experiment, seed, folder)
-        options = self._options | {"keys": experiment.workload.keys}
+        options = self._limits.get(experiment.name, {}) | {"keys": experiment.workload.keys}
         if "snapshot_catch_up" in experiment.situations:
             options |= {"snapshot_entries": SNAPSHOT_ENTRIES, "trailing_entries": 0}
         self._world = World.cluster(experiment.nodes, seed, self._make_raft, **options)
