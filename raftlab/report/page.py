@@ -44,7 +44,6 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
     """Render the page of the run in `folder` as HTML."""
     tried = experiment.read(folder)
     timeline = build_timeline(folder, run, verdict)
-    lesson = tried.lesson if run.logs else ""  # another server need not work as Raft does
     gaps = [gap for node in verdict.coverage.nodes for gap in node.gaps]
     zero_s = begin_s(verdict) + timeline.zero
     script = join_scripts()
@@ -54,7 +53,7 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
         tried=tried,
         deployment=describe_deployment(folder, run),
         fault_rows=failovers.rows_of(run, zero_s, gaps),
-        stories=situations.stories_of(run, verdict, timeline, lesson),
+        stories=situations.stories_of(run, verdict, timeline, tried),
         scenario=run.fault_scenario,
         safety_tests=run.safety_tests,
         verdict=verdict,

@@ -17,11 +17,12 @@ from raftlab import rules
 from raftlab.actions import action_named
 from raftlab.checker.facts import NodeLog, Run
 from raftlab.checker.formats.node_events import Line, has
+from raftlab.checker.node_logs.logged_faults import kills_of
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import Verdict, Violation
 from raftlab.report.latency import duration
 from raftlab.report.logs import COLUMNS, UNKNOWN, Cell, Row, Table, describe_state
-from raftlab.report.states import gaps_of, kills_of, states_of
+from raftlab.report.states import gaps_of, states_of
 from raftlab.report.timeline import Lane
 
 _BASIS_OF_INFERENCES = {

@@ -3,35 +3,34 @@
 A story's sentences, quotes and picture all come from the claims that the checker makes about its period.
 """
 
-from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from raft_zmq.events import BecameLeader, LogTruncated
+from raft_zmq.events import LogTruncated
 from raftlab import rules
+from raftlab.checker.explaining import outcomes
+from raftlab.checker.explaining.answers.scene import Record, Scene
 from raftlab.checker.explaining.broken_rules import first_violation
 from raftlab.checker.explaining.episodes.episode import Claim
-from raftlab.checker.explaining.fault_words import describe, faults_before, faults_of
-from raftlab.checker.explaining.outcomes import Outcomes
-from raftlab.checker.explaining.situations import CLIENT_SCENARIO, NEVER, Chapter, situations_of
+from raftlab.checker.explaining.fault_words import faults_before
+from raftlab.checker.explaining.situations import Chapter, situations_of
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import has
 from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.node_logs.last_words import last_words
-from raftlab.checker.times import to_unix_s, to_utc, unix_s, utc_offset_s, with_run_times, without_milliseconds
+from raftlab.checker.times import to_unix_s, unix_s, with_run_times, without_milliseconds
 from raftlab.checker.verdict import Ending, Verdict, Violation, outage
 from raftlab.checker.words import capitalized, clock, counted, utc
 from raftlab.report import reported_logs, server_story
+from raftlab.report.experiment import Tried
 from raftlab.report.logs import Table, side_by_side
 from raftlab.report.picture import Picture, draw
 from raftlab.report.quotes import Quote, quotes_of
 from raftlab.report.timeline import Timeline, begin_s
-from raftlab.report.waits import describe_waits, idle_s_around, waits_s
 
 STORIES_MAX = 40  # the first and the last ones
-CLAIMS_MAX = 14  # in a story
-FAULTS_MAX = 8  # named in a story
-LEAD_IN_S = 2.0  # shown before a violation outside the lab's situations
+CLAIMS_MAX = 14  # in a story that the lab did not cause, and that thus has no question
+LEAD_IN_S = 2.0  # shown before the first evidence, at most
 AFTERMATH_S = 0.25  # shown after the last evidence
 
 _RAFTS_DUTY = "The guarantees of Figure 3 hold, and no acknowledged write is lost."
@@ -63,17 +62,15 @@ class Story(NamedTuple):
     picture: Picture | None = None
     quotes: tuple[Quote, ...] = ()
     logs: tuple[Table, ...] = ()
-    clients: str = ""
     gaps: str = ""
     violation: Violation | None = None
     number: int = 0  # as in `raftlab log --situation`
-    faults: str = ""  # all that were active, except those that `action` describes
-    results: tuple[tuple[str, str], ...] = ()  # of the whole experiment: each status, and what was found
+    makes_the_point: bool = False  # the report opens on the first such story
 
 
-def stories_of(run: Run, verdict: Verdict, timeline: Timeline, lesson: str = "") -> list[Story]:
-    """`lesson` is what an experiment is meant to show."""
-    narrator = _Narrator(run, verdict, timeline, lesson)
+def stories_of(run: Run, verdict: Verdict, timeline: Timeline, tried: Tried) -> list[Story]:
+    """Tell the run's situations in their order, after its first violation or its final outage."""
+    narrator = _Narrator(run, verdict, timeline, tried)
     found = situations_of(run)
     numbered = list(enumerate(found, start=1))
     del numbered[STORIES_MAX // 2 : -STORIES_MAX // 2]
@@ -90,7 +87,7 @@ def stories_of(run: Run, verdict: Verdict, timeline: Timeline, lesson: str = "")
 
 def whole_story(run: Run, verdict: Verdict, timeline: Timeline) -> Story | None:
     """The first violation of a short experiment, or else all its faults as one story."""
-    narrator = _Narrator(run, verdict, timeline, lesson="")
+    narrator = _Narrator(run, verdict, timeline, Tried())
     if violation := first_violation(verdict):
         return narrator.violation_story(violation, [])
 
@@ -104,20 +101,13 @@ def whole_story(run: Run, verdict: Verdict, timeline: Timeline) -> Story | None:
 class _Narrator:
     """Turns the claims about a run's periods into stories."""
 
-    def __init__(self, run: Run, verdict: Verdict, timeline: Timeline, lesson: str) -> None:
+    def __init__(self, run: Run, verdict: Verdict, timeline: Timeline, tried: Tried) -> None:
         self._run = run
-        self._lesson = lesson
+        self._tried = tried
         self._verdict = verdict
         self._timeline = timeline
         self._begin_s = begin_s(verdict)
-        self._to_utc = to_utc(run)
-        self._offset_s, _ = utc_offset_s(run)
-        self._faults = faults_of(run)
-        self._outcomes = Outcomes(run, has_passed=verdict.ok)
-        self._elections = sorted(run.of(BecameLeader), key=lambda line: line.ts)
-
-        operations = sorted(run.histories.operations, key=lambda operation: operation.call)
-        self._requests = list(zip(operations, waits_s(operations), strict=True))
+        self._record = Record(run, verdict)
 
     def untimed_story(self, title: str, proof: str) -> Story:
         return Story(capitalized(title), "passed" if self._verdict.ok else "", "", "", self._sentence(proof))
@@ -154,9 +144,11 @@ class _Narrator:
 
     def _scripted(self, story: Story, chapter: Chapter, failure: list[Claim]) -> Story:
         begin, end = chapter.begin, chapter.end
-        claims = [*failure, *self._claims(chapter)]
+        scene = Scene(self._record, chapter)
+        stopped = [Claim(end, "The scenario stopped here.", ())] if chapter.is_cut_short else []
+        claims = [*(failure or self._answer(scene)), *stopped]
         outcome, quotes = self._told(claims, self._in_run_time)
-        shown = self._until_last(quotes, self._period(chapter))
+        shown = self._around(claims, quotes, self._period(chapter))
         if not self._run.logs:
             shown = self._period(chapter)
             account = server_story.tell(self._run, self._verdict, self._timeline, shown)
@@ -167,19 +159,18 @@ class _Narrator:
         is_about_logs = chapter.title in ABOUT_LOGS if self._run.fault_scenario else has_deletion
         return story._replace(
             outcome=outcome,
-            faults=self._active_faults(chapter),
             picture=draw(self._timeline, shown, quotes, None),
             quotes=tuple(quotes),
             logs=reported_logs.before_and_after(self._run, self._verdict, begin, end) if is_about_logs else (),
-            clients=self._clients(begin, end) if self._run.fault_scenario else "",  # others may ask only one node
             gaps=self._in_run_time(self._gaps(begin, end)),
-            results=tuple(self._results()) if self._run.zero_ts else (),
+            makes_the_point=outcomes.makes_the_point(scene, self._tried.name),
         )
 
     def violation_story(self, violation: Violation, found: list[Chapter]) -> Story:
         """The text, the picture and the lines are all about this one violation."""
         what = self._in_run_time(violation.what)
-        story = Story(f"First violation: {violation.rule}", "failed", "", violation.claim, what, violation=violation)
+        story = Story(f"First violation: {violation.rule}", "failed", "", violation.claim, what)
+        story = story._replace(violation=violation, makes_the_point=True)
         if not violation.ts:
             return story
 
@@ -197,7 +188,6 @@ class _Narrator:
         table = simulated or reported_logs.at_violation(self._run, self._verdict, violation)
         return story._replace(
             action=self._in_run_time(chapter.action),
-            faults="" if chapter is lead_in else self._active_faults(chapter._replace(end=violation.ts)),
             period=(begin, end),
             picture=draw(self._timeline, (begin, end), quotes, at),
             quotes=tuple(quotes),
@@ -208,6 +198,7 @@ class _Narrator:
     def outage_story(self, ending: Ending) -> Story:
         """The seconds in which the nodes lost their last leader."""
         story = Story("The cluster does not work", "inconclusive", "", _OUTAGE_DUTY, ending.summary)
+        story = story._replace(makes_the_point=True)
         signs = (word.last_sign for word in last_words(self._run).values())
         lines = tuple(line for line in signs if line and unix_s(line) >= self._begin_s)
         if not lines:
@@ -221,8 +212,9 @@ class _Narrator:
 
     def _quotes_of_violation(self, violation: Violation, chapter: Chapter) -> list[Quote]:
         """Its own evidence. If no node has logged it, also that of the situation in which it occurred."""
-        own = self._outcomes.of_violation(violation)
-        _, quotes = self._told([own] if own.lines else [own, *self._claims(chapter)], self._in_run_time)
+        own = outcomes.of_violation(self._record, violation)
+        context = [] if own.lines else [*chapter.claims, *self._answer(Scene(self._record, chapter))]
+        _, quotes = self._told([own, *context], self._in_run_time)
         if not self._run.logs:
             quotes += server_story.tell(self._run, self._verdict, self._timeline, self._period(chapter)).quotes
         return sorted(quotes, key=lambda quote: quote.at)
@@ -232,29 +224,11 @@ class _Narrator:
     def _failure(self, violations: Sequence[Violation], heading: str) -> Iterator[Claim]:
         if violations:
             names = ", ".join(dict.fromkeys(found.rule for found in violations))
-            first = self._outcomes.of_violation(violations[0])
+            first = outcomes.of_violation(self._record, violations[0])
             yield first._replace(text=f"{heading}: {names}. {first.text}")
 
-    def _claims(self, chapter: Chapter) -> Iterator[Claim]:
-        if chapter.title == CLIENT_SCENARIO:
-            details = (check.detail for check in self._verdict.checks if check.rule_id == rules.CLIENT_SCENARIO.id)
-            yield from (Claim(chapter.begin, detail.removeprefix("passed, "), ()) for detail in details)
-        if self._run.logs:
-            yield from self._outcomes.of_chapter(chapter)
-            yield from self._same_leader(chapter)
-        if chapter.is_cut_short:
-            yield Claim(chapter.end, "The scenario stopped here.", ())
-
-    def _same_leader(self, chapter: Chapter) -> Iterator[Claim]:
-        """No line can show that nothing changed, so this needs complete logs."""
-        elections = [line for line in self._elections if line.ts <= chapter.end]
-        if not elections or elections[-1].ts > chapter.begin or self._gaps(chapter.begin, chapter.end):
-            return
-
-        won = elections[-1]
-        states = (lane.state_at(self._at(chapter.end)) for lane in self._timeline.nodes if lane.name == won.node)
-        if any(state.role == "leader" for state in states):
-            yield Claim(chapter.begin, f"{won.node} led term {won.term} throughout.", (won,))
+    def _answer(self, scene: Scene) -> list[Claim]:
+        return outcomes.answer(scene, self._tried.name or scene.chapter.title) if self._run.logs else []
 
     def _told(self, claims: Sequence[Claim], with_times: Callable[[str], str]) -> tuple[str, list[Quote]]:
         shown, omitted = claims[:CLAIMS_MAX], claims[CLAIMS_MAX:]
@@ -272,31 +246,9 @@ class _Narrator:
     # -- the other parts of a story ------------------------------------------------------------------------------------
 
     def _general_duty(self) -> str:
+        """Return the experiment's lesson, or the checks for a system under test, which need not work as Raft does."""
         claims = (check.claim for check in self._verdict.checks if check.rule_id != rules.EXPECTATION.id)
-        return self._lesson or (_RAFTS_DUTY if self._run.logs else " ".join(claims))
-
-    def _active_faults(self, chapter: Chapter) -> str:
-        end = chapter.fault.end_ts or NEVER if chapter.fault else chapter.end
-        active = (fault for fault in self._faults if fault.ts < end and chapter.begin < (fault.end_ts or NEVER))
-        sentences = [text for text in map(describe, active) if text not in chapter.action]
-        if omitted := sentences[FAULTS_MAX:]:
-            sentences[FAULTS_MAX:] = [f"The timeline shows {counted(len(omitted), 'more fault')}."]
-        return self._in_run_time(" ".join(sentences))
-
-    def _results(self) -> Iterator[tuple[str, str]]:
-        """What the terminal prints about an experiment."""
-        for found in self._run.expectations:
-            yield found.status, f"`{found.expectation}`: {found.detail}"
-        for check in self._verdict.checks:
-            if check.rule_id in (rules.ACKNOWLEDGED_WRITES.id, rules.LINEARIZABILITY.id):
-                status = {"pass": "passed", "fail": "failed"}.get(check.status, check.status)
-                yield status, f"{check.name}: {check.detail}"
-
-    def _clients(self, begin: str, end: str) -> str:
-        until_end = self._requests[: self._requests_before(end)]
-        won = (line for line in self._elections if begin < line.ts <= end)
-        idle_s = max((idle_s_around(unix_s(line) - self._offset_s, until_end) for line in won), default=0.0)
-        return " ".join(describe_waits(until_end[self._requests_before(begin) :], idle_s))
+        return self._tried.lesson or _RAFTS_DUTY if self._run.logs else " ".join(claims)
 
     def _gaps(self, begin: str, end: str) -> str:
         return " ".join(
@@ -311,11 +263,12 @@ class _Narrator:
     def _period(self, chapter: Chapter) -> Period:
         return self._at(chapter.begin), self._at(chapter.end)
 
-    def _until_last(self, quotes: Sequence[Quote], period: Period) -> Period:
-        """The picture ends with the evidence, even if that comes after the period."""
+    def _around(self, claims: Sequence[Claim], quotes: Sequence[Quote], period: Period) -> Period:
+        """Return the seconds that the claims are about. They end with the evidence, even after the period."""
         begin, end = period
-        last = max((quote.at for quote in quotes if quote.at > begin), default=end)
-        return begin, max(last, min(last + AFTERMATH_S, end))
+        times = [*(self._at(claim.ts) for claim in claims), *(quote.at for quote in quotes)]
+        last = max((at for at in times if at > begin), default=end)
+        return max(begin, min(times, default=begin) - LEAD_IN_S), max(last, min(last + AFTERMATH_S, end))
 
     def _in_run_time(self, text: str) -> str:
         return with_run_times(text, self._ts(self._timeline.zero), 0.0)
@@ -325,6 +278,3 @@ class _Narrator:
 
     def _ts(self, at: float) -> str:
         return utc(self._begin_s + at)
-
-    def _requests_before(self, ts: str) -> int:
-        return bisect_left(self._requests, ts, key=lambda request: self._to_utc(request[0].call))

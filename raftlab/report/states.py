@@ -22,9 +22,7 @@ from raft_zmq.events import (
     VoteGranted,
     WriteApplied,
 )
-from raftlab.actions import action_named
-from raftlab.checker.explaining.fault_words import faults_of
-from raftlab.checker.facts import NodeLog, Run
+from raftlab.checker.facts import NodeLog
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.times import to_unix_s, unix_s
 from raftlab.checker.verdict import Gap, Verdict
@@ -52,15 +50,6 @@ def gaps_of(verdict: Verdict, log: NodeLog) -> list[Gap]:
     found = [gap for covered in verdict.coverage.nodes if covered.node == log.node for gap in covered.gaps]
     dropped = [(before, line) for before, line in pairwise(log.events) if has(line, LogLinesDropped)]
     return found + [Gap(before.ts, line.ts, "the node dropped lines") for before, line in dropped]
-
-
-def kills_of(run: Run) -> Sequence[tuple[str, str]]:
-    """The node and the time of each known end of a process."""
-    if run.simulated and run.simulated.crashes:
-        return run.simulated.crashes
-
-    faults = (fault for fault in faults_of(run) if action_named(fault.action).ends_process)
-    return [(node, fault.ts) for fault in faults for node in fault.nodes]
 
 
 def states_of(log: NodeLog, kills: Sequence[tuple[str, str]], begin_s: float, gaps: Sequence[Gap]) -> list[NodeState]:

@@ -19,6 +19,7 @@ from raftlab.checker.explaining.fault_words import describe as describe_fault
 from raftlab.checker.explaining.fault_words import fault_label, faults_of
 from raftlab.checker.explaining.situations import zero_ts
 from raftlab.checker.facts import Fault, NodeLog, Run
+from raftlab.checker.node_logs.logged_faults import kills_of
 from raftlab.checker.reading.gather import MESSAGES_FILE
 from raftlab.checker.times import ROUNDING_MS, to_unix_s, unix_s, utc_offset_s, with_run_times
 from raftlab.checker.verdict import Verdict, Violation
@@ -26,7 +27,7 @@ from raftlab.checker.words import in_order
 from raftlab.history import Operation
 from raftlab.report import foreign
 from raftlab.report.selection import Message, choose, choose_messages, choose_states
-from raftlab.report.states import NodeState, gaps_of, kills_of, states_of
+from raftlab.report.states import NodeState, gaps_of, states_of
 
 
 class Event(msgspec.Struct, array_like=True):

@@ -8,7 +8,24 @@ from click.testing import CliRunner
 
 from raftlab.checker.reading.gather import gather
 from raftlab.cli import raftlab
-from tests.unit.report.pages import stories_of
+from raftlab.experiments.plan import catalog
+from tests.sampling import slow
+from tests.unit.report.pages import answers_of, count_sentences, opening_answer, stories_of
+
+OPENING_ANSWERS = {
+    "clock-jump": r".* won term 2 .*",  # only its second fault causes an election
+    "figure-8": r".* inherited (entr.*), not yet known .* It committed \1 only together with entry .* its own term\.",
+    "first-leader": r"n\d heard from no leader, and won term 3 .*",  # term 2 is the handover before the restart
+    "follower-isolated": r".* only requested pre-votes, and so stayed in term 1\. n\d remained the leader .*",
+    "leader-killed": r".* won term 2 .* Every acknowledged write survived\.",
+    "leader-paused": r"(n\d) .* won term 2 .* learned of term 2 .* and followed \1\.",
+    "majority-down": r".* could not reach a majority.* without an acknowledged write was 4\.\d+ s\.",
+    "member-added-during-partition": r".* n4 became a voter .* learned of that only after .*",
+    "slow-network": r"The median write took 1\d\d ms .* before it\. n\d remained the leader .*",  # 50 ms each way
+    "snapshot-catch-up": r".* by installing the leader's snapshot\.",
+    "split-votes": r".* split the votes of term 2, so nobody won it\. n\d won term 3, 0\.\d s later\.",
+    "stale-leader-read": r"n\d replaced (n\d) as the leader .* \1 was then sent 1 read, but returned no stale value\.",
+}
 
 
 @pytest.fixture
@@ -27,16 +44,29 @@ def test_new_member_is_a_learner_first(told):
 
     assert re.search(r"n4 joined as a learner.* n4 became a voter.* learners n4", story)
     assert "n5 joined" not in story
-    assert "passed voters: 5: 5 voters at the end" in story
+
+
+@pytest.mark.parametrize("name", [name if name == "leader-killed" else slow(name) for name in OPENING_ANSWERS])
+def test_report_opens_on_the_answer(told, tmp_path, name):
+    told(name)
+
+    page = (tmp_path / "run" / "report.html").read_text()
+    assert re.fullmatch(OPENING_ANSWERS[name], opening_answer(page))
+    assert {count_sentences(answer) for answer in answers_of(page)} <= {1, 2}
+
+
+def test_experiment_of_a_user_gets_the_general_answer(told, tmp_path):
+    (tmp_path / "mine.yaml").write_text(catalog.find("leader-killed").read_text().replace("leader-killed", "mine"))
+
+    [story] = told("mine.yaml")
+    assert re.search(r"won term 2 .* The cluster acknowledged \d+ writes during the fault", story)
 
 
 @pytest.mark.slow
-def test_deletion_belongs_to_the_fault_of_its_node(told):
+def test_read_belongs_to_the_fault_of_its_node(told):
     for story in told("stale-leader-read"):
         paused = story.split()[1]
-        assert set(re.findall(r"(n\d) deleted entr", story)) == {paused}
-        assert story.index(f"{paused} stepped down") < story.index(f"{paused} deleted")
-        assert "still active" not in story, "the previous leader only works off its queue"
+        assert re.findall(r"(n\d) (?:was then sent|stepped down)", story) == [paused, paused]
 
 
 @pytest.mark.slow

@@ -1,4 +1,4 @@
-"""Each cell and role that a story draws is right or unknown, and no unsafe deletion is called safe."""
+"""Each cell and role that a story draws is right or unknown, and what it says about the nodes is true."""
 
 import random
 from contextlib import nullcontext
@@ -6,10 +6,15 @@ from contextlib import nullcontext
 import pytest
 from msgspec.structs import replace
 
+from raft_zmq.events import LogTruncated
 from raft_zmq.node.process_faults import RESPONSE_S
 from raftlab.checker.check import check_run
+from raftlab.checker.explaining import outcomes
+from raftlab.checker.explaining.answers.scene import Record, Scene
+from raftlab.checker.explaining.situations import situations_of
 from raftlab.checker.node_logs.gaps import ROTATED
 from raftlab.checker.reading.gather import gather
+from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import Gap
 from raftlab.checker.words import utc
 from raftlab.experiments import run_folder
@@ -17,11 +22,13 @@ from raftlab.experiments.our_nodes import simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run as run_experiment
 from raftlab.report import reported_logs, timeline
-from raftlab.report.situations import stories_of
+from raftlab.report.experiment import read as read_experiment
+from raftlab.report.situations import STORIES_MAX, stories_of
 from raftlab.simulator.checker import InvariantChecker
 from raftlab.simulator.run import run_plan
 from raftlab.simulator.run_folder import write_run
 from raftlab.simulator.server import Server
+from raftlab.simulator.trace import BEGIN_S
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.simulation.test_experiment_bugs import ROWS
 from tests.simulation.truth import Audit, Truth
@@ -32,6 +39,7 @@ EXPERIMENTS = [
     "split-votes", "stale-leader-read",
 ]  # fmt: skip
 RANDOM_PERIODS = 4
+ALL_QUESTIONS = {question for questions in (outcomes.GENERAL, *outcomes.QUESTIONS.values()) for question in questions}
 
 
 def watch(monkeypatch):
@@ -73,6 +81,18 @@ def with_gap(run, verdict, rng):
     return replace(verdict, coverage=replace(verdict.coverage, nodes=tuple(nodes)))
 
 
+def ask_everything(audit, run, verdict, end):
+    """A story shows two answers at most, but any question may be asked about any situation."""
+    record = Record(run, verdict)
+    for chapter in situations_of(run)[:STORIES_MAX]:
+        period = chapter.begin, max(chapter.begin, min(chapter.end, end))
+        scene = Scene(record, chapter._replace(end=period[1]))
+        for told in (told for question in ALL_QUESTIONS for told in question(scene)):
+            audit.read_sentences(told.text, *(to_unix_s(ts) - BEGIN_S for ts in period))
+        for table in reported_logs.before_and_after(run, verdict, *period) if scene.of(LogTruncated) else ():
+            audit.read_table(table)
+
+
 def audit_of(folder, truth, gaps=0, retell=lambda story: story, **limits):
     """Read the stories of the complete logs, and again for each gap. Few stories have tables, so draw some more."""
     audit, rng = Audit(truth, **limits), random.Random(1)
@@ -82,8 +102,9 @@ def audit_of(folder, truth, gaps=0, retell=lambda story: story, **limits):
         run = gather(folder)
         verdict = with_gap(run, complete, rng) if number else complete
         axis = timeline.build_timeline(folder, run, verdict)
-        for story in stories_of(run, verdict, axis):
+        for story in stories_of(run, verdict, axis, read_experiment(folder)):
             audit.read(retell(story), axis, begin_s)
+        ask_everything(audit, run, verdict, utc(begin_s + axis.end))
 
         for _ in range(RANDOM_PERIODS):
             period = sorted(utc(begin_s + rng.uniform(0, axis.end)) for _ in range(2))
@@ -121,6 +142,22 @@ def test_audit_notices_a_report_that_ignores_gaps(isolated, monkeypatch):
     for module in (reported_logs, timeline):
         monkeypatch.setattr(module, "gaps_of", lambda *_: [])
     assert "role" in kinds_of_errors(audit_of(*isolated, gaps=4))
+
+
+@pytest.mark.parametrize(
+    ("kind", "sentence"),
+    [
+        ("winner", "n1 won term 2, 0.1 s later."),
+        ("winner", "n2 and n3 split the votes of term 2, so nobody won it."),
+        ("same leader", "n1 remained the leader of term 1 throughout."),
+        ("inherited", "It committed entries 1 to 30 only together with entry 31, the first of its own term."),
+    ],
+)
+def test_audit_notices_a_false_answer(isolated, kind, sentence):
+    _, truth = isolated
+    audit = Audit(truth)
+    audit.read_sentences(sentence, 2.0, 6.0)  # n1 leads term 1, and is replaced in these seconds
+    assert kinds_of_errors(audit) == {kind}
 
 
 def test_audit_notices_a_report_that_guesses_terms(isolated, monkeypatch):

@@ -33,6 +33,9 @@ class Truth:
 
     def __init__(self, monkeypatch, now_s):
         self.unsafe_deletions_s = []
+        self.leaders = defaultdict(set)  # by term
+        self.leaders_commits = set()  # a leader's commit index before and after each step
+        self._commit_indexes = {}
         self._now_s = now_s
         self._frames = defaultdict(lambda: [Frame(-1.0)])
         self._synced = defaultdict(lambda: [(-1.0, 0)])  # when each frame had reached the disk, and its position
@@ -69,6 +72,11 @@ class Truth:
         frames = self._frames[_name(core)]
         for index in range(max(frames[-1].commit_index + 1, log.first_index), status.commit_index + 1):
             self._committed_terms.setdefault(index, log.term_at(index))
+
+        if status.role.value == "leader":
+            self.leaders[status.term].add(_name(core))
+            self.leaders_commits.add((self._commit_indexes.get(_name(core), 0), status.commit_index))
+        self._commit_indexes[_name(core)] = status.commit_index
 
         entries = tuple(log.entries(log.first_index, log.last_index))
         commit_index = max(frames[-1].commit_index, status.commit_index)
@@ -147,9 +155,23 @@ class Audit:
         self._read_picture(story.picture, zero_s + timeline.zero, zero_s + timeline.end)
         for table in story.logs:
             self.read_table(table)
+        self.read_sentences(story.outcome, begin_s, end_s)
 
-        if any(begin_s <= at_s <= end_s + ROUNDING_S for at_s in self._truth.unsafe_deletions_s):
-            self._expect("unsafe deletion", not re.search(r"(?<!not )\bsafe\b", story.outcome), story.outcome)
+    def read_sentences(self, text, begin_s, end_s):
+        truth = self._truth
+        if any(begin_s <= at_s <= end_s + ROUNDING_S for at_s in truth.unsafe_deletions_s):
+            self._expect("unsafe deletion", not re.search(r"(?<!not )\bsafe\b", text), text)
+
+        for node, term in re.findall(r"(n\d+)(?: heard from no leader, and|, which)? won term (\d+)", text):
+            self._expect("winner", node in truth.leaders[int(term)], text)
+        for term in re.findall(r"term (\d+), so nobody won", text):
+            self._expect("winner", not truth.leaders[int(term)], text)
+        for node, term in re.findall(r"(n\d+) remained the leader of term (\d+)", text):
+            states = {(frame.role, frame.term) for frame in truth.frames_at(node, end_s, self._kill_s)}
+            self._expect("same leader", ("leader", int(term)) in states, text)
+        for first, own in re.findall(r"committed entr\w+ (\d+)[ to\d]* only together with entry (\d+)", text):
+            is_one_step = any(old < int(first) and int(own) <= new for old, new in truth.leaders_commits)
+            self._expect("inherited", is_one_step, text)
 
     def read_table(self, table):
         for row in table.rows:

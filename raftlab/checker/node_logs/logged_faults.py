@@ -31,6 +31,15 @@ def faults_of(run: Run) -> list[Fault]:
     return sorted(faults, key=lambda fault: fault.ts)
 
 
+def kills_of(run: Run) -> Sequence[tuple[str, str]]:
+    """The node and the time of each known end of a process."""
+    if run.simulated and run.simulated.crashes:
+        return run.simulated.crashes
+
+    faults = (fault for fault in faults_of(run) if action_named(fault.action).ends_process)
+    return [(node, fault.ts) for fault in faults for node in fault.nodes]
+
+
 def _as_far_as_known(run: Run, fault: Fault) -> Fault:
     """Remove an end that is only planned."""
     last_ts = max([run.end_ts, *(log.events[-1].ts for log in run.logs if log.events)])

@@ -8,10 +8,10 @@ import pytest
 from click.testing import CliRunner
 from msgspec.structs import replace
 
-from raft_zmq.sentences import sentence
 from raftlab import rules
 from raftlab.checker import printed_verdict
 from raftlab.checker.check import check_run
+from raftlab.checker.facts import Histories
 from raftlab.checker.safety_tests import SafetyTests
 from raftlab.checker.verdict import Violation, of
 from raftlab.checker.words import capitalized, utc
@@ -22,7 +22,7 @@ from raftlab.report.page import render
 from raftlab.report.reported_logs import before_and_after
 from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
-from tests.unit.report.pages import by_index, stories_of, text_of
+from tests.unit.report.pages import answers_of, by_index, count_sentences, stories_of, text_of
 
 MS = 0.0011  # the page rounds to milliseconds
 
@@ -77,35 +77,45 @@ def test_situations_come_before_the_collapsed_faults(passed):
         assert situation.lines
         for line in situation.lines:
             assert line in passed.lines
-            assert sentence(line) in row
         period = [passed.at(situation.begin), passed.at(situation.end)]
         assert numbers(r"([\d.]+) s to ([\d.]+) s", row) == pytest.approx(period, abs=MS)
 
     assert re.search(r'class="stories".*id="faults">\s*<details><summary>', passed.page, re.DOTALL)
 
 
-def test_each_election_is_told_once_with_its_logged_time(passed):
-    told = re.findall(r"(n\d)[^.\d]* won term (\d+) at ([\d.]+) s", " ".join(stories_of(passed.page).values()))
-    logged = passed.logged("became_leader")[1:]
-
-    assert [(node, int(term)) for node, term, _ in told] == [(line["node"], line["term"]) for line in logged]
-    assert [float(at) for _, _, at in told] == pytest.approx([passed.at(line["ts"]) for line in logged], abs=MS)
+def test_each_situation_is_answered_in_two_sentences_with_evidence(passed):
+    assert [count_sentences(answer) in (1, 2) for answer in answers_of(passed.page)] == [True] * 10
+    assert passed.page.count('<ol class="quotes">') == 10
 
 
-def test_leaders_are_those_of_the_logs(passed):
-    reached = {situation.title: situation for situation in passed.run.fault_scenario.reached}
-    slow = reached[situations.SLOW_SYNCS.title]
-    leader = [line for line in passed.logged("became_leader") if line["ts"] < slow.begin][-1]
-    assert f"{leader['node']} led term {leader['term']} throughout." in passed.row(slow)
+def test_survival_of_writes_needs_reads_after_the_power_failure(passed):
+    restarted_ns = 1e9 * (passed.zero_s + passed.at(passed.run.faults[-1].end_ts))
+    operations = [each for each in passed.run.histories.operations if each.is_write or each.call < restarted_ns]
+    unread = replace(passed.run, histories=Histories(operations))
 
-    assert "throughout" not in passed.row(situations.CONFLICTING_CANDIDATE)
+    assert "does not prove that" in answers_of(render(passed.folder, unread, passed.verdict))[-1]
+
+
+def test_survival_of_writes_needs_the_check(passed):
+    checks = [each for each in passed.verdict.checks if each.rule_id != rules.ACKNOWLEDGED_WRITES.id]
+    unchecked = replace(passed.verdict, checks=checks)
+
+    assert "does not prove that" in answers_of(render(passed.folder, passed.run, unchecked))[-1]
+
+
+def test_election_is_told_with_its_logged_time(passed):
+    [(node, term, at)] = re.findall(r"(n\d)[^.\d]* won term (\d+) at ([\d.]+) s", " ".join(answers_of(passed.page)))
+    [logged] = [line for line in passed.logged("became_leader") if line["term"] == int(term)]
+
+    assert node == logged["node"]
+    assert float(at) == pytest.approx(passed.at(logged["ts"]), abs=MS)
 
 
 def test_repair_shows_which_entries_were_lost_and_why_that_was_safe(passed):
     line = passed.logged("log_truncated")[0]
     node, first, last = line["node"], line["first_index"], line["last_index"]
     row = passed.row(situations.LOG_REPAIR)
-    assert f"That was safe, because the entry that the cluster committed at index {first} has term" in row
+    assert re.search(f"{node} deleted its entries {first} to {last} .* safe because they were never committed", row)
     assert f"{passed.at(line['ts']):.3f} s {node} deleted entries {first} to {last}" in row
 
     [repair] = [each for each in passed.run.fault_scenario.reached if each.title == situations.LOG_REPAIR.title]
@@ -113,34 +123,6 @@ def test_repair_shows_which_entries_were_lost_and_why_that_was_safe(passed):
     assert [index for index, cell in before[node].items() if cell and cell.is_deleted] == [*range(first, last + 1)]
     assert not before[node][first].is_committed
     assert before[node][first].term < after[node][first].term
-
-
-def test_wait_is_that_of_the_slowest_request(passed):
-    [slow] = [each for each in passed.run.fault_scenario.reached if each.title == situations.SLOW_SYNCS.title]
-    begin_ns, end_ns = ((passed.zero_s + passed.at(ts)) * 1e9 for ts in (slow.begin, slow.end))
-    history = passed.read("history*.jsonl")
-    waits_ms = [(line["return"] - line["call"]) / 1e6 for line in history if begin_ns <= line["call"] <= end_ns]
-
-    assert numbers(r"Waited up to ([\d.]+) ms", passed.row(slow)) == pytest.approx([max(waits_ms)], abs=0.1)
-    assert "0 of 12 direct requests" in passed.row(situations.ISOLATED_LEADER_WRITES)
-
-
-def test_wait_at_an_isolated_leader_includes_the_failover(passed):
-    row = passed.row(situations.ISOLATED_LEADER_WRITES)
-    [begin_s] = numbers(r"([\d.]+) s to", row)
-    [elected_s] = numbers(r"won term \d+ at ([\d.]+) s", row)
-    [wait_ms] = numbers(r"Waited up to ([\d.]+) ms", row)
-    assert wait_ms / 1000 > elected_s - begin_s - 0.05  # the fault takes a moment to inject
-
-
-def test_wait_that_missed_most_of_an_outage_says_so(passed):
-    reached = passed.run.fault_scenario.reached
-    assert {each.title for each in reached if "the outage may have been longer" in passed.row(each)} == {
-        situations.PODS_DELETED.title,
-        situations.LOG_REPAIR.title,
-        situations.SHORTER_CANDIDATE.title,
-        situations.RIVAL_CANDIDATES.title,
-    }
 
 
 def test_only_unhindered_elections_have_a_failover_time(passed):
@@ -167,7 +149,7 @@ def test_failure_leads_with_the_earliest_rule_and_marks_its_situation(failed):
 
     row = failed.row(situations.ISOLATED_LEADER_WRITES)
     assert f"Failed: {rules.ACKNOWLEDGED_BY_A_MAJORITY.title}" in row
-    assert "12 of 12 direct requests" in row
+    assert "acknowledged 12 writes" in row
     assert row.startswith("✕")
     assert not any(label.startswith("✓") for label in stories_of(failed.page))
 
@@ -250,11 +232,13 @@ def test_slow_syncs_quote_one_write_from_the_leaders_append_to_its_commit(passed
 @pytest.mark.parametrize(
     ("situation", "told"),
     [
-        (situations.DEPOSED_LEADER_READ, r"committed entry \d+: put (\S+)=.*\(key \1\).* read the key, no response"),
-        (situations.CONFLICTING_CANDIDATE, r"(\S+) requested votes.* refused \1 a pre-vote.*: \1's log ends at"),
-        (situations.SHORTER_CANDIDATE, r"(\S+) requested votes.* refused \1 a pre-vote.*: \1's log ends at"),
-        (situations.LOG_REPAIR, r"at index (\d+) has term (\d+)\..* applied up to \1 .*, an entry of term \2"),
-        (situations.RIVAL_CANDIDATES, r"Messages from (\S+) were lost.* \1 refused \S+ a vote .* already voted"),
+        (situations.ISOLATED_LEADER_WRITES, r"was sent 12 writes, and acknowledged none.* no response"),
+        (situations.DEPOSED_LEADER_READ, r"replaced (\S+) .* \1 .* returned no value.* read the key, no response"),
+        (situations.CONFLICTING_CANDIDATE, r"vote for (\S+), whose log is longer, but .*: \1's log ends at"),
+        (situations.SHORTER_CANDIDATE, r"vote for (\S+), whose log is shorter.*: \1's log ends at"),
+        (situations.LOG_REPAIR, r"deleted its entries (\d+) .* applied up to \1 .*, an entry of term"),
+        (situations.RIVAL_CANDIDATES, r"both asked (\S+) for its vote.* \1 refused \S+ a vote .* already voted"),
+        (situations.POWER_FAILURE, r"Every acknowledged write survived.* later reads of every key"),
     ],
 )
 def test_story_has_what_proves_its_rule(passed, situation, told):

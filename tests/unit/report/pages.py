@@ -15,6 +15,20 @@ def stories_of(page: str) -> dict[str, str]:
     return {_plain(label): _plain(story) for label, story in found}
 
 
+def answers_of(page: str) -> list[str]:
+    """What the nodes did, for each story."""
+    return [_plain(answer) for answer in re.findall(r'<dd class="outcome">(.*?)</dd>', page, re.DOTALL)]
+
+
+def opening_answer(page: str) -> str:
+    """What the nodes did, in the story on which the page opens."""
+    return answers_of(page.partition('" checked>')[2])[0]
+
+
+def count_sentences(text: str) -> int:
+    return len(re.findall(r"\.(?: |$)", text))
+
+
 def by_index(table):
     """The cells of a table of logs, by node and index."""
     return {

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import FaultScenario, Reached
 from raftlab.checker.words import utc
+from raftlab.report.experiment import Tried
 from raftlab.report.page import render
 from raftlab.report.situations import stories_of
 from raftlab.report.timeline import build_timeline
@@ -24,7 +25,7 @@ def cluster():
 
 def told(run):
     verdict = check_run(run)
-    return {story.title: story for story in stories_of(run, verdict, build_timeline(NO_FOLDER, run, verdict))}
+    return {story.title: story for story in stories_of(run, verdict, build_timeline(NO_FOLDER, run, verdict), Tried())}
 
 
 def test_deleted_pod_is_one_story_after_the_election_and_the_writes(cluster):

@@ -8,11 +8,14 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
+from raftlab.checker.explaining.outcomes import QUESTIONS
+from raftlab.checker.explaining.situations import CLIENT_SCENARIO
 from raftlab.checker.facts import Fault, FaultScenario, Reached, Run
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import Gap, NodeCoverage
 from raftlab.events.command import log
 from raftlab.experiments.own_deployment.summary import write_summary
+from raftlab.experiments.plan import catalog
 from raftlab.experiments.show import Row
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.report.page import render
@@ -30,22 +33,14 @@ def page_of(folder, operations, **scenario):
     return render(folder, run, check_run(run))
 
 
-def test_client_that_retries_is_still_waiting(tmp_path):
-    operations = [put("a", 2.1, None), put("b", 2.2, None), put("a", 3.1, 3.4)]
-    page = page_of(tmp_path, operations, reached=[Reached("x", "y", (), ts(2), ts(3))])
-    assert text_of(page, "story-1").endswith("Waited up to 1.3 s (1 request). 1 request never succeeded.")
-
-
 def test_client_scenario_follows_with_its_fault(tmp_path):
     operations = [put("a", 3.6, 3.7), put("a", 4.0, 4.4)]
     page = page_of(tmp_path, operations, reached=[Reached("x", "y", (), ts(2), ts(3))])
 
-    idle, client = text_of(page, "story-1"), text_of(page, "story-2")
-    assert idle.endswith("No requests began.")
+    client = text_of(page, "story-2")
     assert client.startswith("The client's scenario 1.600 s to 2.400 s")  # counted from the first fault
-    assert "Ran the steps in the client log. raft-0 was killed at 2.300 s" in client
+    assert "kill raft-0" in client
     assert "raft-1 heard from no leader, and won term 2 at 2.360 s" in client
-    assert client.endswith("Waited up to 400.0 ms (2 requests).")
 
 
 def test_log_begins_the_client_scenario_when_the_report_does(tmp_path):
@@ -84,6 +79,7 @@ def test_report_is_dated_by_its_faults_and_not_by_the_logs_of_earlier_runs(tmp_p
 def test_report_knows_the_titles_of_the_labs_situations():
     titles = {situation.title.capitalize() for phase in PHASES for situation in phase.situations}
     assert titles >= ABOUT_LOGS
+    assert QUESTIONS.keys() - catalog.names() == {*titles, CLIENT_SCENARIO}
 
 
 def test_situation_that_was_cut_short_tells_only_the_faults_that_happened(tmp_path):
@@ -91,7 +87,7 @@ def test_situation_that_was_cut_short_tells_only_the_faults_that_happened(tmp_pa
 
     story = text_of(page_of(tmp_path, [], stopped_in=planned), "story-1")
 
-    assert "raft-0 was killed at 2.300 s" in story
+    assert "kill raft-0" in story
     assert "Isolated the new leader." not in story
 
 
@@ -147,12 +143,6 @@ def test_gap_in_a_log_is_unknown_and_not_stopped(tmp_path):
     assert "raft-2 unknown" in kill
     assert "The state of raft-2 is unknown: no log after 3.000 s (its pod is gone)." in kill
     assert "stopped" not in kill
-
-
-def test_request_after_an_election_does_not_hide_the_outage(tmp_path):
-    operations = [put("a", 3.6, 3.7), put("a", 4.5, 4.51)]
-    page = page_of(tmp_path, operations, reached=[Reached("x", "y", (), ts(4), ts(5))])
-    assert "up to 10.0 ms (1 request). Clients sent nothing for 800.0 ms before" in text_of(page, "story-1")
 
 
 def test_scenario_that_reached_nothing_says_why(tmp_path):

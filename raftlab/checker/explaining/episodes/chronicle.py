@@ -4,7 +4,6 @@ from bisect import bisect_right
 from collections.abc import Sequence
 
 from raftlab.checker.explaining.episodes import disturbances
-from raftlab.checker.explaining.episodes.deletions import deletions
 from raftlab.checker.explaining.episodes.episode import Episode, joined
 from raftlab.checker.explaining.episodes.leaders import leader_changes
 from raftlab.checker.explaining.episodes.members import member_changes
@@ -23,7 +22,7 @@ def chronicle(run: Run, since: str = "", recorded: tuple[str, str] | None = None
     The writes of the period `recorded` are left out, because the clients' history tells them better.
     """
     causes = [*disturbances.injected_faults(run), *restarts(run), *disturbances.lost_connections(run)]
-    effects = [*member_changes(run), *leader_changes(run), *deletions(run), *disturbances.repairs(run)]
+    effects = [*member_changes(run), *leader_changes(run), *disturbances.repairs(run)]
     causes = _without_overlaps([cause for cause in causes if cause.begin > since])
     changes = _attached([effect for effect in effects if effect.begin > since], causes, REACTION_S)
 

@@ -17,7 +17,9 @@ from raftlab.checker.words import capitalized, clock
 REQUEST_S = 0.2  # between the line about a fault and its effect
 NOTICE_S = 2.0  # between a cause and a peer's line about it
 
+DELETION_DUTY = "A follower deletes only entries that conflict with the leader's log, and never a committed one (§5.3)."
 TITLES: dict[type[events.Event], str] = {
+    events.LogTruncated: "deletes entries",
     events.SnapshotInstalled: "installs a snapshot",
     events.CommittedEntryConflict: "finds a conflict",
     events.SyncedEntriesLost: "has lost entries",
@@ -43,7 +45,8 @@ def injected_faults(run: Run) -> Iterator[Episode]:
 def repairs(run: Run) -> Iterator[Episode]:
     for line in run.of(events.Event):
         if title := TITLES.get(type(line.event)):
-            yield episode(f"{line.node} {title}", "", [as_logged(line)])
+            duty = DELETION_DUTY if has(line, events.LogTruncated) else ""
+            yield episode(f"{line.node} {title}", duty, [as_logged(line)])
 
 
 def lost_connections(run: Run) -> Iterator[Episode]:

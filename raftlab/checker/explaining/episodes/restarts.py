@@ -35,15 +35,6 @@ def restarts(run: Run) -> Iterator[Episode]:
         gone |= {downtime.node for downtime in group if not downtime.after and not downtime.has_gap}
 
 
-def returns(run: Run) -> Iterator[Claim]:
-    """For restarts whose cause is known, because the lab has recorded it. A stop is told only if it was an error."""
-    for downtime in downtimes(run):
-        if downtime.exit and has(downtime.exit, NodeStopped) and not downtime.exit.event.reason.startswith("SIG"):
-            yield claim(f"{downtime.node} {_how_it_ended(downtime.exit)}.", downtime.exit)
-        if start := downtime.start:
-            yield claim(f"{start.node} restarted with {_entries(start)}.", start)
-
-
 def _groups(run: Run) -> list[list[Downtime]]:
     groups: list[list[Downtime]] = []
     until_s = -math.inf
@@ -100,7 +91,7 @@ def _claims(downtime: Downtime) -> list[Claim]:
 def _end(downtime: Downtime) -> Claim | None:
     node = downtime.node
     if downtime.exit:
-        return claim(f"{node} {_how_it_ended(downtime.exit)}.", downtime.exit)
+        return claim(f"{node} {how_it_ended(downtime.exit)}.", downtime.exit)
     if not downtime.lost:
         return None
 
@@ -112,7 +103,7 @@ def _end(downtime: Downtime) -> Claim | None:
     return claim(f"{lost}. {node} logged no shutdown, so it crashed or was killed.", downtime.lost)
 
 
-def _how_it_ended(line: Line[Event]) -> str:
+def how_it_ended(line: Line[Event]) -> str:
     match line.event:
         case FaultInjected(kind=kind):
             return f"was {action_named(kind).done} at {clock(line.ts)} (an injected fault)"
