@@ -49,6 +49,13 @@ def test_long_task_is_in_view_with_its_choices(reader: Page, number: int) -> Non
     assert hidden(reader, LAPTOPS, "#course .know", "#course .choices", "#logs tbody tr:last-child th") == []
 
 
+def test_term_and_role_are_readable_on_a_projector(reader: Page) -> None:
+    reader.follow("task=1")
+    assert hidden(reader, ((1280, 720),), "#drawing") == []
+    size_px = "(text) => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a"
+    assert min(reader.evaluate(f"[...document.querySelectorAll('.server text')].map({size_px})")) >= 18
+
+
 def test_phone_shows_the_selected_log_below_the_drawing(reader: Page) -> None:
     reader.open(Plan(), 0.95)
     reader.click(".server.follower")

@@ -1,13 +1,11 @@
 // Draws the servers and the links between them. moving.js draws the animations.
 
-import { Moving } from "./moving.js";
+import { Moving, RING, SERVER } from "./moving.js";
 import { say } from "./texts.js";
 
 const SVG = "http://www.w3.org/2000/svg";
-const CENTER = { x: 300, y: 250 };
-const RADIUS = { x: 215, y: 180 };
-const SERVER = 46;
-const RING = SERVER + 7;
+const CENTER = 276;
+const RADIUS = 192;
 
 function create(name, attributes = {}, parent = null) {
   const element = document.createElementNS(SVG, name);
@@ -74,8 +72,8 @@ export class Drawing {
     this.lines.clear();
     names.forEach((name, number) => {
       const angle = (2 * Math.PI * number) / names.length - Math.PI / 2;
-      const x = CENTER.x + RADIUS.x * Math.cos(angle);
-      const y = CENTER.y + RADIUS.y * Math.sin(angle);
+      const x = CENTER + RADIUS * Math.cos(angle);
+      const y = CENTER + RADIUS * Math.sin(angle);
       this.servers.set(name, { x, y, parts: this.#node(name, x, y) });
     });
     for (const [number, first] of names.entries()) {
@@ -100,9 +98,9 @@ export class Drawing {
     const half = RING + 5; // a square, unlike the ring of the election timer
     create("rect", { class: "selection", x: -half, y: -half, width: 2 * half, height: 2 * half, rx: 12 }, group);
     create("circle", { class: "body", r: SERVER }, group);
-    create("text", { class: "name", y: -12 }, group).textContent = name;
-    const role = create("text", { y: 5 }, group);
-    const term = create("text", { y: 21 }, group);
+    create("text", { class: "name", y: -24 }, group).textContent = name;
+    const term = create("text", { y: 6 }, group); // in the middle, because it is the longest line in Spanish
+    const role = create("text", { y: 33 }, group);
     onPress(group, () => this.onServer(name));
     return { group, role, term };
   }

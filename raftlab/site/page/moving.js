@@ -4,8 +4,8 @@
 
 import { changes } from "./panels.js";
 
-const SERVER = 46; // radius
-const RING = SERVER + 7;
+export const SERVER = 70; // radius
+export const RING = SERVER + 7;
 const MESSAGE = 10;
 const TIMER_S = 0.6; // a full ring: the longest election timeout
 const TOP = -Math.PI / 2;
