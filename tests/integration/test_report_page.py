@@ -12,6 +12,7 @@ from raftlab.checker.check import check_run
 from raftlab.checker.facts import FaultScenario, Reached
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import Violation, of
+from raftlab.experiments.commands.experiment import experiment
 from raftlab.report.command import report
 from raftlab.rules import FAULT_SCENARIO
 from raftlab.simulator.known_bugs import BUGS
@@ -264,6 +265,15 @@ def test_situation_leads_to_its_period_and_fits_on_a_phone(tmp_path: Path) -> No
         phone.evaluate("document.querySelector('.stories button').click()")
         assert moment(phone).startswith("2.000 s")  # after the scenario began
         assert phone.problems == []
+
+
+def test_answer_and_picture_fit_on_a_projector(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    CliRunner().invoke(experiment, ["run", "split-votes", "--link", "run"])
+    with Browser(1280, 720) as projector:
+        projector.open(tmp_path / "run" / "report.html")
+        picture = "document.querySelector(':checked + label + section .picture')"
+        assert 0 < projector.evaluate(f"{picture}.getBoundingClientRect().bottom") <= 720
 
 
 def test_one_story_is_shown_at_a_time(browser: Browser, pages: dict[str, Path]) -> None:

@@ -64,9 +64,11 @@ def situations_of(run: Run) -> list[Chapter]:
         return _of_the_logs(run)
 
     operations = run.histories.operations
-    if operations and not faults:
-        action = f"Clients sent {counted(len(operations), 'request')}."
-        return [Chapter(WITHOUT_FAULTS, *_span(run, operations), action, claims=tuple(last_agreement(run)))]
+    if operations and not run.faults:
+        begin, end = _span(run, operations)
+        if all(fault.ts > end for fault in faults):  # the logs also show how the lab stopped the nodes afterward
+            action = f"Clients sent {counted(len(operations), 'request')}."
+            return [Chapter(WITHOUT_FAULTS, begin, end, action, claims=tuple(last_agreement(run)))]
     return [_of_fault(fault) for fault in faults]
 
 

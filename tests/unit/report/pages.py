@@ -17,7 +17,7 @@ def stories_of(page: str) -> dict[str, str]:
 
 def answers_of(page: str) -> list[str]:
     """What the nodes did, for each story."""
-    return [_plain(answer) for answer in re.findall(r'<dd class="outcome">(.*?)</dd>', page, re.DOTALL)]
+    return [_plain(answer) for answer in re.findall(r'<dd class="outcome.*?>(.*?)</dd>', page, re.DOTALL)]
 
 
 def opening_answer(page: str) -> str:

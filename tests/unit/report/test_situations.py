@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
 from raftlab.checker.explaining.outcomes import QUESTIONS
-from raftlab.checker.explaining.situations import CLIENT_SCENARIO
+from raftlab.checker.explaining.situations import CLIENT_SCENARIO, WITHOUT_FAULTS, situations_of
 from raftlab.checker.facts import Fault, FaultScenario, Reached, Run
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import Gap, NodeCoverage
@@ -98,6 +98,14 @@ def test_experiment_tells_each_fault(tmp_path):
     assert list(stories) == ["✓ 1. Delay raft-2", "✓ 2. Kill raft-0"]
     assert "What the lab did raft-0 was killed at 4.300 s" in stories["✓ 2. Kill raft-0"]
     assert "4.360 s raft-1 became leader of term 2" in stories["✓ 2. Kill raft-0"]
+
+
+def test_shutdown_after_an_experiment_without_steps_is_not_its_story(tmp_path):
+    sample = Sample()
+    sample.operations = [put("a", 0.1, 0.2)]  # before the kill that the logs show
+    run = replace(gather(sample.write(tmp_path)), zero_ts=ts(0))
+
+    assert [chapter.title for chapter in situations_of(run)] == [WITHOUT_FAULTS]
 
 
 def test_stage_of_a_deployment_has_its_story(tmp_path):
