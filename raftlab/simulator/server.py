@@ -150,6 +150,14 @@ class Server:
         self.paused_until_s = self.world.now_s + seconds
         self._later(seconds, self.deliver, Tick())
 
+    def take_reads_first(self) -> None:
+        """Process the queued reads before all other inputs, as a node may if it polls its clients before its peers."""
+        others = [item for item in self._inbox if not isinstance(item, Read)]
+        self._inbox = [item for item in self._inbox if isinstance(item, Read)]
+        self._later(0.0, self._process_inputs)
+        for item in others:
+            self._later(0.0, self.deliver, item)
+
     def end_faults(self) -> None:
         """Clear this server's disk, clock and process faults."""
         self.crash_at = ""

@@ -191,3 +191,9 @@ def test_each_experiment_has_a_bug():
 def test_experiment_catches_its_bug(experiment, name):
     results = simulate(catalog.read(catalog.find(experiment)), name)
     assert verdict(results) == "failed", results
+
+
+@pytest.mark.slow
+def test_stale_read_is_caught_at_the_paused_leader():
+    results = simulate(catalog.read(catalog.find("stale-leader-read")), "reads_without_a_quorum")
+    assert "as leader in term 1," in results[0].violation.what

@@ -124,6 +124,8 @@ class SimulatedFaults(Cluster):
                 case "kill" | "restart" | "lose_disk" | "power_failure" | "delete_pod":
                     self._world.restart(node_id)
                 case "pause":
+                    if fault.step.until == "old_leader_read":  # otherwise it learns of its successor first
+                        server.take_reads_first()
                     if fault.step.until:
                         server.pause(0.0)
                 case "slow_disk":
