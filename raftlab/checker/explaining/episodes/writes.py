@@ -39,7 +39,8 @@ def recorded_writes(run: Run) -> Episode | None:
     if latest := max(leaders, key=lambda line: line.term, default=None):
         claims.append(Claim(begin, f"At the start, {latest.event.leader_id} led term {latest.term}.", ()))
 
-    claims += _agreement([line for line in run.of(Applied) if line.ts >= end and line.event.index >= acknowledged])
+    later = [line for line in run.of(Applied) if line.ts >= end and line.event.index >= acknowledged]
+    claims += _agreement(later, "Afterward, {} had applied the same entries up to {}.")
     return Episode("The client's writes", DUTY, begin, end, tuple(claims))
 
 
@@ -47,10 +48,11 @@ def last_agreement(run: Run) -> Iterator[Claim]:
     """About the last entry that every node has applied."""
     highest = [max((line.event.index for line in log.events if has(line, Applied)), default=0) for log in run.logs]
     index = min(highest, default=0)
-    return _agreement([line for line in run.of(Applied) if line.event.index == index])
+    lines = [line for line in run.of(Applied) if line.event.index == index]
+    return _agreement(lines, "{} applied the same entries in the same order, as their digests at entry {} show.")
 
 
-def _agreement(lines: Sequence[Line[Applied]]) -> Iterator[Claim]:
+def _agreement(lines: Sequence[Line[Applied]], wording: str) -> Iterator[Claim]:
     """The first entry for which several nodes logged the same digest, if there is one."""
     by_digest: dict[tuple[int, str], dict[str, Line[Applied]]] = defaultdict(dict)
     for line in lines:
@@ -61,9 +63,7 @@ def _agreement(lines: Sequence[Line[Applied]]) -> Iterator[Claim]:
         index, digest = min(shared)
         by_node = by_digest[index, digest]
         latest_first = sorted(by_node.values(), key=lambda line: line.ts, reverse=True)
-        yield claim(
-            f"Afterward, {listed(in_order(by_node))} had applied the same entries up to {index}.", *latest_first
-        )
+        yield claim(wording.format(listed(in_order(by_node)), index), *latest_first)
 
 
 def other_writes(run: Run, borders: Sequence[str], recorded: tuple[str, str] | None) -> Iterator[Episode]:
