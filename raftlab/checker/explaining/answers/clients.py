@@ -49,10 +49,14 @@ def old_leader_read(scene: Scene) -> Iterator[Claim]:
     if not reads or (served and rules.LINEARIZABILITY.id not in scene.record.passed):
         return
 
+    note = noted((served or reads)[-1], scene.record.to_utc)
+    if served:
+        note = Note(note.ts, HISTORY, f"{note.text}, which was up to date")
+    stepped_down = tuple(line for line in scene.of(SteppedDown) if line.term == old.term)
     sent = f"{old.node} was then sent {counted(len(reads), 'read')}"
-    told = _shown_by(scene, f"{sent}, but returned no {'stale value' if served else 'value'}.", (served or reads)[-1])
+
     yield claim(f"{new.node} replaced {old.node} as the leader at {clock(new.ts)}.", new)
-    yield told._replace(lines=tuple(line for line in scene.of(SteppedDown) if line.term == old.term))
+    yield Claim(note.ts, f"{sent}, but returned no {'stale value' if served else 'value'}.", stepped_down, (note,))
 
 
 def writes_survived(scene: Scene) -> Iterator[Claim]:
