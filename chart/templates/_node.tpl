@@ -6,10 +6,11 @@
 {{- $annotations := dict "checksum/config" (include "raft.settings" . | sha256sum) "kubectl.kubernetes.io/default-container" "raft" -}}
 {{- /* The defaults are here, because `helm upgrade --reuse-values` does not see new defaults in values.yaml. */ -}}
 {{- $live := dict "path" "/livez" "port" "http" -}}
+{{- /* A stalled process cannot respond, so two timeouts of the readiness probe last as long as the grace period of /readyz. */ -}}
 {{- $probes := dict
   "startupProbe" (dict "httpGet" $live "periodSeconds" 1 "timeoutSeconds" 2 "failureThreshold" 600)
   "livenessProbe" (dict "httpGet" $live "periodSeconds" 5 "timeoutSeconds" 3 "failureThreshold" 6)
-  "readinessProbe" (dict "httpGet" (dict "path" $readiness "port" "http") "periodSeconds" 2 "timeoutSeconds" 2 "failureThreshold" 2)
+  "readinessProbe" (dict "httpGet" (dict "path" $readiness "port" "http") "periodSeconds" 2 "timeoutSeconds" 12 "failureThreshold" 2)
 -}}
 {{ include "raft.pod" (dict "root" . "component" "server" "annotations" $annotations) }}
   # A preStop hook is not needed: on SIGTERM, a leader transfers leadership and exits within two seconds.
@@ -56,7 +57,7 @@
         - {name: client, containerPort: 6000}
         - {name: peer, containerPort: 6001}
         - {name: http, containerPort: 8080}
-      # /livez: the main loop is running. /readyz: the node knows the leader and has caught up.
+      # /livez: the main loop is running. /readyz: the node has caught up, and had a leader in the last 25 s.
       {{- range $name, $probe := $probes }}
       {{ $name }}: {{- mergeOverwrite $probe (get $root.Values $name | default dict) | toYaml | nindent 8 }}
       {{- end }}

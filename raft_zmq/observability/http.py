@@ -1,6 +1,5 @@
 """A node's HTTP endpoints: the cluster page at /, /livez, /readyz, /metrics and /status."""
 
-import time
 from collections.abc import Callable, Sequence
 from http import HTTPStatus
 from pathlib import Path
@@ -9,8 +8,8 @@ from typing import Final
 import msgspec
 from prometheus_client import CONTENT_TYPE_PLAIN_0_0_4
 
-from raft_zmq.errors import REMOVED_NODE
 from raft_zmq.observability.health import health
+from raft_zmq.observability.probe import ReadinessProbe
 from raft_zmq.page_server import JSON, Page, PageServer, Response, text_response
 from raft_zmq.wire.client_messages import NodeStatus
 from raft_zmq.wire.node_messages import LoggedEvent
@@ -49,7 +48,7 @@ class HttpServer(PageServer):
             "/": lambda _: (HTTPStatus.OK, "text/html; charset=utf-8", CLUSTER_PAGE.read_bytes()),
             "/cluster": lambda _: (HTTPStatus.OK, JSON, cluster_data(reports())),
             "/livez": lambda _: _alive(status()),
-            "/readyz": lambda query: _ready(status(), query),
+            "/readyz": ReadinessProbe(status).respond,
             "/metrics": lambda _: (HTTPStatus.OK, CONTENT_TYPE_PLAIN_0_0_4, metrics()),
             "/status": lambda _: (HTTPStatus.OK, JSON, msgspec.json.format(msgspec.json.encode(status())) + b"\n"),
         }
@@ -66,40 +65,6 @@ def starting_pages(bind_host: str, http_port: int) -> PageServer:
 
 def _alive(_: NodeStatus) -> Response:
     return text_response(HTTPStatus.OK, "ok")
-
-
-def _ready(status: NodeStatus, query: str) -> Response:
-    if status.ready or _keys_change(status) or time.time() < _repair_until_s(query):
-        return text_response(HTTPStatus.OK, "ok")
-    is_outside = not status.leader_id and status.node_id not in (*status.every_voter(), *status.learners)
-    if is_outside and status.voters:
-        reason = f"not a member of its cluster. {REMOVED_NODE}."
-    elif is_outside:
-        reason = "not in a cluster, waiting for `raftctl init` or `raftctl members add`"
-    elif status.disk == "deleted":
-        reason = "its data directory was deleted, see `raftctl status`"
-    elif status.disk == "full":
-        reason = "its disk is full"
-    else:
-        reason = (
-            f"role {status.role}, term {status.term}, leader {status.leader_id or 'unknown'}, "
-            f"applied {status.last_applied} of {status.last_applied + status.behind} committed entries"
-        )
-    return text_response(HTTPStatus.SERVICE_UNAVAILABLE, f"not ready: {reason}")
-
-
-def _keys_change(status: NodeStatus) -> bool:
-    """Whether mismatched keys prevent a quorum, in which case a rolling update may replace the next node."""
-    return status.spare_voters(set(status.every_voter()).difference(status.other_keys)) < 0
-
-
-def _repair_until_s(query: str) -> float:
-    """Return the time until which a node without a leader counts as ready.
-
-    This lets a rolling update replace all nodes at once.
-    """
-    name, _, value = query.partition("=")
-    return float(value) if name == "repair-until" and value.isascii() and value.isdigit() else 0.0
 
 
 def cluster_data(members: Sequence[MemberReport]) -> bytes:

@@ -33,7 +33,7 @@ def test_data_and_verdicts_survive_an_afternoon():
     with ThreadPoolExecutor() as second_terminal:  # Helm waits there for most of the time
         failed_install = second_terminal.submit(install_a_missing_image, Releases(LAB_CONTEXT, "abandoned"))
 
-        mine.helm("install", "raft", CHART, "--create-namespace", "--wait", f"--set={SMALL}")
+        mine.helm("install", "raft", CHART, "--create-namespace", "--wait", f"--set={SMALL},raft.fault_injection=true")
         raftctl(mine, "put", "color", "blue")
         delete_the_leaders_pod(mine)
         collect_and_validate(mine)
@@ -99,16 +99,18 @@ def collect_and_validate(home):
 
 
 def upgrade_with_a_typo(home):
-    """The rollout stops at its first pod, whose log names the setting. The other two go on serving."""
+    """The rollout stops at its first pod, whose log names the setting. The other two survive a stall."""
     before = home.pods()
     logs = ("logs", "--selector=app.kubernetes.io/component=server", "--container=raft", "--ignore-errors")
 
     home.upgrade("raft", "--set=raft.log_level=debgu")
     wait_for(lambda: "log_level" in home.kubectl(*logs), 60, "the name of the setting")
 
+    raftctl(home, "fault", "raft-1", "pause", "--for=10")
+    raftctl(home, "--timeout-s=30", "put", "shape", "round")
+
     after = home.pods()
     assert [name for name in before if after.get(name) != before[name]] == ["raft-2"]
-    raftctl(home, "put", "shape", "round")
 
 
 def restore_as_suggested(printed, old_home):
