@@ -60,9 +60,7 @@ def _own_problem(status: NodeStatus) -> str:
         return "not in a cluster, waiting for `raftctl init` or `raftctl members add`"
     if status.disk == "deleted":
         return "its data directory was deleted, see `raftctl status`"
-    if status.disk == "full":
-        return "its disk is full"
-    return "its memory is full" if status.memory == "full" else ""
+    return "its disk is full" if status.disk == "full" else ""
 
 
 def _progress(status: NodeStatus) -> str:

@@ -9,6 +9,7 @@ from tests.unit.node_status import STATUS
 LEADERLESS = replace(STATUS, ready=False, leader_id="")
 BEHIND = replace(STATUS, ready=False, behind=6)
 BEHIND_A_NEW_LEADER = replace(BEHIND, term=STATUS.term + 1)
+AWAITS_A_HIGHER_LIMIT = replace(LEADERLESS, memory="full")  # as all nodes are, in the rollout that raises it
 STALLED = None
 
 
@@ -30,7 +31,7 @@ def readiness(statuses):
     return results
 
 
-@pytest.mark.parametrize("status", [LEADERLESS, STALLED, BEHIND_A_NEW_LEADER])
+@pytest.mark.parametrize("status", [LEADERLESS, STALLED, BEHIND_A_NEW_LEADER, AWAITS_A_HIGHER_LIMIT])
 def test_ready_node_stays_ready_through_a_failover_but_not_forever(status):
     statuses = {0: STATUS, 2: status, 22: status, GRACE_S: status, 60: STATUS, 62: status}
 
@@ -48,7 +49,7 @@ def test_new_node_has_to_catch_up_first(status):
         BEHIND,
         replace(LEADERLESS, disk="full"),
         replace(LEADERLESS, disk="deleted"),
-        replace(LEADERLESS, memory="full"),
+        replace(STATUS, ready=False, memory="full"),
         replace(LEADERLESS, voters=("n8", "n9")),
     ],
 )
