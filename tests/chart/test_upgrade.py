@@ -53,6 +53,16 @@ def readiness(manifests):
     return pod["containers"][0]["readinessProbe"]["httpGet"]["path"]
 
 
+def test_neither_a_new_nor_a_stalled_pod_counts_as_unavailable(live):
+    """Kubernetes 1.37 would replace it out of turn. A node that says it is unfit must still become unready soon."""
+    nodes = one(live, "StatefulSet")["spec"]
+    probe = nodes["template"]["spec"]["containers"][0]["readinessProbe"]
+
+    assert nodes["minReadySeconds"] == 0
+    assert probe["failureThreshold"] * probe["timeoutSeconds"] > 20
+    assert probe["failureThreshold"] * probe["periodSeconds"] <= 4
+
+
 def test_an_upgrade_without_changes_restarts_nothing(live, upgrade):
     after = upgrade(live)
     for kind in ("StatefulSet", "Secret"):
