@@ -57,7 +57,7 @@ FOLLOWER_DOWN = Situation(
 SHORTER_CANDIDATE = Situation(
     "candidate with a shorter log",
     (rules.LEADER_COMPLETENESS, rules.ACKNOWLEDGED_WRITES),
-    action="Isolated the leader, reconnected that follower, and delivered only the follower's vote requests.",
+    action="Isolated the leader, reconnected a lagging follower, and delivered only that follower's vote requests.",
     duty="The voters reject a log that lacks committed entries (§5.4.1).",
 )
 RIVAL_CANDIDATES = Situation(

@@ -65,7 +65,7 @@ class Story(NamedTuple):
     gaps: str = ""
     violation: Violation | None = None
     number: int = 0  # as in `raftlab log --situation`
-    makes_the_point: bool = False  # the report opens on the first such story
+    relevance: float = 0.0  # up to 1; the report opens on the first story with the highest
 
 
 def stories_of(run: Run, verdict: Verdict, timeline: Timeline, tried: Tried) -> list[Story]:
@@ -163,14 +163,14 @@ class _Narrator:
             quotes=tuple(quotes),
             logs=reported_logs.before_and_after(self._run, self._verdict, begin, end) if is_about_logs else (),
             gaps=self._in_run_time(self._gaps(begin, end)),
-            makes_the_point=outcomes.makes_the_point(scene, self._tried.name),
+            relevance=outcomes.relevance(scene, self._tried.name),
         )
 
     def violation_story(self, violation: Violation, found: list[Chapter]) -> Story:
         """The text, the picture and the lines are all about this one violation."""
         what = self._in_run_time(violation.what)
         story = Story(f"First violation: {violation.rule}", "failed", "", violation.claim, what)
-        story = story._replace(violation=violation, makes_the_point=True)
+        story = story._replace(violation=violation, relevance=1.0)
         if not violation.ts:
             return story
 
@@ -198,7 +198,7 @@ class _Narrator:
     def outage_story(self, ending: Ending) -> Story:
         """The seconds in which the nodes lost their last leader."""
         story = Story("The cluster does not work", "inconclusive", "", _OUTAGE_DUTY, ending.summary)
-        story = story._replace(makes_the_point=True)
+        story = story._replace(relevance=1.0)
         signs = (word.last_sign for word in last_words(self._run).values())
         lines = tuple(line for line in signs if line and unix_s(line) >= self._begin_s)
         if not lines:

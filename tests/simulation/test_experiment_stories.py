@@ -84,3 +84,37 @@ def test_outage_on_a_slow_network_comes_from_the_elections(told, tmp_path):
 
     times_s = sorted(write.end / 1e9 for write in gather(tmp_path / "run").histories.acknowledged_writes)
     assert max(later - earlier for earlier, later in pairwise(times_s)) < 3, "a leader is killed every 3 s"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("bug", ["commits-an-earlier-term-by-counting", "reads-before-the-first-commit-of-the-term"])
+def test_renamed_copy_of_figure_8_still_shows_its_bugs(told, tmp_path, bug):
+    (tmp_path / "mine.yaml").write_text(catalog.find("figure-8").read_text().replace("figure-8", "mine"))
+
+    told("mine.yaml", "--bug", bug)
+
+    assert "First violation" in (tmp_path / "run" / "report.html").read_text()
+
+
+def test_response_that_was_on_its_way_is_no_write_during_the_fault(told, tmp_path):
+    steps = "steps: [{action: pause, target: all, duration: 3s}]"
+    rest = "workload: {clients: 8, keys: 2}, expect: {lost_writes: 0}"
+    (tmp_path / "mine.yaml").write_text(f"{{name: mine, lesson: x, nodes: 3, {steps}, {rest}}}")
+
+    [story] = told("mine.yaml", "--seed=2")
+
+    assert "The longest time without an acknowledged write was 3." in story
+
+
+@pytest.mark.slow
+def test_election_belongs_to_the_fault_that_caused_it(told):
+    of_follower, of_leader = told("clock-jump", "--seed=2")  # that follower wins it
+
+    assert ("won term 2" in of_follower, "won term 2" in of_leader) == (False, True)
+
+
+@pytest.mark.slow
+def test_report_without_the_main_answer_opens_on_the_next_best(told, tmp_path):
+    told("split-votes", "--seed=2")
+
+    assert "competed for term" in opening_answer((tmp_path / "run" / "report.html").read_text())

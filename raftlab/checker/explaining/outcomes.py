@@ -72,13 +72,15 @@ QUESTIONS: dict[str, tuple[Question, ...]] = {
 
 
 def answer(scene: Scene, subject: str) -> list[Claim]:
-    """Return the first answers to the subject's questions."""
-    return _first_answers(scene, QUESTIONS.get(subject, ())) or _first_answers(scene, GENERAL)
+    """Return the first answers to the subject's questions, or else its own proof, or else the general answers."""
+    own = _first_answers(scene, QUESTIONS.get(subject, GENERAL))
+    return own or _first_answers(scene, [_proof]) or _first_answers(scene, GENERAL)
 
 
-def makes_the_point(scene: Scene, subject: str) -> bool:
-    """Whether the scene answers the subject's main question."""
-    return bool(_first_answers(scene, QUESTIONS.get(subject, ())[:1]))
+def relevance(scene: Scene, subject: str) -> float:
+    """Return 1 if the scene answers the subject's main question, less for a later question, and 0 for none."""
+    questions = enumerate(QUESTIONS.get(subject, ()), start=1)
+    return next((1 / place for place, question in questions if _first_answers(scene, [question])), 0.0)
 
 
 def of_violation(record: Record, violation: Violation) -> Claim:

@@ -24,8 +24,10 @@ from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import BEGIN_S
 from raftlab.simulator.world import World
 
-# By experiment. The others have the engine's limits, because lower ones prolong every outage.
-LIMITS: dict[str, dict[str, Any]] = {"figure-8": {"append_bytes_max": 50, "inflight_messages_max": 1}}
+# These limits prolong every outage. They apply only to the experiment and the bugs that need a new leader's old entries
+# to reach a majority before its own.
+ENTRY_BY_ENTRY: dict[str, Any] = {"append_bytes_max": 50, "inflight_messages_max": 1}
+NEED_ENTRY_BY_ENTRY = {"figure-8", "commits-an-earlier-term-by-counting", "reads-before-the-first-commit-of-the-term"}
 SNAPSHOT_ENTRIES = 20  # between snapshots, if the experiment needs them
 
 BUG_NAMES = {bug.name.replace("_", "-"): bug for bug in BUGS if bug.scenario is None}
@@ -42,7 +44,7 @@ class Simulator(Platform):
             raise SettingsError("--bug applies only to the built-in Raft. Remove --raft.")
 
         self._make_raft = load_factory(raft) if raft else Raft
-        self._limits = {} if raft else LIMITS
+        self._limits = {} if raft else ENTRY_BY_ENTRY
         if raft:
             self.actions = self.actions - LACKS
         self._bug = bug
@@ -58,7 +60,8 @@ class Simulator(Platform):
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         super().prepare(experiment, seed, folder)
-        options = self._limits.get(experiment.name, {}) | {"keys": experiment.workload.keys}
+        limits = self._limits if {experiment.name, self._bug} & NEED_ENTRY_BY_ENTRY else {}
+        options = limits | {"keys": experiment.workload.keys}
         if "snapshot_catch_up" in experiment.situations:
             options |= {"snapshot_entries": SNAPSHOT_ENTRIES, "trailing_entries": 0}
         self._world = World.cluster(experiment.nodes, seed, self._make_raft, **options)

@@ -233,7 +233,7 @@ def test_slow_syncs_quote_one_write_from_the_leaders_append_to_its_commit(passed
     ("situation", "told"),
     [
         (situations.ISOLATED_LEADER_WRITES, r"was sent 12 writes, and acknowledged none.* no response"),
-        (situations.DEPOSED_LEADER_READ, r"replaced (\S+) .* \1 .* returned no value.* read the key, no response"),
+        (situations.DEPOSED_LEADER_READ, r"replaced (\S+) .* \1 .* served none.* read the key, no response"),
         (situations.CONFLICTING_CANDIDATE, r"vote for (\S+), whose log is longer, but .*: \1's log ends at"),
         (situations.SHORTER_CANDIDATE, r"vote for (\S+), whose log is shorter.*: \1's log ends at"),
         (situations.LOG_REPAIR, r"deleted its entries (\d+) .* applied up to \1 .*, an entry of term"),

@@ -52,11 +52,12 @@ def old_leader_read(scene: Scene) -> Iterator[Claim]:
     note = noted((served or reads)[-1], scene.record.to_utc)
     if served:
         note = Note(note.ts, HISTORY, f"{note.text}, which was up to date")
+    result = "returned no stale value" if served else "served none"
     stepped_down = tuple(line for line in scene.of(SteppedDown) if line.term == old.term)
     sent = f"{old.node} was then sent {counted(len(reads), 'read')}"
 
     yield claim(f"{new.node} replaced {old.node} as the leader at {clock(new.ts)}.", new)
-    yield Claim(note.ts, f"{sent}, but returned no {'stale value' if served else 'value'}.", stepped_down, (note,))
+    yield Claim(note.ts, f"{sent}, but {result}.", stepped_down, (note,))
 
 
 def writes_survived(scene: Scene) -> Iterator[Claim]:
@@ -110,7 +111,9 @@ def longest_pause(scene: Scene) -> Iterator[Claim]:
 
 def _writes_during(scene: Scene) -> list[Operation]:
     begin_ns, end_ns = map(scene.record.to_ns, (scene.chapter.begin, scene.fault_end))
-    return [write for write in scene.record.writes if begin_ns <= write.end <= end_ns]
+    writes = [write for write in scene.record.writes if begin_ns <= write.end <= end_ns]
+    # The response to an earlier write may have been on its way when the fault began.
+    return [write for write in writes if write.call >= begin_ns] if scene.chapter.fault else writes
 
 
 def _sent_to(scene: Scene, node: str, begin: str) -> list[Operation]:

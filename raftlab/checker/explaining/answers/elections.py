@@ -19,8 +19,8 @@ WHY_IT_STEPPED_DOWN = {
 
 
 def new_leader(scene: Scene) -> list[Claim]:
-    """Tell the last election, which decided who leads."""
-    changes = scene.claims_of(scene.record.leader_changes)
+    """Tell the last election before the next fault."""
+    changes = [told for told in scene.claims_of(scene.record.leader_changes) if told.ts < scene.next_fault]
     return [told for told in changes if not has(told.lines[0], events.SteppedDown)][-1:]
 
 

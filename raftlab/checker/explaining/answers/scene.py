@@ -51,7 +51,7 @@ class Scene:
         fault = chapter.fault
         self.nodes = fault.nodes if fault else tuple(log.node for log in record.run.logs)
         self.fault_end = min(fault.end_ts or NEVER, chapter.end) if fault else chapter.end
-        self._next_fault = min((later.ts for later in record.faults if later.ts >= self.fault_end), default=NEVER)
+        self.next_fault = min((later.ts for later in record.faults if later.ts >= self.fault_end), default=NEVER)
         self._lines = [line for line in record.lines if self._includes(line)]
 
         gaps = (gap for node in record.verdict.coverage.nodes for gap in node.gaps)
@@ -68,4 +68,4 @@ class Scene:
 
     def _includes(self, line: Line[Event]) -> bool:
         is_in_period = self.chapter.begin <= line.ts <= self.chapter.end
-        return is_in_period and (line.ts < self._next_fault or line.node in self.nodes)
+        return is_in_period and (line.ts < self.next_fault or line.node in self.nodes)
