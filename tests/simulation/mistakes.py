@@ -730,6 +730,20 @@ MISTAKES = (
         InLesson(5, "§8"),
     ),
     Mistake(
+        "reuses round numbers once no read is pending",
+        "        self.round += 1\n",
+        "",
+        InLesson(5, "§8", is_unsafe=True),
+        InSafetyTests(rules.READ_IS_FRESH, says="Never reuse", prefix="ReplyBeforeTheRead", is_slow=False),
+        more=(
+            (
+                "            self.send_to_all()\n            self.reads[read]",
+                "            if not self.reads:\n                self.round, self.last_round = 0, {}\n"
+                "            self.round += 1\n            self.send_to_all()\n            self.reads[read]",
+            ),
+        ),
+    ),
+    Mistake(
         "serves reads before committing an entry from its own term",
         "        if self.term_at(self.commit_index) != self.current_term:\n            return\n",
         "",
@@ -750,7 +764,7 @@ MISTAKES = (
     Mistake(
         "keeps serving reads for 0.6 s after the last replies",
         "            self.send_to_all()\n            self.reads[read] = self.round\n",
-        "            recent = {peer for peer, last in self.last_round.items() if last > max(2, self.round - 8)}\n"
+        "            recent = {peer for peer, last in self.last_round.items() if last > max(9, self.round - 8)}\n"
         "            if self.is_majority({self.me} | recent) "
         "and self.term_at(self.commit_index) == self.current_term:\n"
         "                self.node.answer_read(read)\n                return\n"
@@ -875,6 +889,20 @@ MISTAKES = (
         " len(servers & self.members) > len(self",
         " len(servers) > len(self",
         InLesson(7, "§6"),
+    ),
+    Mistake(
+        "starts no election while its removal is uncommitted",
+        " and self.configuration_index <= self.commit_index:\n            return",
+        ":\n            return",
+        InLesson(7, "still starts elections"),
+        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="starts no election", prefix="RemoveLeader", is_slow=False),
+    ),
+    Mistake(
+        "counts its own vote after its removal",
+        "if self.is_majority(self.votes):",
+        "if 2 * len(self.votes) > len(self.members):",
+        InLesson(7, "its own vote", is_unsafe=True),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="Count only votes", prefix="RemoveLeader", is_slow=False),
     ),
     Mistake("keeps a removed server's next_index", "self.next_index.keys() - self.members", "()", InLesson(7, "§6")),
     Mistake(

@@ -42,9 +42,21 @@ ECHOES_ROUND = (
     "§8: only replies to requests sent after the read arrived can confirm leadership.",
     "Copy `round` from each AppendEntries into its reply.",
 )
+NEW_ROUND = (
+    ECHOES_ROUND[0],
+    "Never reuse a round number within a term, because the network can delay or duplicate a reply.",
+)
 RESTORES_CONFIGURATION = (
     "§6: a server uses the latest configuration in its log, whether or not it is committed.",
     "In __init__, search the whole log for the latest configuration, including the entries after commit_index.",
+)
+CAMPAIGNS_UNTIL_REMOVED = (
+    "Thesis 4.2.2: a server still starts elections until its removal is committed.",
+    "Skip an election only if the configuration that removes this server is committed.",
+)
+ONLY_MEMBERS_VOTES = (
+    "Thesis 4.2.2: a candidate counts its own vote only if it is in its latest configuration.",
+    "Count only votes from members of the latest configuration, which may not include the candidate.",
 )
 ONE_SERVER = (
     "Thesis 4.1: a membership change adds or removes only one server.",

@@ -1,6 +1,6 @@
 """Lesson 7: membership changes, one server at a time (§6; Ongaro's thesis, chapter 4)."""
 
-from raftlab.learning import AppendEntries, Configuration, Entry, VoteReply
+from raftlab.learning import AppendEntries, Configuration, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import REACTION_S, Solo, append
@@ -78,7 +78,8 @@ def removed_configuration(lab: Lab) -> None:
 def one_change_at_a_time(lab: Lab) -> None:
     """§6, thesis 4.1: a leader accepts a change only after committing the previous one and an entry from its term.
 
-    Hint: Until then, return False from on_command. Otherwise, two disjoint majorities could form.
+    Hint: Until then, return False from on_command. Otherwise, two disjoint majorities could form. The second condition
+    comes from an erratum to the thesis.
     """
     server = lab.server().lead()
     problem = "n1 accepts a change that adds two servers at once."
@@ -116,11 +117,37 @@ def remove_leader(lab: Lab) -> None:
     server.time_out()
     expect_progress(server.raft.role == "follower", "n1 starts an election even though its removal is committed.")
 
+    _restart_before_removal_commits(lab)
+
+
+def _restart_before_removal_commits(lab: Lab) -> None:
+    """Only n1 has the entry that removes it. While n4 is down, n2 and n3 cannot win without n1's vote."""
+    server = lab.server(servers=4).lead()
+    shared = server.raft.log[-1]
+    server.command(_configuration(2, 3, 4))
+    server.wait(REACTION_S)
+    server.reboot(peers=["n2", "n3", "n4"])
+    if server.grants_vote("n2", RequestVote(shared.term + 1, shared.index, shared.term)):
+        return  # n1 lacks the entry, or lesson 2 reports the vote
+
+    term = server.raft.current_term
+    server.time_out()
+    problem = (
+        "n1 starts no election, although its removal is not committed. While n4 is down, no other server can win, "
+        "because n2 and n3 need n1's vote, and their logs are shorter."
+    )
+    expect(server.raft.current_term > term, problem, rule=advice.CAMPAIGNS_UNTIL_REMOVED)
+
+    with advice.checking(advice.ONLY_MEMBERS_VOTES):
+        server.receive("n2", VoteReply(server.raft.current_term, True))
+        server.wait(REACTION_S)
+        server.is_now("the members are n2, n3 and n4, and only n2 has voted for n1", role="candidate")
+
 
 def returning_server(lab: Lab) -> None:
     """§6: a server that is removed and later added back may have an empty log.
 
-    Hint: Discard a server's match_index and next_index when it is removed.
+    Hint: Discard a server's match_index and next_index when it is removed, and ignore its late replies.
     """
     server = lab.server(servers=5).lead("n2", "n3", "n4")
     server.command(_configuration(1, 2, 4, 5))
@@ -137,7 +164,8 @@ def returning_server(lab: Lab) -> None:
 def change_every_server(lab: Lab) -> None:
     """§6: all three servers are replaced, one at a time, while the cluster keeps committing commands.
 
-    Hint: The leader sends its whole log to a new server. A removed server must not start an election.
+    Hint: The leader sends its whole log to a new server. A server still starts elections until its removal is
+    committed, but does not count its own vote (thesis 4.2.2).
     """
     cluster = lab.cluster(3)
     cluster.one(3)

@@ -7,7 +7,7 @@ from raft_zmq.wire.commands import Get
 from raftlab.learning import AppendEntries, AppendReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import COPY_S, Solo
+from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, REACTION_S, Solo
 from raftlab.learning.runtime.failure import expect, expect_progress
 from raftlab.texts import Text
 
@@ -47,16 +47,39 @@ def reply_before_the_read(lab: Lab) -> None:
     server.heartbeat()
     before = server.message("n2", AppendEntries)
     server.read(1)
-    server.receive("n2", AppendReply(before.term, True, before.prev_log_index + len(before.entries), before.round))
+    server.receive("n2", _acknowledgment(before))
     problem = (
         "n1 serves the read, but n2 was replying to a request sent before the read arrived. n2 may have voted for a "
         "new leader since then."
     )
     expect(not server.completed_reads, problem, decided="response", unsafe=True)
 
+    _repeat_replies_after_second_read(server)
+
     server.receive("n3", AppendEntries(5, 0, 0, (), 0, round=8))
     with advice.checking(advice.ECHOES_ROUND):
         server.replies("a reply must echo the round of its request", round=8)
+
+
+def _repeat_replies_after_second_read(server: Solo) -> None:
+    """n2 confirms the pending read, and copies of its replies arrive after the next read."""
+    server.follow("n2")
+    if not server.wait(COPY_S, lambda: server.completed_reads):
+        return  # ConfirmLeadership reports why
+    old_requests = server.messages("n2", AppendEntries)
+    server.followers.clear()
+
+    server.read(2)
+    server.wait(HEARTBEAT_S, lambda: server.messages("n2", AppendEntries))
+    for request in old_requests:
+        server.receive("n2", _acknowledgment(request))
+    server.wait(REACTION_S)
+    problem = "n1 serves the second read, but n2 has replied only to requests sent before that read arrived."
+    expect(2 not in server.completed_reads, problem, decided="response", rule=advice.NEW_ROUND, unsafe=True)
+
+
+def _acknowledgment(request: AppendEntries) -> AppendReply:
+    return AppendReply(request.term, True, request.prev_log_index + len(request.entries), request.round)
 
 
 def first_commit_of_the_term(lab: Lab) -> None:
