@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from raft_zmq.core.interface import Role
-from raft_zmq.core.messages import AppendReply, EntryKind
+from raft_zmq.core.messages import AppendReply, EntryKind, SnapshotReply
 from raftlab import rules
 from raftlab.checker.explaining.stall import REPEATS_MIN, Elections, Position, Stall, explain_stall
 from raftlab.checker.verdict import Violation
@@ -18,6 +18,7 @@ COMMIT_S_MAX = 30.0  # at least 60 of the usual election timeouts, so that a slo
 RETRY_S = 0.5
 STEP_S = 0.05
 ENDLESS_S = 2.0  # for a backlog of messages from before the demand
+SNAPSHOT_REPLIES_MIN = 10  # a few are normal, because a leader repeats its snapshot until a reply arrives
 REJECTIONS_MAX = 2_000  # of the same request; a leader that retries at once would send millions until the deadline
 
 
@@ -61,6 +62,9 @@ def diagnose(world: World, servers: Sequence[Server], first_line: int) -> Stall:
     names = [server.node_id for server in servers]
     rejections = max(_rejected(trace).values(), default=0)
     stall = explain_stall([_position(server) for server in servers], _elections(trace, names), rejections)
+    if repeated := tuple(_repeated_snapshots(trace)):
+        cause = Text("The leader does not advance nextIndex after the reply to a snapshot, which can have round 0.")
+        stall = Stall(stall.summary, (*repeated, *stall.evidence), (cause, *stall.usual_causes))
     return stall._replace(evidence=(*_rejections(trace), *stall.evidence))
 
 
@@ -85,7 +89,8 @@ def _stalled(
 def _position(server: Server) -> Position:
     status, log = server.core.status(), server.core.log
     is_leader = status.role is Role.LEADER
-    return Position(server.node_id, is_leader, status.term, log.last_term, log.last_index, status.commit_index)
+    members = status.membership.node_ids()
+    return Position(server.node_id, is_leader, status.term, log.last_term, log.last_index, status.commit_index, members)
 
 
 def _elections(trace: Sequence[Line], majority: Sequence[str]) -> Elections:
@@ -113,4 +118,18 @@ def _rejections(trace: Sequence[Line]) -> Iterator[Text]:
         if count >= REPEATS_MIN:
             yield Text(
                 "{0} rejected the request of {1} with prevLogIndex {2} {3} times.", follower, leader, index, count
+            )
+
+
+def _repeated_snapshots(trace: Sequence[Line]) -> Iterator[Text]:
+    """Name the follower that keeps receiving a snapshot that it has already installed."""
+    replies = ((link, details[0]) for _, link, what, details in trace if what == "sends")
+    installed = Counter(
+        (link, reply.last_index) for link, reply in replies if isinstance(reply, SnapshotReply) and reply.installed
+    )
+    for (link, index), count in installed.most_common(1):
+        follower, _, leader = link.partition(">")
+        if count >= SNAPSHOT_REPLIES_MIN:
+            yield Text(
+                "{0} acknowledged the snapshot of {1} (last entry {2}) {3} times.", follower, leader, index, count
             )

@@ -811,6 +811,13 @@ MISTAKES = (
         InLesson(6, "§7"),
     ),
     Mistake(
+        "ignores the reply to a snapshot because its round is 0",
+        "        self.last_round[peer] = ",
+        "        if reply.round < self.last_round.get(peer, 0):\n            return\n        self.last_round[peer] = ",
+        InLesson(6, "acknowledged a snapshot", blames="on_message"),
+        InSafetyTests(rules.MAJORITY_COMMITS, says="acknowledged the snapshot.*round 0", prefix="BareMajority3"),
+    ),
+    Mistake(
         "sends a snapshot only once",
         "            self.node.snapshot(peer)\n",
         "            if peer not in self.got_snapshot:\n                self.node.snapshot(peer)\n"
@@ -914,6 +921,14 @@ MISTAKES = (
         InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="In __init__", prefix="LatestConfiguration"),
     ),
     # -- for the random runs that mix all features, and for their rules about messages
+    Mistake(
+        "votes only for members of its configuration",
+        " and up_to_date\n",
+        " and up_to_date and candidate in self.members\n",
+        InSafetyTests(
+            rules.RECOVERS_FROM_FAULTS, says="n4 is not in n1's latest configuration.*thesis 4.1", prefix="MixedFaults3"
+        ),
+    ),
     Mistake(
         "records a late reply from a removed server",
         "if peer not in self.peers:",

@@ -22,6 +22,7 @@ class Position(NamedTuple):
     last_log_term: int
     last_log_index: int
     commit_index: int
+    members: tuple[str, ...] = ()  # of its latest configuration, if known
 
 
 class Elections(NamedTuple):
@@ -126,23 +127,33 @@ def _no_commit(leader: Position, positions: tuple[Text, ...]) -> Stall:
 
 def _failed_elections(majority: Sequence[Position], elections: Elections, positions: tuple[Text, ...]) -> Stall:
     summary = Text("Elections keep failing: {0} were started.", elections.started.total())
-    causes = (
+    causes: tuple[Text, ...] = (
         Text("The voter refuses a log that is at least as up to date as its own, or keeps its vote in a new term."),
         Text("The candidate misstates its last entry, for example when a snapshot covers its whole log."),
         Text("The only server that can win does not start an election, or its timeout is not random."),
         Text("The candidate needs more than a majority, or loses count of its votes."),
     )
-    return Stall(summary, (*_refusals(majority, elections), *_candidacies(elections), *positions), causes)
+
+    refusals = []
+    outsiders = []
+    for voter, candidate in _refusals(majority, elections):
+        refusals.append(Text("{0} never voted for {1}, whose log is at least as up to date.", voter.node, candidate))
+        if voter.members and candidate not in voter.members:
+            outsiders.append(Text("{0} is not in {1}'s latest configuration.", candidate, voter.node))
+    if outsiders:
+        cause = Text("The voter refuses a candidate outside its configuration, which may be outdated (thesis 4.1).")
+        causes = (cause, *causes)
+    return Stall(summary, (*refusals, *outsiders, *_candidacies(elections), *positions), causes)
 
 
-def _refusals(majority: Sequence[Position], elections: Elections) -> Iterator[Text]:
-    """Only the refusals that the election restriction does not justify."""
+def _refusals(majority: Sequence[Position], elections: Elections) -> Iterator[tuple[Position, str]]:
+    """The voter and the candidate of each refusal that the election restriction does not justify."""
     for candidate in majority:
         asks_often = elections.started[candidate.node] >= REPEATS_MIN
         for voter in majority:
             may_grant = voter != candidate and _log(candidate) >= _log(voter)
             if asks_often and may_grant and not elections.votes[voter.node, candidate.node]:
-                yield Text("{0} never voted for {1}, whose log is at least as up to date.", voter.node, candidate.node)
+                yield voter, candidate.node
 
 
 def _candidacies(elections: Elections) -> Iterator[Text]:

@@ -46,6 +46,11 @@ NEW_ROUND = (
     ECHOES_ROUND[0],
     "Never reuse a round number within a term, because the network can delay or duplicate a reply.",
 )
+SNAPSHOT_REPLY = (
+    "§7: once a follower has acknowledged a snapshot, the leader sends it the entries after that snapshot.",
+    "The node acknowledges a snapshot with an AppendReply whose round is 0. Do not ignore it as outdated: advance "
+    "match_index and next_index.",
+)
 RESTORES_CONFIGURATION = (
     "§6: a server uses the latest configuration in its log, whether or not it is committed.",
     "In __init__, search the whole log for the latest configuration, including the entries after commit_index.",

@@ -368,7 +368,7 @@ class Solo:
         for name in names:
             self.followers[name] = Follower(own if terms is None else terms)
 
-    def copies_log(self, name: str, otherwise: str) -> None:
+    def copies_log(self, name: str, otherwise: str, decided: str = "sent") -> None:
         """Check that this follower receives the leader's entire log."""
         terms = self.followers[name].terms
 
@@ -376,7 +376,7 @@ class Solo:
             last = self.raft.log[-1]
             return terms[last.index :] == [last.term]
 
-        expect_progress(self.wait(COPY_S, has_last_entry), otherwise, decided="sent")
+        expect_progress(self.wait(COPY_S, has_last_entry), otherwise, decided=decided)
 
     def elect(self) -> None:
         """Make the server leader, with votes from all peers."""

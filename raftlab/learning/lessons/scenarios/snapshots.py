@@ -3,6 +3,7 @@
 from collections.abc import Callable
 
 from raftlab.learning import Entry
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import COPY_S, append
@@ -75,7 +76,9 @@ def send_snapshot(lab: Lab) -> None:
     server.follow("n2", terms=())
     server.wait(COPY_S, lambda: server.snapshots)
     expect_progress("n2" in server.snapshots, "n2's log is empty, but n1 does not send it a snapshot.")
-    server.copies_log("n2", "n2 has installed the snapshot through entry 3, but n1 does not send entries 4 and later.")
+    with advice.checking(advice.SNAPSHOT_REPLY):
+        problem = "n2 has installed the snapshot through entry 3, but n1 does not send entries 4 and later."
+        server.copies_log("n2", problem, decided="")  # blames the handler of the reply, instead of the last sender
 
     server.follow("n3", terms=(1, 1))
     server.copies_log("n3", "n3's log ends just before the snapshot's last entry, and n1 does not bring it up to date.")
