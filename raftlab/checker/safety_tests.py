@@ -16,12 +16,14 @@ Rows = dict[str, tuple[Rule, Checked]]  # by the rule's title
 class SafetyTests(msgspec.Struct, kw_only=True):
     """The contents of safety-tests.json.
 
-    `passed` names the scenarios that ran to their end. `violations` has one per rule, the root cause first. `missing`
-    says why a scenario could not run, and `not_tested` what the tests do not cover for this `code`.
+    `passed` names the scenarios that ran to their end. `violations` has one per rule, the root cause first, and
+    `failed` names the scenario of each. `missing` says why a scenario could not run, and `not_tested` what the tests do
+    not cover for this `code`.
     """
 
     code: str
     passed: list[str] = []
+    failed: list[str] = []
     violations: list[Violation] = []
     missing: list[str] = []
     not_tested: list[str] = []

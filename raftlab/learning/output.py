@@ -49,6 +49,9 @@ class TextOutput:
             click.secho(
                 "\n" + say(Text("Lesson {number}: {title}", number=lesson.number, title=lesson.title)), bold=True
             )
+        if self._only:  # first, so that a long output does not push the result off the screen
+            show_printed(result.printed)
+            result = msgspec.structs.replace(result, printed=[])
         if result.failure:
             self._failed.add(result.failure.rule or result.failure.problem)
             _print_line(FAILED, f"{result.scenario}\n")
@@ -64,8 +67,6 @@ class TextOutput:
             self._random_runs += 1
             if self._random_runs == SEEDS:
                 _print_line(PASSED, say(Text("{0} runs with random faults", SEEDS)))
-        if self._only:  # output from every scenario would bury the failure
-            _show_printed(result)
 
     def _show_left_out(self, result: Result) -> None:
         """Print a reason only once if it applies to several scenarios."""
@@ -152,9 +153,8 @@ def _explain(failure: Failure, result: Result, file: Path, hint: bool, secret: s
     _summarize(failure, file)
     if failure.events:
         _paragraph(Text("Events"), "\n".join(map(say, failure.events)))
-    _show_printed(result)
-    if failure.page:
-        _paragraph(Text("Whole run"), failure.page)
+    show_printed(result.printed)
+    show_page(failure.page)
     if hint:
         _paragraph(Text("Hint"), say(failure.hint))
     if secret:
@@ -164,9 +164,14 @@ def _explain(failure: Failure, result: Result, file: Path, hint: bool, secret: s
     click.echo(f"  {click.style(say(Text('Repeat')).ljust(TITLE_WIDTH), bold=True)} {_continued(command)}")
 
 
-def _show_printed(result: Result) -> None:
-    if result.printed:
-        _paragraph(Text("Printed"), "\n".join(result.printed))
+def show_printed(lines: Sequence[str]) -> None:
+    """Print the output of the student's class, if there is any."""
+    _paragraph(Text("Printed"), "\n".join(lines))
+
+
+def show_page(page: str) -> None:
+    """Print the path of a run's report, if there is one."""
+    _paragraph(Text("Whole run"), page)
 
 
 def _paragraph(title: str, text: str, width: int = TITLE_WIDTH) -> None:

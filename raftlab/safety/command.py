@@ -8,8 +8,11 @@ import msgspec
 from raftlab.checker.printed_verdict import new_console, print_wrapped, show_violation
 from raftlab.checker.safety_tests import SafetyTests
 from raftlab.checker.words import counted
-from raftlab.safety.run import run_tests
+from raftlab.safety.run import replay, run_tests
 from raftlab.safety.summary import summary
+from raftlab.simulator.trace import utc
+
+RUNS = Path("artifacts") / "safety"
 
 
 @click.command()
@@ -25,9 +28,31 @@ def safety(file: Path | None, only: str, as_json: bool) -> None:
     tests = run_tests(file, only)
     if as_json:
         click.echo(msgspec.json.encode({**msgspec.structs.asdict(tests), "summary": summary(tests)}))
+    elif file and (only or tests.failed):
+        _show_with_replay(tests, file, only)
     else:
         _show(tests)
     raise SystemExit(0 if tests.passed and not tests.violations and not tests.missing else 1)
+
+
+def _show_with_replay(tests: SafetyTests, file: Path, only: str) -> None:
+    """Also show the printed lines and the report of the selected scenario or the root cause, as `grade` does."""
+    # The engine's tests start sooner without these imports.
+    from raftlab.learning.lessons import run_page
+    from raftlab.learning.output import show_page, show_printed
+
+    name = only or tests.failed[0]
+    recording = replay(file, name, keeps_output=bool(only))
+    if only:  # a long output must not push the result off the screen
+        show_printed(recording.printed)
+        _show(tests)
+    else:
+        _show(tests)
+        show_printed(recording.printed)
+
+    if tests.violations and (world := recording.world):
+        in_this_run = msgspec.structs.replace(tests.violations[0], ts=utc(world.now_s), simulated=False)
+        show_page(run_page.write(RUNS / file.stem / name, world, recording.faults, in_this_run))
 
 
 def _show(tests: SafetyTests) -> None:

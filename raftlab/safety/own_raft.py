@@ -10,8 +10,10 @@ from typing import Any
 import msgspec
 
 from raft_zmq.core.interface import RaftFactory
+from raft_zmq.errors import RaftLabError
 from raftlab import rules
 from raftlab.learning.lessons import attempts, explain, lab
+from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.solo import Solo
 from raftlab.learning.runtime.bootstrap import factory
@@ -28,6 +30,7 @@ from raftlab.safety.scenario import (
     EXCUSES,
     NOT_SAFETY,
     NotReachedError,
+    Recording,
     Scenario,
     StuckError,
     function_at,
@@ -39,13 +42,13 @@ from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.liveness import COMMIT_S_MAX
 from raftlab.simulator.options import Options
 from raftlab.simulator.violated import violated
+from raftlab.simulator.world import World
 from raftlab.texts import said
 
 USUAL_TIMEOUT_S = 0.375  # the scenarios are written for election timeouts of 0.25 to 0.5 s
 TIMEOUT_S_MAX = 60.0
 TIMEOUT_SAMPLES = 4
 IGNORED = NOT_SAFETY | lab.REWRITES
-EVENTS_MAX = 6
 COUNTS = (rules.WON_BY_A_MAJORITY, rules.COMMITTED_IS_DURABLE)
 
 READS, SNAPSHOTS, MEMBERSHIP = 5, 6, 7  # the lessons about optional features
@@ -55,7 +58,8 @@ FEATURES = {READS: "reads that bypass the log", SNAPSHOTS: "snapshots", MEMBERSH
 class OwnRaft:
     """The Raft in a file, with one process per server. Raises SettingsError or ProgramError if it cannot start."""
 
-    def __init__(self, file: Path, scratch: Path) -> None:
+    def __init__(self, file: Path, scratch: Path, *, keeps_output: bool = False) -> None:
+        self._keeps_output = keeps_output
         self._file = file
         executable = built(file)
         self._host = Host(executable, is_class=not is_program(executable), scratch=scratch)
@@ -84,19 +88,21 @@ class OwnRaft:
     def _unguarded(self) -> Iterator[Scenario]:
         """Single servers come first, because they show a cause, and a cluster shows its consequence."""
         for script in figure_2.SCRIPTS:
-            yield Scenario(name_of(script), partial(self._simulate, partial(_play, script), is_cluster=False))
+            yield self._script(name_of(script), partial(_play, script))
 
         lessons = list(self._from_lessons())
         yield from (scenario for scenario in lessons if not scenario.is_search)
 
         for size in (3, 4):
             run = partial(progress.healthy_majority, options=Options(servers=size), ignored=IGNORED)
-            yield Scenario(f"HealthyMajority{size}", partial(self._simulate, run, is_cluster=True))
+            yield self._majority(f"HealthyMajority{size}", run, is_search=False)
 
         yield from (scenario for scenario in lessons if scenario.is_search)
 
         for seed in progress.SEEDS:
-            yield Scenario(f"BareMajority{seed}", partial(self.bare_majority, seed), is_search=True)
+            options = progress.options_for(seed, has_snapshots=SNAPSHOTS not in self._absent)
+            run = partial(progress.bare_majority, options=options, ignored=IGNORED, seed=seed)
+            yield self._majority(f"BareMajority{seed}", run, is_search=True)
 
         yield from self._mixed_runs("MixedFaults", MixedFaults.play, mixed_faults.SEEDS)
         yield from self._mixed_runs("LostEntries", MixedFaults.lose_entries, mixed_faults.LOST_ENTRIES_SEEDS)
@@ -104,24 +110,62 @@ class OwnRaft:
     def _mixed_runs(self, name: str, play: Callable[[MixedFaults], None], seeds: Iterable[int]) -> Iterator[Scenario]:
         for seed in seeds:
             mixed = lab.Scenario(f"{name}{seed}", rule="", hint="", run=partial(self._mix_faults, play), seed=seed)
-            yield Scenario(mixed.name, partial(self._attempt, MEMBERSHIP, mixed), is_search=True)
+            yield self._with_fixtures(MEMBERSHIP, mixed, is_search=True)
 
     def _from_lessons(self) -> Iterator[Scenario]:
         for lesson in LESSONS:
             if lesson.number in self._absent:
                 continue
             for scenario in from_lessons.included(lesson):
-                run = partial(self._attempt, lesson.number, scenario)
-                yield Scenario(scenario.name, run, is_search=scenario.name not in from_lessons.ROOT_CAUSES)
+                is_search = scenario.name not in from_lessons.ROOT_CAUSES
+                yield self._with_fixtures(lesson.number, scenario, is_search=is_search)
 
     def _mix_faults(self, play: Callable[[MixedFaults], None], fixtures: lab.Lab) -> None:
         has_snapshots = SNAPSHOTS not in self._absent
         changes_members = MEMBERSHIP not in self._absent
         play(MixedFaults(fixtures, has_snapshots=has_snapshots, changes_members=changes_members))
 
-    def bare_majority(self, seed: int) -> None:
-        options = progress.options_for(seed, has_snapshots=SNAPSHOTS not in self._absent)
-        self._simulate(partial(progress.bare_majority, options=options, ignored=IGNORED, seed=seed), is_cluster=True)
+    def _script(self, name: str, run: Callable[[RaftFactory], None]) -> Scenario:
+        """A scenario in which a script plays the peers of one server."""
+
+        def record() -> Recording:
+            program = self._program.with_record(keeps_output=self._keeps_output)
+            with contextlib.suppress(RaftLabError):
+                run(factory(program))
+            return Recording(program.record.printed())
+
+        return Scenario(name, partial(self._simulate, run, is_cluster=False), record=record)
+
+    def _majority(self, name: str, run: Callable[..., None], *, is_search: bool) -> Scenario:
+        """A scenario from progress.py, in which a cluster's majority must commit."""
+
+        def record() -> Recording:
+            worlds: list[World] = []
+            program = self._program.with_record(keeps_output=self._keeps_output)
+            program.record.now_s = lambda: worlds[0].now_s
+            try:
+                run(factory(program), on_start=worlds.append)
+            except RaftLabError:
+                return Recording(program.record.printed(), worlds[0])
+            return Recording(program.record.printed())
+
+        return Scenario(name, partial(self._simulate, run, is_cluster=True), is_search, record)
+
+    def _with_fixtures(self, lesson: int, scenario: lab.Scenario, *, is_search: bool) -> Scenario:
+        """A scenario with the lessons' fixtures, but with all safety rules, and with time for a slow design."""
+        scenario = msgspec.structs.replace(
+            scenario, brief=True, ignored=NOT_SAFETY, agree_s=COMMIT_S_MAX, keeps_output=self._keeps_output
+        )
+
+        def record() -> Recording:
+            fixtures = lab.Lab(self._program, lesson, scenario)
+            error = explain.error_in(scenario, fixtures)
+            printed = fixtures.program.record.printed()
+            if error and fixtures.made and isinstance(cluster := fixtures.made[-1], Cluster):
+                return Recording(printed, cluster.world, cluster.faults)
+            return Recording(printed)
+
+        return Scenario(scenario.name, partial(self._attempt, lesson, scenario), is_search, record)
 
     def _changes_members(self) -> bool:
         fixtures = lab.Lab(self._program, MEMBERSHIP, LESSONS[MEMBERSHIP - 1].probe())
@@ -151,8 +195,6 @@ class OwnRaft:
         return function_at(self._file, lines[0])
 
     def _attempt(self, lesson: int, scenario: lab.Scenario) -> None:
-        """Run a scenario with the lessons' fixtures, but with all safety rules, and with time for a slow design."""
-        scenario = msgspec.structs.replace(scenario, brief=True, ignored=NOT_SAFETY, agree_s=COMMIT_S_MAX)
         fixtures = lab.Lab(self._program, lesson, scenario)
         match error := explain.error_in(scenario, fixtures):
             case None:
@@ -173,7 +215,7 @@ class OwnRaft:
 
         found = with_details(violated(rule, str(said(error))), usual_causes=causes)
         if failure := explain.attempt(self._program, lesson, scenario).failure:
-            events = tuple(str(event).strip() for event in failure.events[-EVENTS_MAX:])
+            events = tuple(str(event).strip() for event in failure.events)
             found = with_details(found, why=events, function=function_at(self._file, failure.line))
         raise found
 

@@ -32,6 +32,8 @@ ROUGH = Conditions(loss=0.15, duplication=0.2, straggler=0.15, straggler_s=0.5)
 ECHOING = Conditions(loss=0.1, duplication=0.5, straggler=0.3, straggler_s=0.2)
 SLOW = Conditions(delay_s_min=0.1, delay_s_max=0.3)  # longer than the spread of the election timeouts
 
+OnStart = Callable[[World], None]  # receives the cluster before its servers start
+
 
 def servers_for(seed: int) -> int:
     """Many sound designs cannot run as a single server, so the smallest cluster has three."""
@@ -44,9 +46,11 @@ def options_for(seed: int, *, has_snapshots: bool) -> Options:
     return Options(servers=servers_for(seed), snapshot_entries=snapshot_entries, snapshot_s=0.005, trailing_entries=0)
 
 
-def healthy_majority(make_raft: RaftFactory, options: Options, ignored: frozenset[str]) -> None:
+def healthy_majority(
+    make_raft: RaftFactory, options: Options, ignored: frozenset[str], on_start: OnStart | None = None
+) -> None:
     """Commit with all servers, after a failover, with a server that must catch up, and after a restart of all."""
-    with _started(World(0, options, make_raft), ignored) as world:
+    with _started(World(0, options, make_raft), ignored, on_start) as world:
         _commit(world, "after the start")
         for situation in ("after the leader crashed", "after the next leader crashed and the first one returned"):
             leader = world.run(until=world.leader)
@@ -62,10 +66,12 @@ def healthy_majority(make_raft: RaftFactory, options: Options, ignored: frozense
         _commit(world, "after all servers restarted")
 
 
-def bare_majority(make_raft: RaftFactory, options: Options, ignored: frozenset[str], seed: int) -> None:
+def bare_majority(
+    make_raft: RaftFactory, options: Options, ignored: frozenset[str], seed: int, on_start: OnStart | None = None
+) -> None:
     """After random faults, connect only a bare majority. A restart would reset the state that is stuck."""
     rng = Random(f"{seed}/bare majority")
-    with _started(World(seed, options, make_raft), ignored) as world:
+    with _started(World(seed, options, make_raft), ignored, on_start) as world:
         for round_ in range(1, ROUNDS + 1):
             victims = [_inject_fault(world, rng) for _ in range(rng.randint(*FAULTS))]
             limit_s = COMMIT_S_MAX
@@ -85,7 +91,9 @@ def bare_majority(make_raft: RaftFactory, options: Options, ignored: frozenset[s
 
 
 @contextmanager
-def _started(world: World, ignored: frozenset[str]) -> Iterator[World]:
+def _started(world: World, ignored: frozenset[str], on_start: OnStart | None) -> Iterator[World]:
+    if on_start:
+        on_start(world)
     world.checker.ignored = ignored
     try:
         world.start()

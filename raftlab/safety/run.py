@@ -19,7 +19,7 @@ from raftlab.checker.verdict import Violation
 from raftlab.checker.words import listed
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.program import ProgramError
-from raftlab.safety.scenario import NotReachedError, Outcome, Scenario, StuckError
+from raftlab.safety.scenario import NotReachedError, Outcome, Recording, Scenario, StuckError
 from raftlab.simulator.checker import ViolationError
 
 JOBS = 2
@@ -50,6 +50,19 @@ def run_tests(file: Path | None, only: str = "") -> SafetyTests:
     return _combine(code, outcomes, not_tested=shares[0][1], file=file)
 
 
+def replay(file: Path, name: str, *, keeps_output: bool) -> Recording:
+    """Run a scenario again to record it. If it cannot start or end, the recording is empty."""
+    with (
+        contextlib.suppress(SettingsError, ProgramError, _OutOfTimeError),
+        scenarios_for(file, keeps_output=keeps_output) as (scenarios, _),
+        _cpu_limit(),
+    ):
+        for scenario in scenarios:
+            if scenario.name == name and scenario.record:
+                return scenario.record()
+    return Recording([])
+
+
 def _run_in_parallel(file: Path | None) -> list[tuple[list[Outcome], list[str]]]:
     with multiprocessing.Pool(JOBS, signal.signal, (signal.SIGINT, signal.SIG_IGN)) as pool:
         shares = pool.starmap_async(_run_share, [(file, "", job, JOBS) for job in range(JOBS)], chunksize=1)
@@ -71,7 +84,7 @@ def _run_share(file: Path | None, only: str, job: int, jobs: int) -> tuple[list[
 
 
 @contextlib.contextmanager
-def scenarios_for(file: Path | None) -> Iterator[tuple[Iterator[Scenario], list[str]]]:
+def scenarios_for(file: Path | None, *, keeps_output: bool = False) -> Iterator[tuple[Iterator[Scenario], list[str]]]:
     """The scenarios, and what they do not test. Each kind of code imports only its own simulators, to start sooner."""
     if file is None:
         from raftlab.safety import engine
@@ -81,7 +94,10 @@ def scenarios_for(file: Path | None) -> Iterator[tuple[Iterator[Scenario], list[
 
     from raftlab.safety.own_raft import OwnRaft
 
-    with tempfile.TemporaryDirectory() as scratch, contextlib.closing(OwnRaft(file, Path(scratch))) as raft:
+    with (
+        tempfile.TemporaryDirectory() as scratch,
+        contextlib.closing(OwnRaft(file, Path(scratch), keeps_output=keeps_output)) as raft,
+    ):
         absent = raft.absent_features
         not_tested = [f"{listed(absent).capitalize()}, which {file.name} does not implement."] if absent else []
         not_tested.append(f"Efficiency, and longer runs with faults. `{_command('grade', file)}` tests them.")
@@ -128,6 +144,7 @@ def _combine(code: str, outcomes: Sequence[Outcome], not_tested: list[str], file
         if found := outcome.violation:
             if all(found.rule != earlier.rule for earlier in tests.violations):
                 tests.violations.append(msgspec.structs.replace(found, repeat=repeat))
+                tests.failed.append(outcome.scenario)
         elif outcome.missing:
             tests.missing = tests.missing or [f"{outcome.missing} The tests ended there. `{repeat}` repeats it."]
         elif outcome.not_reached:

@@ -3,18 +3,20 @@
 import ast
 import contextlib
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 import msgspec
 
 from raft_zmq.errors import InvariantError, RaftLabError
 from raftlab import rules
+from raftlab.checker.facts import Fault
 from raftlab.checker.verdict import Violation
 from raftlab.learning.runtime.failure import NotApplicableError, SlowServerError, TooManyMessagesError
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.simulation import TooSlowError, UndecidedError
 from raftlab.simulator.violated import violated
+from raftlab.simulator.world import World
 
 # These rules measure efficiency: a Raft that breaks only them is slow or wasteful, but safe. All other checks count.
 NOT_SAFETY = frozenset(
@@ -45,12 +47,21 @@ EXCUSES = (
 )
 
 
+class Recording(msgspec.Struct, frozen=True):
+    """What a student's Raft printed in one run, and the cluster if one failed."""
+
+    printed: list[str]
+    world: World | None = None
+    faults: Sequence[Fault] = ()
+
+
 class Scenario(msgspec.Struct, frozen=True):
     """`run` returns if the code passes, and otherwise raises ViolationError, NotReachedError or StuckError."""
 
     name: str
     run: Callable[[], object]
     is_search: bool = False  # a broad test, which would only find the consequences of an earlier violation
+    record: Callable[[], Recording] | None = None  # runs it again for debugging; only for a Raft of your own
 
 
 class Outcome(msgspec.Struct, frozen=True):

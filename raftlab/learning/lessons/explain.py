@@ -64,7 +64,7 @@ class Result(msgspec.Struct, kw_only=True):
     unreadable: bool = False  # it could not run, so it still counts toward the maximum
     excused: bool = False  # not applicable only because of this program's design
     incomplete: str = ""  # why it passed without running all its cases
-    printed: list[str] = []  # the last lines of output, starting with … if truncated
+    printed: list[str] = []  # the lines of output, starting with … if truncated
 
 
 def scenario_of(function: Callable[[Lab], None]) -> Scenario:
@@ -161,7 +161,7 @@ def _explain(error: Exception | None, scenario: Scenario, lab: Lab, runs: Path |
         if not failure.rule:  # an exception aborted the scenario
             broken = Violation(rule=f"The scenario {scenario.name}", what=failure.problem)
         violation = error.violation if isinstance(error, ViolationError) else broken
-        failure.page = run_page.write(runs / scenario.name, cluster, violation)
+        failure.page = run_page.write(runs / scenario.name, cluster.world, cluster.faults, violation)
     return failure
 
 

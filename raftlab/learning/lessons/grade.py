@@ -214,7 +214,9 @@ class _Grading:
         failures: list[Failure] = []
         for scenario in lesson.scenarios(self._secret, only):
             began_s = time.monotonic()
-            scenario = msgspec.structs.replace(scenario, brief=not (is_shown and self._explain))
+            scenario = msgspec.structs.replace(
+                scenario, brief=not (is_shown and self._explain), keeps_output=bool(only)
+            )
             if failures and not failures[0].attempted:
                 failure = Failure(problem=NOT_ATTEMPTED, rule="", hint="", attempted=False)
                 result = Result(lesson=lesson.number, scenario=scenario.name, failure=failure)

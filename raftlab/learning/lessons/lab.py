@@ -44,6 +44,7 @@ class Scenario(msgspec.Struct, frozen=True):
     brief: bool = False  # skip tracing and the report when a cluster fails
     ignored: frozenset[str] = frozenset()  # IDs of rules that another lesson grades
     agree_s: float = AGREE_S  # simulated time in which a cluster must make progress
+    keeps_output: bool = False  # keep all printed lines, instead of the last ones
 
 
 class Follower(Program):
@@ -100,7 +101,7 @@ class Lab:
         self.scenario = scenario
         self.made: list[Solo | Cluster | Services] = []
         self.skipped: list[NotApplicableError] = []  # why single cases of the scenario did not run
-        self.program = program.with_record(watched=watched)
+        self.program = program.with_record(watched=watched, keeps_output=scenario.keeps_output)
         self.milliseconds: list[float] = []  # values of node.set_timer that were treated as milliseconds
         self._starts_timer = lesson > ELECTION_LESSON
         self._replicates = lesson >= COMMAND_LESSON
@@ -156,7 +157,7 @@ class Lab:
             return (Raft if config.node_id in built_in else student)(config, stored, uniform, now_s)
 
         cluster: Cluster | None = None  # while it starts its servers
-        self.program.record.time = lambda: f"{cluster.world.now_s if cluster else 0.0:6.2f} s  "
+        self.program.record.now_s = lambda: cluster.world.now_s if cluster else 0.0
         cluster = Cluster(servers, scenario.seed, start, **options)
         cluster.world.checker.ignored = scenario.ignored | REWRITES
         cluster.agree_s = scenario.agree_s

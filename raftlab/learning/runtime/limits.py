@@ -28,7 +28,7 @@ LINE_BYTES_MAX = 64 << 20  # per response
 SUBMISSION_S_MAX = 1800.0  # for all lessons, with --table; a slow Java submission takes several minutes
 BUILD_S_MAX = 300.0  # the first build also compiles Go's standard library
 FAILURES_MAX = 3  # unresponsive servers allowed before the remaining scenarios fail without running
-PRINTED_LINES_MAX = 12  # per scenario
+PRINTED_LINES_MAX = 12  # per scenario, unless it runs alone
 PRINTED_CHARACTERS_MAX = 200  # per line
 CALL_CHARACTERS_MAX = 100_000  # printed by a Python class during one event
 

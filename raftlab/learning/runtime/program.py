@@ -111,19 +111,20 @@ Start = Callable[[bool, Print], Channel]  # starts a server; the flag enables li
 class Record:
     """What the servers did during one run, used to explain a failure."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, keeps_output: bool = False) -> None:
         self.sends: Counter[tuple[str, str, str, tuple[int, ...]]] = Counter()  # with method, cause and lines
         self.lines: dict[str, list[int]] = {}  # as `Program.lines`, for the server that acted last
-        self.time: Callable[[], str] = str  # timestamp prefix for lines printed in a cluster
-        self._printed: deque[str] = deque(maxlen=PRINTED_LINES_MAX + 1)
+        self.now_s: Callable[[], float] | None = None  # the clock of a cluster, for its printed lines
+        self._printed: deque[str] = deque(maxlen=None if keeps_output else PRINTED_LINES_MAX + 1)
 
     def print(self, server: str, text: str) -> None:
-        self._printed.extend(f"{self.time()}{server}: {line:.{PRINTED_CHARACTERS_MAX}}" for line in text.splitlines())
+        time = f"{self.now_s():6.2f} s  " if self.now_s else ""
+        self._printed.extend(f"{time}{server}: {line:.{PRINTED_CHARACTERS_MAX}}" for line in text.splitlines())
 
     def printed(self) -> list[str]:
-        """The last lines that the class printed, starting with … if truncated."""
+        """The lines that the class printed, starting with … if truncated."""
         lines = list(self._printed)
-        return lines if len(lines) <= PRINTED_LINES_MAX else ["…", *lines[1:]]
+        return ["…", *lines[1:]] if len(lines) == self._printed.maxlen else lines
 
 
 class Remote:
@@ -147,9 +148,9 @@ class Remote:
         return cls._with(path=path, start=staticmethod(start), methods=methods, **known)
 
     @classmethod
-    def with_record(cls, *, watched: bool = False) -> Any:
+    def with_record(cls, *, watched: bool = False, keeps_output: bool = False) -> Any:
         """Create the subclass for a run. `watched` servers report which lines changed their state."""
-        return cls._with(watched=watched, record=Record())
+        return cls._with(watched=watched, record=Record(keeps_output=keeps_output))
 
     @classmethod
     def _with(cls, **attributes: Any) -> Any:

@@ -117,7 +117,7 @@ class Examiner:
                 record_inconclusive(result, error)
 
             if lab.made and not scenario.secret:
-                result.printed = lab.made.simulation.printed()
+                result.printed = lab.made.simulation.printed(keeps_output=scenario.keeps_output)
         return result
 
 

@@ -287,14 +287,16 @@ class Simulation:
             output.seek(max(0, output.seek(0, os.SEEK_END) - length))
             return output.read().decode(errors="replace")
 
-    def printed(self) -> list[str]:
-        """The last lines of output, excluding any crash report and starting with … if truncated."""
+    def printed(self, *, keeps_output: bool) -> list[str]:
+        """All lines of output or the last ones, excluding any crash report and starting with … if truncated."""
         if not self._history:
             return []
 
-        text = re.split(r"^(?:panic|fatal error): ", self._end_of_output(), maxsplit=1, flags=re.MULTILINE)[0]
+        file = self._folder / "output"
+        output = file.read_text(encoding="utf-8", errors="replace") if keeps_output else self._end_of_output()
+        text = re.split(r"^(?:panic|fatal error): ", output, maxsplit=1, flags=re.MULTILINE)[0]
         lines = [line[:PRINTED_CHARACTERS_MAX] for line in text.splitlines()]
-        return lines if len(lines) <= PRINTED_LINES_MAX else ["…", *lines[-PRINTED_LINES_MAX:]]
+        return lines if keeps_output or len(lines) <= PRINTED_LINES_MAX else ["…", *lines[-PRINTED_LINES_MAX:]]
 
 
 def _solution_lines(stack: str) -> Lines:

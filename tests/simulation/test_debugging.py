@@ -1,0 +1,78 @@
+"""`grade` and `safety` give the same means to debug: the printed lines, and a report of a failed cluster's run."""
+
+import json
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from raftlab.cli import raftlab
+from raftlab.learning.runtime.limits import PRINTED_LINES_MAX
+from tests.simulation.mistakes import EXAMPLE, named
+
+NOTES = 2 * PRINTED_LINES_MAX  # at each start of a server
+START = "        self.me = me\n"
+
+
+@pytest.fixture(autouse=True)
+def in_empty_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def run(command, source, *options):
+    assert source.count(START) == 1
+    printing = source.replace(START, f"{START}        for n in range({NOTES}): print('note', n)\n")
+    Path("my_raft.py").write_text(printing, encoding="utf-8")
+    return CliRunner().invoke(raftlab, [command, "my_raft.py", *options])
+
+
+@pytest.mark.parametrize(
+    ("command", "scenario"), [("grade", "OneVote"), ("safety", "OneVote"), ("safety", "PersistentState")]
+)
+def test_single_scenario_keeps_all_printed_lines(command, scenario):
+    result = run(command, EXAMPLE, "--only", scenario)
+
+    assert result.exit_code == 0
+    assert all(f"n1: note {number}\n" in result.output for number in range(NOTES))
+    assert not Path("artifacts").exists()
+
+
+@pytest.mark.parametrize("command", ["grade", "safety"])
+def test_printed_lines_do_not_push_the_failure_off_the_screen(command):
+    output = run(command, named("counts its own vote after its removal").source(), "--only", "RemoveLeader").output
+
+    assert output.rindex("n1: note") < output.index("FAILED")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("mistake", "scenario"),
+    [
+        ("votes only for members of its configuration", "MixedFaults3"),
+        ("ignores the reply to a snapshot because its round is 0", "BareMajority3"),
+    ],
+)
+def test_failed_cluster_has_a_report_and_printed_lines_with_times(mistake, scenario):
+    result = run("safety", named(mistake).source(), "--only", scenario)
+    report = Path("artifacts/safety/my_raft", scenario, "report.html")
+
+    assert result.exit_code == 1
+    assert "0.00 s  n1: note 0\n" in result.output
+    assert str(report) in result.output
+    assert "within 30 s" in report.read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+def test_all_scenarios_show_the_last_lines_of_the_root_cause():
+    output = run("safety", named("keeps match_index from an earlier term").source()).output
+
+    assert output.count("n1: note") == PRINTED_LINES_MAX
+
+
+def test_json_names_the_failed_scenario_and_writes_no_report():
+    crashes = EXAMPLE.replace("self.voted_for = candidate", "1 / 0")
+
+    result = run("safety", crashes, "--only", "HealthyMajority3", "--json")
+
+    assert json.loads(result.stdout)["failed"] == ["HealthyMajority3"]
+    assert not Path("artifacts").exists()
