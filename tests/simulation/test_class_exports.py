@@ -145,6 +145,19 @@ def test_platform_names_the_learners(files, expected, tmp_path):
     assert {learner: int(file.endswith("my_raft.py")) for learner, file in found.items()} == expected
 
 
+@pytest.mark.parametrize(
+    ("delimiter", "encoding", "first_line"),
+    [(";", "utf-8", ""), ("\t", "utf-16", ""), (",", "cp1252", ""), (";", "utf-8-sig", "classroom_roster\r\n")],
+)
+def test_roster_that_a_spreadsheet_has_saved_names_the_students(delimiter, encoding, first_line, tmp_path):
+    rows = "identifier,github_username,github_id,name\r\n00123,Nowak-E,1,Ewa Peña\r\n\r\n00124,e\r\n"
+    roster = (first_line + rows.replace(",", delimiter)).encode(encoding)
+
+    found, _ = read(GITHUB | {"classroom_roster.csv": roster, "empty.csv": ""}, tmp_path)
+
+    assert found.keys() == {("Ewa Peña", "00123"), ("00124", "00124")}
+
+
 def test_files_of_a_learner_stay_together(tmp_path):
     write(tmp_path / "export", CANVAS)
     (jane,) = [each for each in read_export(tmp_path / "export", tmp_path).submissions if each.name == "doejane"]

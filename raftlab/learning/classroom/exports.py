@@ -11,8 +11,6 @@
 In any other folder, each file, folder or archive is a submission.
 """  # noqa: E501
 
-import csv
-import io
 import re
 import unicodedata
 from collections import Counter, defaultdict
@@ -26,6 +24,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
 from raftlab.learning.classroom import archives
 from raftlab.learning.classroom.archives import Space, is_archive, is_useless
+from raftlab.learning.classroom.spreadsheet import read_sheet
 from raftlab.learning.classroom.submissions import Files, has_expected_name, has_raft, is_submission
 
 FOLDERS_MAX = 3  # levels of wrapper folders around the submissions
@@ -43,6 +42,7 @@ BLACKBOARD = re.compile(r"(?P<student>.+)_[^\W\d_]+_(?P<attempt>\d{4}(-\d\d){5})
 BLACKBOARD_NAME = re.compile(r"[^:]+:\s*(?P<name>.+?)\s*\((?P<id>[^()]+)\)")  # first line of the attempt's text file
 GRADESCOPE_NAMES = "submission_metadata.yml"
 GITHUB_NAMES = "classroom_roster.csv"
+ACCOUNT_COLUMNS = ("github_username", "username")  # a roster has one of them
 DOCUMENT_MARKS = re.compile(r"^(---|\.\.\.)\s*$", re.MULTILINE)  # some exports have these between submissions
 RUBY_TAG = re.compile(r"(?<=[:-] )!(binary|ruby/\S+)")  # for example, before binary output
 
@@ -314,8 +314,10 @@ def _github(entries: Sequence[Path]) -> dict[Path, _Part]:
 
 
 def _rows(file: Path) -> list[dict[str, str]]:
-    """The rows of a table; [] for any other file."""
+    """The rows below a roster's header; [] for any other file."""
     try:
-        return list(csv.DictReader(io.StringIO(read_text(file))))
-    except (OSError, SettingsError, csv.Error):
+        rows = iter(read_sheet(file, ACCOUNT_COLUMNS, names=()).cells)
+    except SettingsError:
         return []
+    header = next((row for row in rows if set(row).intersection(ACCOUNT_COLUMNS)), [])
+    return [dict(zip(header, row, strict=False)) for row in rows]
