@@ -124,8 +124,8 @@ extraContainers: []  # a node's memory limit counts only its own container
 topologySpreadConstraints: []
 
 # Timing of the nodes' probes, for example `livenessProbe: {failureThreshold: 12}`. By default, a node has 10 minutes to
-# start, is restarted after 30 s without a response, and is removed from the Service after being unready for 4 s, or after
-# about 25 s without a leader or a response.
+# start, is restarted after 30 s without a response, and is removed from the Service after being unready for 4 s, or
+# after about 25 s without a leader or a response.
 startupProbe: {}
 livenessProbe: {}
 readinessProbe: {}
