@@ -48,7 +48,7 @@ def test_released_data_opens_whole(folder):
 
 @pytest.mark.parametrize(
     "folder",
-    [name for name in CLUSTERS if name.startswith(("a5a3668f", "fb44c36f", "15bab09a", "c456ef61", "75d97a4b"))],
+    CLUSTERS[CLUSTERS.index("a5a3668f-cluster") :],  # earlier snapshots keep no changes for watches
     indirect=True,
 )
 def test_released_watch_resumes_and_tokens_grow(folder):
