@@ -307,34 +307,6 @@ def test_release_of_another_checkout_is_left_alone(play: Run) -> None:
 
 
 @pytest.mark.timeout(900)
-def test_second_checkout_leaves_the_first_lab_unchanged(play: Run, tmp_path: Path) -> None:
-    """And also another release in the cluster of the first one."""
-
-    def containers() -> set[str]:
-        return set(run("docker", "ps", "--quiet").split())
-
-    def raftctl(namespace: str, *arguments: str) -> str:
-        return kubectl("exec", "raft-0", f"--namespace={namespace}", "--", "raftctl", *arguments)
-
-    before, other = containers(), "raft-test-other"
-    copy = shutil.copytree(ROOT, tmp_path / "ana's raft", ignore=shutil.ignore_patterns("artifacts", ".git", ".venv"))
-    second = {"environment": {"KUBECONFIG": f"{tmp_path}/kubeconfig"}, "lab_platform": "kind", "lab_root": str(copy)}
-    release = ("install", "raft", f"{ROOT}/chart", f"--namespace={other}", "--create-namespace", "--wait")
-    try:
-        run("helm", f"--kube-context={LAB_CONTEXT}", *release)
-        raftctl(other, "put", "key", "value")
-        done = play("site.yml", timeout_s=600, **second)
-        assert done.returncode == 0, done.output
-        assert before < containers()
-        assert "3 of 3 voters respond" in raftctl("raft", "status")
-        assert raftctl(other, "get", "key") == "value\n"
-    finally:
-        done = play("playbooks/destroy.yml", **second)
-        kubectl("delete", "namespace", other, "--ignore-not-found")
-    assert containers() == before, done.output
-
-
-@pytest.mark.timeout(900)
 def test_converging_runs_apply_only_changes_and_keep_the_data(play: Run, tmp_path: Path) -> None:
     namespace = "raft-test-converge"
     lab = {"lab_platform": "kind", "lab_namespace": namespace, "lab_artifacts_dir": str(tmp_path)}

@@ -75,6 +75,26 @@ def test_client_outside_the_cluster_needs_one_port(releases: Releases, target: s
         assert run(*raftctl, "get", "target") == f"{target}\n"
 
 
+def test_backup_is_saved_and_restored_from_outside_the_cluster(releases: Releases, tmp_path: Path) -> None:
+    raftctl = (sys.executable, "-m", "raft_zmq.cli.ctl", "--timeout-s=60")
+    file, pod = str(tmp_path / "release.backup"), "restored-raft-0"
+    assert releases.in_pod("raftctl", "put", "color", "blue").returncode == 0
+    with releases.forwarded("pod/raft-0", tmp_path) as config:
+        run(*raftctl, f"--config={config}", "backup", file)
+
+    releases.helm("install", "restored", CHART, f"--set={SMALL},client.enabled=false,startCluster=false")
+    wait_for(lambda: releases.in_pod("raftctl", "status", "--json", pod=pod).stdout.count('"role"') == 3, 120, "nodes")
+    with releases.forwarded(f"pod/{pod}", tmp_path, "restored-raft") as config:
+        command = (*raftctl, f"--config={config}", "restore", file)
+        done = subprocess.run(command, capture_output=True, text=True, timeout=120)
+        assert "data is restored" in done.stdout, done  # kubectl can exit when the node restarts
+
+    wait_for(lambda: "3 of 3 voters respond" in releases.in_pod("raftctl", "status", pod=pod).stdout, 60, "voters")
+    assert releases.in_pod("raftctl", "get", "color", pod=pod).stdout == "blue\n"
+    releases.helm("uninstall", "restored")
+    wait_for(lambda: not releases.pods("restored"), 60, "the deletion of the pods")
+
+
 def test_scaled_pods_join_and_stay(releases: Releases) -> None:
     before = releases.pods()
     releases.kubectl("scale", "statefulset/raft", "--replicas=5")
@@ -289,20 +309,13 @@ def test_a_revoked_client_is_rejected_without_a_restart(releases: Releases) -> N
     print(f"rejected after {took_s:.0f} s")
 
 
-def test_status_without_a_majority_names_the_missing_nodes(releases: Releases) -> None:
-    releases.kubectl("scale", "statefulset/raft", "--replicas=1")
-    releases.wait_for_status("No majority: 1 of 3 voters responding; 1 more must respond")
-    assert "Start raft-1 or raft-2" in releases.in_pod("raftctl", "status").stdout
-    releases.kubectl("scale", "statefulset/raft", "--replicas=3")
-    releases.wait_until_ready()
-    assert releases.in_pod("raftctl", "get", "key").stdout == "value\n"
-
-
 def test_enabling_the_client_without_a_majority_restarts_no_node(releases: Releases) -> None:
     """The lab runs this upgrade while readiness still lags behind its last fault."""
     releases.upgrade("raft", "--set=client.enabled=false")
     releases.wait_until_ready()
     releases.kubectl("scale", "statefulset/raft", "--replicas=1")
+    releases.wait_for_status("No majority: 1 of 3 voters responding; 1 more must respond")
+    assert "Start raft-1 or raft-2" in releases.in_pod("raftctl", "status").stdout
     releases.kubectl("wait", "statefulset/raft", "--for=jsonpath={.status.availableReplicas}=0", "--timeout=120s")
     read_template = ("get", "statefulset/raft", "--output=jsonpath={.spec.template}")
     before = releases.kubectl(*read_template)
@@ -312,3 +325,4 @@ def test_enabling_the_client_without_a_majority_restarts_no_node(releases: Relea
     assert releases.kubectl(*read_template) == before
     releases.kubectl("scale", "statefulset/raft", "--replicas=3")
     releases.wait_until_ready()
+    assert releases.in_pod("raftctl", "get", "key").stdout == "value\n"

@@ -64,6 +64,7 @@ def release() -> Iterator[Releases]:
         assert release.in_pod("raftctl", "put", "color", "blue").returncode == 0
         release.kubectl("create", "job", "now", "--from=cronjob/raft-backup")
         release.kubectl("wait", "job/now", "--for=condition=complete", "--timeout=120s")
+        assert "Saved /backups/" in release.kubectl("logs", "job/now")
         yield release
     finally:
         with contextlib.suppress(AssertionError):
