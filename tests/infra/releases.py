@@ -126,4 +126,4 @@ def empty_namespace() -> Iterator[Releases]:
     home = Releases(LAB_CONTEXT, str(secrets.randbelow(10**8)))  # a number must remain a string
     home.kubectl("create", "namespace", home.namespace)
     yield home
-    run("kubectl", f"--context={LAB_CONTEXT}", "delete", "namespace", home.namespace, timeout_s=240)
+    home.kubectl("delete", "namespace", home.namespace, "--wait=false")

@@ -19,7 +19,7 @@ from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import Lab, run
 from tests.waiting import wait_until
 
-pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(1500), pytest.mark.xdist_group("check")]
 
 CHART = str(ROOT / "chart")
 NODES = "demo-raft"
@@ -67,9 +67,9 @@ class Demo(Lab):
         return self.get("pod", pod)["status"]["containerStatuses"][0]
 
 
-@pytest.fixture
-def demo(tmp_path: Path) -> Iterator[Demo]:
-    demo = Demo(LAB_CONTEXT, f"check-{secrets.token_hex(3)}", tmp_path)
+@pytest.fixture(scope="module")
+def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
+    demo = Demo(LAB_CONTEXT, f"check-{secrets.token_hex(3)}", tmp_path_factory.mktemp("runs"))
     try:
         demo.helm("install", "demo", CHART, "--create-namespace")
         assert "RESULT: passed" in demo.kubectl("logs", CLIENT)
@@ -107,6 +107,8 @@ def rollback(demo: Demo, rng: random.Random) -> None:
 
 
 def test_check_passes_after_each_random_change(demo: Demo) -> None:
+    assert demo.collect().ok
+
     rng = random.Random(3)
     data = demo.data()
     client_uid = demo.get("pod", CLIENT)["metadata"]["uid"]
@@ -134,7 +136,6 @@ def test_check_passes_after_each_random_change(demo: Demo) -> None:
 
 
 def test_check_is_inconclusive_while_members_are_missing(demo: Demo) -> None:
-    assert demo.collect().ok
     for replicas in (2, 1):
         demo.kubectl("scale", f"statefulset/{NODES}", f"--replicas={replicas}")
         demo.kubectl("wait", f"pod/{NODES}-{replicas}", "--for=delete", "--timeout=60s")

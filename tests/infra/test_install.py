@@ -12,6 +12,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -24,11 +25,18 @@ from tests.infra.conftest import QUOTA, run
 from tests.infra.named_tests import ROOT
 from tests.infra.releases import CHART, SMALL, Releases, wait_for
 
-pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(600), pytest.mark.xdist_group("install")]
 
 REVOKED_WITHIN_S = 120.0
 REASON_S = 280.0  # on a busy machine, a process needs minutes to use more than 16 MiB
 MEMORY_LIMIT = "--set=resources.limits.memory"
+OBSTACLES = [  # an option, Helm's error, and an event
+    ("image.client.repository=missing", "pull-images", 'Failed to pull image "localhost:5001/missing:'),
+    ("storage.className=missing", r"pod stopped-\w+-raft-client failed", '"missing" not found'),
+    ("storage.size=2Ti", "post-install", "exceeded quota: all"),
+    ("auth.existingSecret=missing", "post-install", 'secret "missing" not found'),
+    ("priorityClassName=missing", "no PriorityClass with name missing", ""),
+]
 
 
 def fill(client: RaftClient) -> None:
@@ -137,17 +145,14 @@ def test_removed_pod_waits_to_be_added_again(releases: Releases) -> None:
     releases.wait_for_status("3 of 3 voters respond")
 
 
-@pytest.mark.parametrize(
-    ("option", "error", "event"),
-    [
-        ("image.client.repository=missing", "pull-images", 'Failed to pull image "localhost:5001/missing:'),
-        ("storage.className=missing", r"pod stopped-\w+-raft-client failed", '"missing" not found'),
-        ("storage.size=2Ti", "post-install", "exceeded quota: all"),
-        ("auth.existingSecret=missing", "post-install", 'secret "missing" not found'),
-        ("priorityClassName=missing", "no PriorityClass with name missing", ""),
-    ],
-)
-def test_what_stops_an_install_is_visible(releases: Releases, option: str, error: str, event: str) -> None:
+def test_what_stops_an_install_is_visible(releases: Releases) -> None:
+    with ThreadPoolExecutor(len(OBSTACLES)) as pool:  # Helm only waits
+        installs = [pool.submit(check_stopped_install, releases, *obstacle) for obstacle in OBSTACLES]
+    for install in installs:
+        install.result()
+
+
+def check_stopped_install(releases: Releases, option: str, error: str, event: str) -> None:
     """If Helm cannot name the cause itself, an event does."""
     name = f"stopped-{secrets.token_hex(2)}"
     timeout = ["--timeout=40s"] if error == "post-install" else []  # these may heal, so the chart adds nothing

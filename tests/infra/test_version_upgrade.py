@@ -18,6 +18,7 @@ from tests.released import HERE
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
 
 OBSERVE_S = 60
+NEWEST_FORMAT = "Data format 3"
 OLD_IMAGE = "raft-zmq-old"  # another name, as tests use the newest image raft-zmq-server
 WORKLOAD = (
     'printf %s "$CONFIG" >/tmp/client.yaml && exec python -m client workload --config /tmp/client.yaml '
@@ -82,13 +83,14 @@ def test_chart_upgrades_and_rolls_back(release: Releases, tmp_path: Path) -> Non
     wait_for(lambda: len(history(release)) > 10_000, 120, "operations of the old client")
     upgrade = partial(release.upgrade, "raft", "--set=image.tag=,image.server.repository=raft-zmq-server")
     old, new = version(release), replace_pods(release, upgrade)
-    time.sleep(OBSERVE_S)
+    if NEWEST_FORMAT not in release.in_pod("raftctl", "status").stdout:
+        time.sleep(OBSERVE_S)  # the nodes must keep the old format, or the rollback fails
     for name in release.pods():
         assert release.in_pod("raftctl", "snapshot", name).returncode == 0
     assert replace_pods(release, partial(release.helm, "rollback", "raft")) == old
     assert replace_pods(release, upgrade) == new != old
     assert release.in_pod("sh", "-c", "head -c 3000000 /dev/zero | raftctl put large -").returncode == 0
-    release.wait_for_status("Data format 3")
+    release.wait_for_status(NEWEST_FORMAT)
     (tmp_path / "history.jsonl").write_text(history(release).rpartition("\n")[0] + "\n")
     _, verdict = check_folder(tmp_path)
     assert {check.name: check.status for check in verdict.checks}["Linearizability"] == "pass"
