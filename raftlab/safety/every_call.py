@@ -7,7 +7,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftlab import rules
-from raftlab.learning import Entry, Message
+from raftlab.learning import AppendEntries, Entry, Message
 from raftlab.learning.runtime.program import Program, RespondToRead, Send, SendSnapshot
 from raftlab.rules import Rule
 from raftlab.safety.every_read import PendingRead, latest_members
@@ -24,6 +24,7 @@ class State(Struct, frozen=True):
     vote: str | None
     log: list[Entry]
     commit_index: int
+    leader: str = ""  # of this term, if the server has heard from it
 
     def lacks(self, entry: Entry) -> bool:
         """Whether the entry is neither in the log nor compacted."""
@@ -36,12 +37,15 @@ class Checked(Program):
 
     def __init__(self, me: str, *arguments: Any, **state: Any) -> None:
         self._me = me
+        self._leaders: dict[int, str] = {}  # by term
         self._reads: dict[int, PendingRead] = {}
         super().__init__(me, *arguments, **state)
 
     def on_message(self, sender: str, message: Message) -> None:
         for read in self._reads.values():
             read.received_from(sender)
+        if isinstance(message, AppendEntries):
+            self._leaders[message.term] = sender
         super().on_message(sender, message)
 
     def _ask(self, event: str, **fields: Any) -> Any:
@@ -86,7 +90,9 @@ class Checked(Program):
             )
 
     def _state(self) -> State:
-        return State(self.role == "leader", self.current_term, self.voted_for, list(self.log), self.commit_index)
+        term = self.current_term
+        leader = self._leaders.get(term, "")
+        return State(self.role == "leader", term, self.voted_for, list(self.log), self.commit_index, leader)
 
 
 def broken_by_start(stored: State, after: State) -> Iterator[tuple[Rule, str]]:
@@ -111,7 +117,8 @@ def broken_by_call(before: State, after: State) -> Iterator[tuple[Rule, str]]:
 
 
 def _changes_vote(before: State, after: State) -> bool:
-    return after.term == before.term and before.vote not in (None, after.vote)
+    is_for_winner = bool(after.leader) and after.vote == after.leader  # that vote cannot elect a second leader
+    return after.term == before.term and before.vote not in (None, after.vote) and not is_for_winner
 
 
 def _broken_by_new_log(before: State, after: State) -> Iterator[tuple[Rule, str]]:

@@ -6,12 +6,11 @@ from msgspec.structs import replace
 
 from raftlab import rules
 from raftlab.checker.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES
-from raftlab.learning import Entry
-from raftlab.learning.lessons import advice, explain, lab
+from raftlab.learning.lessons import advice, lab
 from raftlab.learning.lessons.grade import Lesson
 from raftlab.learning.lessons.scenarios import election, replication
-from raftlab.learning.lessons.solo import SAVES, append
-from raftlab.learning.runtime.failure import RuleBrokenError, expect
+from raftlab.learning.lessons.solo import SAVES
+from raftlab.learning.runtime.failure import RuleBrokenError
 from raftlab.rules import Rule
 
 EXCLUDED = {  # each with the reason; the name of a random run stands for all its seeds
@@ -26,26 +25,6 @@ EXCLUDED = {  # each with the reason; the name of a random run stands for all it
     "Lesson2Random": "The random runs of lesson 4 include its faults.",
     "Lesson3Random": "The random runs of lesson 4 include its faults.",
 }
-
-
-def snapshot_keeps_later_entries(fixtures: lab.Lab) -> None:
-    """Figure 13, step 6: the entries after a snapshot are kept. Unlike in lesson 6, a class may compact later."""
-    server = fixtures.server(1, 1, 2, 2, term=2)
-    server.receive("n2", append(2, (4, 2), commit=2))
-    server.node_has_snapshot(Entry(2, 1, server.raft.log[0].command))
-    problem = "n1 takes a snapshot up to entry 2, and deletes entry 4."
-    expect(server.raft.log[-1].index == 4, problem, decided="log", unsafe=True)
-
-
-def snapshot_replaces_a_conflict(fixtures: lab.Lab) -> None:
-    """Figure 13, step 7: a log that conflicts with the leader's snapshot is discarded."""
-    server = fixtures.server(1, 1, 1, 1, 1, 1, term=2)
-    server.install(Entry(5, 3, server.raft.log[0].command))
-    server.has_log("the log has a different term at index 5")
-
-
-# These scenarios demand immediate compaction, so a version without that demand runs in their place.
-RELAXED = {"Compact": snapshot_keeps_later_entries, "Install": snapshot_replaces_a_conflict}
 
 # The scenarios that point to one rule. They run first, because the others may show only a consequence.
 ROOT_CAUSES = {
@@ -72,8 +51,8 @@ ROOT_CAUSES = {
     "ConfirmLeadership": rules.READ_IS_FRESH,
     "ReplyBeforeTheRead": rules.READ_IS_FRESH,
     "FirstCommitOfTheTerm": rules.READ_IS_FRESH,
-    "SnapshotKeepsLaterEntries": rules.SNAPSHOT_KEEPS_WHAT_MATCHES,
-    "SnapshotReplacesAConflict": rules.LOG_MATCHING,
+    "Compact": rules.SNAPSHOT_KEEPS_WHAT_MATCHES,
+    "Install": rules.LOG_MATCHING,
     "RequestBeforeTheLog": rules.LOG_MATCHING,
     "LatestConfiguration": rules.LATEST_MEMBERSHIP_COUNTS,
     "RemovedConfiguration": rules.LATEST_MEMBERSHIP_COUNTS,
@@ -97,9 +76,7 @@ def included(lesson: Lesson) -> Iterator[lab.Scenario]:
     """The lesson's scenarios, with names that are unique among all lessons."""
     for scenario in lesson.scenarios():
         name = f"Lesson{lesson.number}Random" if scenario.seed else scenario.name
-        if name in RELAXED:
-            yield explain.scenario_of(RELAXED[name])
-        elif name not in EXCLUDED:
+        if name not in EXCLUDED:
             yield replace(scenario, name=f"{name}{scenario.seed or ''}")
 
 

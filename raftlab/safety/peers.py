@@ -264,24 +264,40 @@ class Peers(World):
         what = "n1 appended a client's command, although it is not the leader."
         _check(was_leader or self.log == before, rules.LOG_MATCHING, what)
 
-        self.wait(HEARTBEAT_S, lambda: self._last_index_sent() >= len(self.log))
+        self.wait(HEARTBEAT_S, lambda: self._last_index_sent(self.names[-1]) >= len(self.log))
         return len(self.log)
 
     def store(self, peers: Sequence[str], index: int) -> Callable[[], None]:
         """These peers store n1's log up to `index`. Their replies stay in the network until the result is called."""
-        replies = {}
-        for peer in peers:
-            self.servers[peer].disk.log.entries = list(_entries(self.log[:index]))
-            tokens = [sent.read_token for sent in self._requests(peer) if _last_index(sent) <= index]
-            replies[peer] = AppendReply(term=self.term, ok=True, match_index=index, read_token=max(tokens, default=0))
+        replies = {peer: self._store(peer, index) for peer in peers if self._is_sent(peer, index)}
 
         def deliver_replies() -> None:
             for peer, reply in replies.items():
-                self.events.append(f"{peer} acknowledges entry {index} in term {reply.term}.")
-                self.deliver(peer, reply)
+                self._deliver_acknowledgment(peer, reply)
             self.wait(REACTION_S, lambda: self.checker.seen.commit_index >= index)
 
         return deliver_replies
+
+    def _is_sent(self, peer: str, index: int) -> bool:
+        """Wait until n1 sends this entry. The peer acknowledges earlier ones, because n1 may be waiting for that."""
+        stored = -1
+
+        def has_sent_more() -> bool:
+            return self._last_index_sent(peer) > stored
+
+        while self.wait(HEARTBEAT_S, has_sent_more) and self._last_index_sent(peer) < index:
+            stored = self._last_index_sent(peer)
+            self._deliver_acknowledgment(peer, self._store(peer, stored))
+        return self._last_index_sent(peer) >= index
+
+    def _store(self, peer: str, index: int) -> AppendReply:
+        self.servers[peer].disk.log.entries = list(_entries(self.log[:index]))
+        tokens = [sent.read_token for sent in self._requests(peer) if _last_index(sent) <= index]
+        return AppendReply(term=self.term, ok=True, match_index=index, read_token=max(tokens, default=0))
+
+    def _deliver_acknowledgment(self, peer: str, reply: AppendReply) -> None:
+        self.events.append(f"{peer} acknowledges entry {reply.match_index} in term {reply.term}.")
+        self.deliver(peer, reply)
 
     def acknowledge(self, peers: Sequence[str], index: int) -> None:
         self.store(peers, index)()
@@ -327,8 +343,8 @@ class Peers(World):
         term = self.term
         return [request for request in sent if request.term == term]
 
-    def _last_index_sent(self) -> int:
-        return max(map(_last_index, self._requests(self.names[-1])), default=0)
+    def _last_index_sent(self, peer: str) -> int:
+        return max(map(_last_index, self._requests(peer)), default=-1)
 
     # -- messages, and the checks that apply at all times --------------------------------------------------------------
 

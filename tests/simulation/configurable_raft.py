@@ -18,23 +18,56 @@ PRE_VOTE = "none"  # or the role in which it asks for pre-votes (thesis 9.6)
 PRE_VOTE_REPLY = "a refusal"  # or a vote in term 0
 CHECKS_QUORUM = False  # whether a leader steps down when it loses its quorum (thesis 6.2)
 COUNTS_TICKS = False  # whether its only timer expires every 10 ms
+HAS_OUTBOX = False  # whether it saves once per tick and then sends, as etcd does
+VOTES_FOR_LEADER = False  # whether the term's leader replaces its vote
+TRAILING_ENTRIES = 0  # kept behind a snapshot
+COMPACTED_PREVIOUS = "matches"  # or it rejects such a prev_log_index, and points the leader to its snapshot
 HEARTBEAT_S = 0.075
 ROLES = "lowercase"  # `source` rewrites the names
 HAS_READS = False
 HAS_SNAPSHOTS = False
 CHANGES_MEMBERS = False
 
+HAS_TICKS = COUNTS_TICKS or HAS_OUTBOX
 TICK_S = 0.01
 SAVE_S = 0.02  # until a follower saves
 REPEAT_S = 0.1
 QUORUM_S = 1.0  # between a leader's checks of its quorum
 
 
+class Outbox:
+    """A node whose saves and messages wait for `flush`."""
+
+    def __init__(self, node):
+        self.node = node
+        self.set_timer, self.random, self.answer_read = node.set_timer, node.random, node.answer_read
+        self.messages = []
+        self.must_save = False
+
+    def save(self):
+        self.must_save = True
+
+    def send(self, to, message):
+        self.messages.append((to, message))
+
+    def snapshot(self, to):
+        self.flush()
+        self.node.snapshot(to)
+
+    def flush(self):
+        if self.must_save or self.messages:
+            self.node.save()
+        for to, message in self.messages:
+            self.node.send(to, message)
+        self.messages = []
+        self.must_save = False
+
+
 class MyRaft:
     def __init__(self, me, peers, node, current_term=0, voted_for=None, log=None):
         self.me = me
         self.peers = peers
-        self.node = node
+        self.node = Outbox(node) if HAS_OUTBOX else node
         self.role = "follower"
         self.current_term = current_term
         self.voted_for = voted_for
@@ -61,7 +94,7 @@ class MyRaft:
         self.members_index = 0
         self.find_members()
 
-        if COUNTS_TICKS:
+        if HAS_TICKS:
             node.set_timer(TICK_S)
         self.wait_for_leader()
 
@@ -102,11 +135,13 @@ class MyRaft:
 
     def set_timer(self, seconds):
         self.ticks_left = round(seconds / TICK_S)
-        if not COUNTS_TICKS:
+        if not HAS_TICKS:
             self.node.set_timer(seconds)
 
     def on_timer(self):
-        if COUNTS_TICKS:
+        if HAS_OUTBOX:
+            self.node.flush()
+        if HAS_TICKS:
             self.node.set_timer(TICK_S)
             self.ticks_left -= 1
             if self.ticks_left > 0:
@@ -253,8 +288,14 @@ class MyRaft:
         self.has_leader = True
         self.pre_votes = set()
         self.wait_for_leader()
+        if VOTES_FOR_LEADER and self.voted_for != sender:
+            self.voted_for = sender
+            self.save()
 
         previous = request.prev_log_index
+        if COMPACTED_PREVIOUS == "is rejected" and previous < self.log[0].index:
+            self.reply_now(sender, AppendReply(self.current_term, False, self.log[0].index, request.round))
+            return
         if not self.matches(previous, request.prev_log_term):
             hint = min(previous - 1, self.log[-1].index) if REJECTS_WITH == "a hint" else 0
             self.reply_now(sender, AppendReply(self.current_term, False, hint, request.round))
@@ -373,6 +414,10 @@ class MyRaft:
 
     def back_off(self, peer, hint):
         self.in_step.discard(peer)
+        if COMPACTED_PREVIOUS == "is rejected" and HAS_SNAPSHOTS and hint >= self.next_index[peer]:
+            self.next_index[peer] = hint + 1
+            return
+
         wanted = self.next_index[peer] - 1 if BACKS_OFF == "by one" else hint + 1
         next_index = max(wanted, self.match_index[peer] + 1)
         if next_index < self.next_index[peer]:
@@ -423,11 +468,19 @@ class MyRaft:
     if HAS_SNAPSHOTS:
 
         def on_snapshot(self, last):
-            later = self.log[self.position(last.index) + 1 :] if self.term_at(last.index) == last.term else []
-            self.log = [last, *later]
+            if self.term_at(last.index) == last.term:
+                self.compact(max(0, self.position(last.index) - TRAILING_ENTRIES))
+            else:
+                self.log = [last]
             self.commit_index = max(self.commit_index, last.index)
             self.find_members()
             self.save()
+
+    def compact(self, position):
+        commands = (entry.command for entry in self.log[position::-1])
+        configuration = next(command for command in commands if isinstance(command, Configuration))
+        start = self.log[position]
+        self.log = [Entry(start.index, start.term, configuration), *self.log[position + 1 :]]
 
     def find_members(self):
         configurations = (entry for entry in reversed(self.log) if isinstance(entry.command, Configuration))

@@ -22,13 +22,15 @@ IN_THE_MANUAL = {
     "PRE_VOTE_REPLY": "replies with `VoteReply(0, True)` or `VoteReply(current_term, False)`",
     "CHECKS_QUORUM": "the leader to step down when it loses its quorum",
     "COUNTS_TICKS": "count ticks of a 10 ms timer",
+    "HAS_OUTBOX": "save once per tick and then send",
+    "TRAILING_ENTRIES": "keep a few entries behind a snapshot",
     "HEARTBEAT_S": "a heartbeat interval of 0.05 s",
     "ROLES": "Roles can be capitalized or defined as an `Enum`",
     "HAS_READS": "Without `on_read`, the node commits an entry for each read",
     "HAS_SNAPSHOTS": "Without `on_snapshot`, the log grows without bound",
     "CHANGES_MEMBERS": "a command can be a `Configuration`",
 }
-CHOICES = {  # those of the manual, and some from the paper and the thesis
+CHOICES = {  # those of the manual, and some from the paper, the thesis and real libraries
     "LEADER_SAVES": ("before sending", "when it needs its copy", "on its heartbeat"),
     "FOLLOWER_SAVES": ("at once", "on its tick", "on its tick, with one reply"),
     "SAVES_LEADERS_TERM": ("at once", "before it replies"),
@@ -45,6 +47,10 @@ CHOICES = {  # those of the manual, and some from the paper and the thesis
     "PRE_VOTE_REPLY": ("a refusal", "a vote in term 0"),
     "CHECKS_QUORUM": (False, True),
     "COUNTS_TICKS": (False, True),
+    "HAS_OUTBOX": (False, True),
+    "VOTES_FOR_LEADER": (False, True),
+    "TRAILING_ENTRIES": (0, 3),
+    "COMPACTED_PREVIOUS": ("matches", "is rejected"),
     "HEARTBEAT_S": (0.075, 0.05),
     "ROLES": ("lowercase", "capitalized", "an Enum"),
     "HAS_READS": (False, True),

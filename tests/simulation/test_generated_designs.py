@@ -53,6 +53,23 @@ def test_pre_vote_in_term_0_is_no_vote(role, reply, tmp_path):
         assert (result.failure, result.not_applicable) == (None, "")
 
 
+@pytest.mark.parametrize(
+    ("design", "names"),
+    [
+        ({"HAS_OUTBOX": True, "NO_OP": True}, {"SaveAsLeader", "StepDown", "LeadersOwnReplica"}),
+        ({"VOTES_FOR_LEADER": True}, {"OneVote", "OneVotePerTerm"}),
+        ({"TRAILING_ENTRIES": 3}, {"Compact", "Install"}),
+        ({"COMPACTED_PREVIOUS": "is rejected"}, {"RequestBeforeTheLog"}),
+    ],
+)
+def test_choice_of_a_real_library_passes_the_scripts_that_it_affects(design, names, tmp_path):
+    file = write({**design, "HAS_SNAPSHOTS": True}, tmp_path)
+    snapshots = LESSONS[5]
+
+    assert failed_safety_tests(file, names.__contains__) == []
+    assert not attempt(load(file), snapshots.number, snapshots.probe()).failure
+
+
 def test_candidate_that_asks_for_pre_votes_logs_no_election():
     """The checker of real nodes reads `became_candidate` as a vote for itself."""
     raft = SimpleNamespace(role="follower", current_term=1, voted_for="n2", log=[Entry(0, 0)], commit_index=0)
@@ -70,7 +87,7 @@ def test_follower_may_acknowledge_a_tick_later_before_a_snapshot(tmp_path):
     (result,) = run_all(partial(examine, load(file)), LESSONS, "Install")
 
     assert (result.failure, result.not_applicable) == (None, "")
-    assert failed_safety_tests(file, "SnapshotReplacesAConflict".__eq__) == []
+    assert failed_safety_tests(file, "Install".__eq__) == []
 
 
 def test_node_saves_the_term_before_its_own_reply_to_a_snapshot(tmp_path):

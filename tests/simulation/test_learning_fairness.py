@@ -129,3 +129,17 @@ def test_error_in_the_report_does_not_abort_grading(changed, monkeypatch, tmp_pa
 
     (result,) = run_all(partial(examine, program, runs=tmp_path), LESSONS, "InitialElection")
     assert "bug in raftlab" in result.failure.page
+
+
+def test_leader_that_stays_in_the_term_that_it_won_is_not_unsafe(changed):
+    newer = "if message.term > self.current_term"
+    raft = changed((newer, f"{newer} and not isinstance(message, AppendReply)"))
+
+    assert not result_of(raft, "StepDown").failure.unsafe
+
+
+def test_lease_is_not_blamed_on_round_numbers(changed):
+    waits = "self.reads[read] = self.round"
+    raft = changed((waits, f"{waits} if read == 1 else 0"))
+
+    assert "lease" in result_of(raft, "ReplyBeforeTheRead").failure.hint

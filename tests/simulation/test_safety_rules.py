@@ -34,12 +34,16 @@ def test_new_scenario_of_a_lesson_is_included_by_itself(monkeypatch):
     assert found.usual_causes == ("Lead.",)
 
 
+def test_former_name_selects_its_scenario():
+    assert run_tests(SOLUTION, "SnapshotKeepsLaterEntries").passed == ["Compact"]
+
+
 def test_tables_name_only_scenarios_that_exist():
     in_lessons = {scenario.name for lesson in LESSONS for scenario in lesson.scenarios()}
     random_runs = {f"Lesson{lesson.number}Random" for lesson in LESSONS}
     included = {scenario.name for lesson in LESSONS for scenario in from_lessons.included(lesson)}
 
-    assert {*from_lessons.EXCLUDED, *from_lessons.RELAXED} <= in_lessons | random_runs
+    assert from_lessons.EXCLUDED.keys() <= in_lessons | random_runs
     assert from_lessons.ROOT_CAUSES.keys() <= included
 
 
@@ -53,6 +57,7 @@ def test_tables_name_only_scenarios_that_exist():
         ({"log": LOG[:2]}, [rules.LEADER_APPEND_ONLY]),
         ({"log": LOG[:1], "is_leader": False}, [rules.COMMITTED_ENTRIES_STAY]),
         ({"log": LOG[1:]}, []),
+        ({"vote": "n2", "leader": "n2", "is_leader": False}, []),
         ({"log": LOG[:2], "is_leader": False, "term": 3, "vote": None}, []),
     ],
 )

@@ -6,14 +6,14 @@ import pytest
 
 from raft_zmq.core.messages import InstallSnapshot
 from raft_zmq.core.raft import Raft
-from raftlab.learning import Entry, RequestVote, VoteReply
+from raftlab.learning import AppendReply, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons import lab
 from raftlab.learning.lessons.grade import LESSONS
-from raftlab.learning.lessons.solo import ME, Solo, append
+from raftlab.learning.lessons.solo import ME, ScriptError, Solo, append
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
-from raftlab.safety import engine, figure_2, from_lessons
+from raftlab.safety import engine, figure_2
 from raftlab.safety.peers import Peers
 from raftlab.safety.scenario import NOT_SAFETY
 from tests.simulation.generated_designs import write
@@ -23,7 +23,6 @@ ALL_LESSONS = {"HAS_READS": True, "HAS_SNAPSHOTS": True, "CHANGES_MEMBERS": True
 LESSON_SCRIPTS = {
     **{each.name: (lesson, each.run) for lesson in LESSONS for each in lesson.scenarios() if not each.seed},
     **{f"Attempts{lesson.number}": (lesson, lesson.probe().run) for lesson in LESSONS},
-    **{script.__name__: (LESSONS[5], script) for script in from_lessons.RELAXED.values()},
 }
 SAFETY_SCRIPTS = (*figure_2.SCRIPTS, figure_2.snapshot_from_the_leader, figure_2.late_replies_and_leases)
 
@@ -176,3 +175,11 @@ def test_snapshot_that_contradicts_the_log_of_its_leader_is_found(raft, servers)
     server.install(Entry(2, 3, server.raft.log[0].command))
 
     assert "modified its log" in " ".join(impossible_histories(servers))
+
+
+def test_script_cannot_acknowledge_an_entry_that_was_never_sent(raft):
+    server = ScriptsOnly(raft, 2, LESSONS[1].probe()).server().lead()
+    unsent = server.raft.log[-1].index + 1
+
+    with pytest.raises(ScriptError, match="never sent"):
+        server.receive("n2", AppendReply(server.raft.current_term, True, unsent))

@@ -42,6 +42,15 @@ ECHOES_ROUND = (
     "§8: only replies to requests sent after the read arrived can confirm leadership.",
     "Copy `round` from each AppendEntries into its reply.",
 )
+SENDS_ENTRIES = (
+    "Rules for Servers, Leaders (§5.3): append each client command to the log and replicate it to the followers.",
+    "Resend AppendEntries with every heartbeat until the follower replies.",
+)
+NO_LEASE = (
+    "§8: before serving a read, a leader confirms its leadership by exchanging heartbeats with a majority.",
+    "For each read, send AppendEntries to all peers, and wait until a majority has replied. A lease is safe only with "
+    "a clock that keeps running while the process is paused, and your class has none.",
+)
 NEW_ROUND = (
     ECHOES_ROUND[0],
     "Never reuse a round number within a term, because the network can delay or duplicate a reply.",

@@ -8,7 +8,7 @@ import contextlib
 from raftlab.learning import AppendEntries, Configuration, Entry, RequestVote
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import COPY_S, REACTION_S, Solo, append
-from raftlab.learning.runtime.failure import RuleBrokenError
+from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError
 from raftlab.service_lesson import Request
 
 MEMBERS = Configuration(("n1", "n2", "n3", "n4"), b"new")
@@ -61,11 +61,14 @@ def reads(lab: Lab) -> bool:
 
 
 def compacts(lab: Lab) -> bool:
-    """Whether the program compacts its log after a snapshot."""
+    """Whether the program compacts its log after its own snapshot, or at least after its leader's."""
     server = lab.server(1, 1, 1, term=1)
     before = list(server.raft.log)
     if hasattr(server.raft, "on_snapshot"):
         server.node_has_snapshot(Entry(2, 1, before[0].command))
+        if server.raft.log == before:
+            with contextlib.suppress(NotApplicableError):  # an MIT solution that sends no snapshots
+                server.install(Entry(5, 2, before[0].command))
     return server.raft.log != before
 
 

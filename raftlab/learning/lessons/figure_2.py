@@ -154,10 +154,10 @@ def _reaches(server: Solo, case: Case) -> bool:
             else:
                 server.time_out()
         return (server.raft.role, server.raft.current_term) == (case.role, TERM)
-    return not case.vote or server.grants_vote(case.vote, candidacy(case.message))
+    return not case.vote or server.grants_vote(case.vote, _candidacy(case.message))
 
 
-def candidacy(message: Message) -> RequestVote:
+def _candidacy(message: Message) -> RequestVote:
     """The vote request for TERM that the sender of this message may have sent before it."""
     match message:
         case RequestVote(term=term) if term == TERM:

@@ -2,7 +2,7 @@
 
 import math
 import random
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any
@@ -46,6 +46,10 @@ SAVES = (
     "them.",
     PROMISE_IS_DURABLE.hint,
 )
+
+
+class ScriptError(Exception):
+    """A scripted peer did what no real one could. This is a bug in the scenario, so it accuses no student."""
 
 
 class Follower:
@@ -92,7 +96,10 @@ class Solo:
         self._timer_s = math.inf
         self.has_saved = False
         self._replies: deque[tuple[str, AppendReply | VoteReply]] = deque()  # from the peers
-        self._requests: list[tuple[str, int, int]] = []  # this term's AppendEntries: recipient, last index, round
+        # What each peer was sent in each term: the last index and the round of each AppendEntries or snapshot
+        self._requests: dict[tuple[str, int], list[tuple[int, int]]] = defaultdict(list)
+        self._asked_for_vote: set[tuple[str, int]] = set()  # peer and term
+        self._won_term: int | None = None  # the last term in which `elect` made n1 the leader
 
         self.events: list[str] = []
         self.sent: list[tuple[str, Message]] = []  # since the scenario's last event
@@ -126,6 +133,8 @@ class Solo:
         started = Text("n1 starts in term {0} with {1}", term, _log(log))
         self.events.append(Text("{0}; it voted for {1}", started, voted_for) if voted_for else started)
         self.saved: tuple[int, str | None, list[Entry]] = (term, voted_for, list(log))
+        if voted_for == ME:
+            self._asked_for_vote |= {(peer, term) for peer in peers}
 
         self.raft = self._new_raft.__new__(self._new_raft)
         self.raft.__init__(  # type: ignore[misc]  # it may already call this node
@@ -182,12 +191,15 @@ class Solo:
         self.sent.append((to, message))
         if isinstance(message, AppendEntries):
             self._check_previous(to, message)
-            self._requests.append((to, message.prev_log_index + len(message.entries), message.round))
+            self._requests[to, message.term].append((message.prev_log_index + len(message.entries), message.round))
             if to in self.followers:
                 self._replies.append((to, self.followers[to].copy(message)))
+        elif isinstance(message, RequestVote):
+            self._asked_for_vote.add((to, message.term))
+
         if is_pre_vote(translate.outgoing(message, None, transfer=False)):
             self._replies.append((to, VoteReply(self.raft.current_term, False)))
-        elif not self._save_always:
+        elif not self._save_always and message.term >= self.saved[0]:  # an older one has waited in an outbox
             self._check_saved(to, message)
 
     def set_timer(self, seconds: float) -> None:
@@ -207,6 +219,7 @@ class Solo:
     def snapshot(self, to: str) -> None:
         """Record the recipient, which receives the snapshot immediately."""
         self.snapshots.append(to)
+        self._requests[to, self.raft.current_term].append((self.raft.log[0].index, 0))
         if to in self.followers and self.raft.log[0].index:
             reply = self.followers[to].install(self.raft.log[0])
             self._replies.append((to, AppendReply(self.raft.current_term, True, reply.match_index)))
@@ -216,7 +229,7 @@ class Solo:
         log = self.raft.log
         index = request.prev_log_index
         position = index - log[0].index
-        if 0 <= position < len(log):
+        if request.term == self.raft.current_term and 0 <= position < len(log):  # a later leader may change the log
             problem = "n1 sends prev_log_term={0} to {1}, but its entry {2} is from term {3}."
             term = log[position].term
             sent = request.prev_log_term
@@ -258,6 +271,7 @@ class Solo:
         self._deliver(sender, message)
 
     def _deliver(self, sender: str, message: Message) -> None:
+        self._check_possible(sender, message)
         before = len(self.sent)
         self._handle(Text("{0} sends {1}", sender, show(message)), "on_message", sender, message)
         if isinstance(message, VoteReply | AppendReply):
@@ -269,6 +283,21 @@ class Solo:
                 decided="sent",
                 rule=advice.ONLY_REQUESTS,
             )
+
+    def _check_possible(self, sender: str, message: Message) -> None:
+        """In the current term, a peer acknowledges only what it was sent, and votes only once it is asked."""
+        if message.term != self.raft.current_term:
+            return
+
+        if isinstance(message, AppendReply) and message.success and message.match_index > self._last_sent(sender):
+            raise ScriptError(f"{sender} acknowledges entry {message.match_index}, which n1 never sent to it")
+        if isinstance(message, VoteReply) and message.vote_granted:
+            is_asked = self.wait(REACTION_S, lambda: (sender, message.term) in self._asked_for_vote)
+            expect_progress(is_asked, "n1 does not send {0} to {1}.", "RequestVote", sender)
+
+    def _last_sent(self, peer: str) -> int:
+        """The highest index that n1's requests to this peer cover in the current term; -1 without a request."""
+        return max((last for last, _ in self._requests[peer, self.raft.current_term]), default=-1)
 
     def command(self, command: bytes | Configuration = b"x") -> bool:
         self.sent = []
@@ -353,7 +382,6 @@ class Solo:
         """Wait until the server requests votes in a new term, as it must without a leader."""
         term = self.raft.current_term
         self.sent = []
-        self._requests = []
         if self.wait(ELECTION_S, lambda: self.raft.current_term > term):
             self.wait(REACTION_S, lambda: all(self.messages(peer, RequestVote) for peer in self.raft.peers))
 
@@ -381,11 +409,12 @@ class Solo:
     def elect(self) -> None:
         """Make the server leader, with votes from all peers."""
         self.time_out()
-        for peer in self.raft.peers:
-            if self.raft.role != "leader":
-                self.receive(peer, VoteReply(self.raft.current_term, True))
         with advice.checking(advice.WINS_ELECTION):
+            for peer in self.raft.peers:
+                if self.raft.role != "leader":
+                    self.receive(peer, VoteReply(self.raft.current_term, True))
             self.is_now("all servers have voted for n1", role="leader")
+        self._won_term = self.raft.current_term
 
     def lead(self, *peers: str) -> "Solo":
         """Make the server a leader that has committed an entry from its own term."""
@@ -402,27 +431,27 @@ class Solo:
         self.wait(HEARTBEAT_S, lambda: self.raft.commit_index >= last)
 
     def acknowledge(self, peer: str, index: int) -> None:
-        """Acknowledge all entries through this index. A leader may send them only as earlier ones are acknowledged."""
-        stored = -1
-
-        def last_sent() -> int:
-            return max((last for to, last, _ in self._requests if to == peer), default=-1)
-
-        def has_sent_more() -> bool:
-            return last_sent() > stored
-
-        while self._requests and self.wait(HEARTBEAT_S, has_sent_more) and last_sent() < index:
-            stored = last_sent()
-            self.receive(peer, self._acknowledgment(peer, stored))
-        self.receive(peer, self._acknowledgment(peer, index))
+        """Acknowledge all entries through this index, once the leader has sent them."""
+        self.delay_acknowledgment(peer, index)()
 
     def delay_acknowledgment(self, peer: str, index: int) -> Callable[[], None]:
-        """Like `acknowledge`, but the reply stays in the network until the result is called."""
+        """Like `acknowledge`, but the last reply stays in the network until the result is called."""
+        stored = -1
+
+        def has_sent_more() -> bool:
+            return self._last_sent(peer) > stored
+
+        while self.wait(COPY_S, has_sent_more) and self._last_sent(peer) < index:
+            stored = self._last_sent(peer)
+            self.receive(peer, self._acknowledgment(peer, stored))  # a leader may wait for this before it sends more
+
+        problem = "n1 does not send entry {0} to {1} within {2} s."
+        expect_progress(self._last_sent(peer) >= index, problem, index, peer, COPY_S, rule=advice.SENDS_ENTRIES)
         return partial(self.receive, peer, self._acknowledgment(peer, index))
 
     def _acknowledgment(self, peer: str, index: int) -> AppendReply:
         """Echo the round of the latest request that this index covers, because a leader may look its request up."""
-        rounds = (round_ for to, last, round_ in reversed(self._requests) if to == peer and last <= index)
+        rounds = (round_ for last, round_ in reversed(self._requests[peer, self.raft.current_term]) if last <= index)
         return AppendReply(self.raft.current_term, True, index, next(rounds, 0))
 
     # -- checks --------------------------------------------------------------------------------------------------------
@@ -448,7 +477,7 @@ class Solo:
         for name, expected in fields.items():
             found = getattr(replies[-1], name)
             problem = "n1 replies {0}={1}; expected {2}, because {3}."
-            unsafe = _is_unsafe(name, found, expected)
+            unsafe = self._is_unsafe(name, found, expected)
             if found != expected:
                 raise _error(Text(problem, name, found, expected, because), "sent", unsafe=unsafe)
 
@@ -463,8 +492,18 @@ class Solo:
             found = getattr(self.raft, name)
             if found != expected:
                 problem = Text("{0} is {1}; expected {2}, because {3}.", name, repr(found), repr(expected), because)
-                unsafe = _is_unsafe(name, found, expected)
+                unsafe = self._is_unsafe(name, found, expected)
                 self.becomes(partial(self._has, attributes), problem, name, unsafe, may_lag=True)
+
+    def _is_unsafe(self, name: str, found: Any, expected: Any) -> bool:
+        """Whether this wrong value of a field or attribute can break a guarantee."""
+        match name:
+            case "vote_granted" | "success" | "match_index" | "commit_index":
+                return bool(found > expected)
+            case "role":  # a leader that ignores a newer term is no worse than one that never hears of it
+                return bool(found == "leader" and self.raft.current_term != self._won_term)
+            case _:
+                return name == "voted_for" and not found
 
     def _has(self, attributes: Mapping[str, object]) -> bool:
         return all(getattr(self.raft, name) == expected for name, expected in attributes.items())
@@ -526,17 +565,6 @@ def _error(problem: str, decided: str, *, unsafe: bool, may_lag: bool = True) ->
     """A server that has granted, acknowledged or committed too little may only be cautious."""
     kind = SlowServerError if may_lag and not unsafe else RuleBrokenError
     return kind(problem, decided, unsafe=unsafe)
-
-
-def _is_unsafe(name: str, found: Any, expected: Any) -> bool:
-    """Whether this wrong value of a field or attribute violates safety rather than just liveness."""
-    match name:
-        case "vote_granted" | "success" | "match_index" | "commit_index":
-            return bool(found > expected)
-        case "role":
-            return bool(found == "leader")
-        case _:
-            return name == "voted_for" and not found
 
 
 def _entries(first_index: int, terms: Sequence[int]) -> tuple[Entry, ...]:

@@ -113,6 +113,8 @@ class Adapter:
         elif isinstance(translated, core.AppendReply) and translated.ok:
             self._acknowledged_term = translated.term
         elif isinstance(translated, core.VoteReply) and self.calling:
+            if translated.granted and self._observer.is_void_vote(translated.term, to):
+                return  # the leader does not need it, and the disk keeps the real vote
             self._voting.replied(to, translated)
         elif is_pre_vote(translated) and self.calling:
             self._observer.pre_vote_requested()
@@ -135,7 +137,8 @@ class Adapter:
         if not (self._has_started or has_all_attributes(raft)):
             return
 
-        self._saved = core.HardState(raft.current_term, raft.voted_for or "")
+        vote = self._observer.binding_vote() if self._has_started else raft.voted_for
+        self._saved = core.HardState(raft.current_term, vote or "")
         known = self.log.memberships[-1]
         removed = self.log.save()
         if removed:
@@ -350,6 +353,8 @@ class Adapter:
             self._observer.vote_received(sender, message.term)
         elif isinstance(message, core.VoteRequest):
             self._voting.asked(sender, message)
+        elif isinstance(message, core.AppendEntries):
+            self._observer.request_from_leader(sender, message.term)
         self._call("on_message", sender, known)
         if isinstance(message, core.AppendEntries):
             self._heard_leader(sender, message.term)
@@ -451,6 +456,7 @@ class Adapter:
         """Present each chunk to the class as a heartbeat, so that it checks the term and resets its timer."""
         start = self.learner.log[0]
         heartbeat = learning.AppendEntries(chunk.term, start.index, start.term, (), 0)
+        self._observer.request_from_leader(sender, chunk.term)
         self._call("on_message", sender, heartbeat)
         if chunk.term != self.learner.current_term:
             return

@@ -9,8 +9,8 @@ from raftlab.texts import Text
 class RuleBrokenError(RaftLabError):
     """The class violated the scenario's rule, or another `rule`, given as (text, hint).
 
-    `decided` names the attribute that shows the violation, or is "sent" for a message. `unsafe` means that the class
-    wrongly granted, acknowledged, committed or forgot something; otherwise, it only failed to make progress.
+    `decided` names the attribute that shows the violation, or is "sent" for a message. `unsafe` means that a
+    guarantee can break, because the class wrongly granted, acknowledged, committed or forgot something.
     """
 
     def __init__(

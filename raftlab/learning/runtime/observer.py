@@ -21,6 +21,7 @@ class Observer:
         self.role, self.term = role_of(raft), raft.current_term
         self._vote = (raft.current_term, raft.voted_for or "")
         self.leader_id = ""  # the leader of this term, "" while unknown
+        self._winner = (0, "")  # the latest term in which a leader has sent a request, and that leader
         self._votes: set[str] = set()  # the servers that voted for this one in its current term
         self._requests_pre_votes = False  # during the current call
         self._last_entry = raft.log[-1]  # before the current call, like the commit index
@@ -34,6 +35,20 @@ class Observer:
         """Record a vote from another server."""
         if term == self._raft.current_term:
             self._votes.add(sender)
+
+    def request_from_leader(self, sender: str, term: int) -> None:
+        """Record who has won this term, before the class handles its request."""
+        if term > self._winner[0]:
+            self._winner = (term, sender)
+
+    def is_void_vote(self, term: int, candidate: str) -> bool:
+        """Whether this is a second vote for the server that already leads the term. It decides nothing."""
+        return (term, candidate) == self._winner and self._vote[0] == term and self._vote[1] not in ("", candidate)
+
+    def binding_vote(self) -> str:
+        """The class's voted_for, or the real vote if the class has replaced it with the term's leader."""
+        vote = self._raft.voted_for or ""
+        return self.voted_for if self.is_void_vote(self._raft.current_term, vote) else vote
 
     def heard_leader(self, sender: str) -> Iterator[events.CoreEvent]:
         """Record that the class has handled a message from the current leader."""
@@ -65,7 +80,7 @@ class Observer:
         if is_pre_candidate:
             yield self._became_pre_candidate()
 
-        vote = (raft.current_term, raft.voted_for or "")
+        vote = (raft.current_term, self.binding_vote())
         if vote != self._vote and vote[1] not in ("", self._me):
             yield events.VoteGranted(term=self.term, candidate_id=vote[1])
         if vote[1] or vote[0] != self._vote[0]:

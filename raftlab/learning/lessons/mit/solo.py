@@ -318,6 +318,9 @@ class MitSolo(Solo):
             raise unreachable()
         self._answer(Answer(call, AppendReply(term, False) if leads else VoteReply(term, False), rival_term=term))
 
+    def acknowledge(self, peer: str, index: int) -> None:
+        self.receive(peer, AppendReply(self.raft.current_term, True, index))
+
     def _acknowledge(self, peer: str, term: int, index: int) -> None:
         self._peers.store(peer, term, index)
         self._await_request(index, lambda: self._peers.has_reported(peer, term, index))

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from raftlab.learning.lessons import cluster as clusters
-from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, candidacy, cases, check_all, may_ignore
+from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ELECTION_S, ME, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import ExcusedError, NotApplicableError, RuleBrokenError, expect, expect_progress
@@ -103,6 +103,20 @@ def one_vote(lab: Lab) -> None:
     selected = [*cases(RequestVote, TERM, OLDER), *cases(AppendEntries | VoteReply, TERM, OLDER)]
     after_voting = (case for case in selected if case.vote and (case.message.term == TERM or not case.log))
     check_all(lab, after_voting, _keeps_vote)
+    _defeated_candidate_keeps_vote(lab)
+
+
+def _defeated_candidate_keeps_vote(lab: Lab) -> None:
+    """A second vote does harm only if it goes to a rival of the winner, which takes five servers."""
+    server = lab.server(servers=5)
+    server.time_out()
+    if server.raft.role != "candidate":
+        return  # StartElection reports why
+
+    term = server.raft.current_term
+    server.receive("n2", append(term, (0, 0)))
+    server.receive("n5", RequestVote(term, 0, 0))
+    server.refuses_vote(Text("n1 already voted for {0} in term {1}", ME, term))
 
 
 def _keeps_vote(server: Solo, case: Case) -> None:
@@ -115,9 +129,8 @@ def _keeps_vote(server: Solo, case: Case) -> None:
         server.replies(because, vote_granted=case.vote == "n2")
 
     if case.role == "candidate" and isinstance(case.message, AppendEntries) and case.message.term == TERM:
-        server.receive("n2", candidacy(case.message))  # it arrives late; n3 has voted for n2
-    else:
-        server.receive("n3", RIVAL)
+        return  # n3 has voted for n2, so it is no rival
+    server.receive("n3", RIVAL)
     server.refuses_vote(because)
 
 
@@ -281,8 +294,7 @@ def step_down(lab: Lab) -> None:
     server = lab.server(servers=5)
     server.elect()
     server.receive("n3", VoteReply(7, False))
-    server.is_now("n3 is in term 7", current_term=7)  # first, because it is safe to ignore this reply altogether
-    server.is_now("n3 is in term 7", role="follower", current_term=7)
+    server.is_now("n3 is in term 7", current_term=7, role="follower")
 
     server.time_out()
     problem = (

@@ -22,15 +22,20 @@ def _reader(lab: Lab, *terms: int) -> Solo:
     return server
 
 
+def _start_read(server: Solo, read: int) -> None:
+    """Send a read, and check that it waits for the peers."""
+    server.read(read)
+    problem = "n1 serves the read immediately, but another server may have become leader."
+    expect(read not in server.completed_reads, problem, decided="response", rule=advice.NO_LEASE, unsafe=True)
+
+
 def confirm_leadership(lab: Lab) -> None:
     """§8: before serving a read, a leader confirms its leadership by exchanging heartbeats with a majority.
 
     Hint: In on_read, send AppendEntries to all peers. Once a majority has replied, call node.answer_read(read).
     """
     server = _reader(lab, 1).lead()
-    server.read(1)
-    problem = "n1 serves the read immediately, but another server may have become leader."
-    expect(not server.completed_reads, problem, decided="response", unsafe=True)
+    _start_read(server, 1)
 
     server.follow("n2", "n3")
     server.wait(COPY_S, lambda: server.completed_reads)
@@ -46,7 +51,7 @@ def reply_before_the_read(lab: Lab) -> None:
     server = _reader(lab, 1).lead()
     server.heartbeat()
     before = server.message("n2", AppendEntries)
-    server.read(1)
+    _start_read(server, 1)
     server.receive("n2", _acknowledgment(before))
     problem = (
         "n1 serves the read, but n2 was replying to a request sent before the read arrived. n2 may have voted for a "
@@ -69,7 +74,7 @@ def _repeat_replies_after_second_read(server: Solo) -> None:
     old_requests = server.messages("n2", AppendEntries)
     server.followers.clear()
 
-    server.read(2)
+    _start_read(server, 2)
     server.wait(HEARTBEAT_S, lambda: server.messages("n2", AppendEntries))
     for request in old_requests:
         server.receive("n2", _acknowledgment(request))

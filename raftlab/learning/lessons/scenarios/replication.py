@@ -167,7 +167,8 @@ def append_command(lab: Lab) -> None:
     expect(not server.command(), "n1 is a follower, but on_command did not return False.", rule=advice.ONLY_LEADERS)
 
     server.elect()
-    Solo.ends_with_log(server, "a leader never deletes its entries", [1, 1], [1, 1, 2])
+    own_entries = [2] * len(server.raft.log[3:])  # such as a no-op
+    Solo.ends_with_log(server, "a leader never deletes its entries", [1, 1, *own_entries])
 
     last = server.raft.log[-1]
     server.follow("n2", "n3", terms=(1, 1))

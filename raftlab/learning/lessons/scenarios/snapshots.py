@@ -2,16 +2,25 @@
 
 from collections.abc import Callable
 
-from raftlab.learning import Entry
+from raftlab.learning import AppendReply, Entry
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import COPY_S, append
+from raftlab.learning.lessons.solo import COPY_S, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import expect, expect_progress
 from raftlab.texts import Text
 
 INTERVAL = 10  # number of applied entries between two snapshots
 LOG_ENTRIES_MAX = 3 * INTERVAL
+
+
+def _has_log_after(server: Solo, index: int, because: str, *terms: int) -> None:
+    """Check the entries after the snapshot. A server may also keep some that it covers, for slow followers."""
+    start, *entries = server.raft.log
+    trailing = [entry.term for entry in entries if entry.index <= index]
+    server.has_log(because, *trailing, *terms)
+    problem = "log[0].index is {0}; expected {1}, the last entry that was compacted."
+    expect(start.index == index - len(trailing), problem, start.index, index - len(trailing))
 
 
 def compact(lab: Lab) -> None:
@@ -21,16 +30,14 @@ def compact(lab: Lab) -> None:
     """
     server = lab.server(1, 1, 2, 2, term=2)
     server.node_has_snapshot(Entry(2, 1, server.raft.log[0].command))
-    server.has_log("the snapshot does not cover entries 3 and 4", 2, 2)
-    found = server.raft.log[0].index
-    expect(found == 2, "log[0].index is {0}; expected 2, the last entry in the snapshot.", found)
+    _has_log_after(server, 2, "the snapshot does not cover entries 3 and 4", 2, 2)
 
     server.receive("n2", append(3, (3, 2), 3))
     server.replies("entry 3 matches", success=True)
-    server.has_log("the leader's entry at index 4 is from term 3", 2, 3)
+    _has_log_after(server, 2, "the leader's entry at index 4 is from term 3", 2, 3)
 
     server.node_has_snapshot(Entry(3, 2, server.raft.log[0].command))
-    server.has_log("the log contains the snapshot's last entry", 3)
+    _has_log_after(server, 3, "the log contains the snapshot's last entry", 3)
 
 
 def install(lab: Lab) -> None:
@@ -44,11 +51,14 @@ def install(lab: Lab) -> None:
         server = lab.server(*terms, term=2)
         server.install(Entry(5, 3, server.raft.log[0].command))
         server.has_log(Text("the log {0}", what))
-        server.is_now("the snapshot covers only committed entries", commit_index=5)
 
     server = lab.server(*[3] * 7)
     server.install(Entry(5, 3, server.raft.log[0].command))
-    server.has_log("the log contains the snapshot's last entry", 3, 3)
+    _has_log_after(server, 5, "the log contains the snapshot's last entry", 3, 3)
+
+    server = lab.server(*short_log, term=2)  # last, so that a harmless lag hides no violation
+    server.install(Entry(5, 3, server.raft.log[0].command))
+    server.is_now("the snapshot covers only committed entries", commit_index=5)
 
 
 def request_before_the_log(lab: Lab) -> None:
@@ -57,13 +67,18 @@ def request_before_the_log(lab: Lab) -> None:
     Hint: A delayed request may start before log[0]. Make sure you never index the log with a negative position.
     """
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
-    server.is_now("a snapshot covers only committed entries", commit_index=3)
     server.receive("n2", append(2, (1, 1), 1, 1, 2, 2, 2))
-    server.replies("entries 2 and 3 are in the snapshot, and entries 4 and 5 match", success=True)
+    server.wait(REACTION_S, lambda: server.messages("n2", AppendReply))
+    points_forward = any(reply.match_index >= 3 for reply in server.messages("n2", AppendReply))
+    if not points_forward:  # otherwise, even a rejection lets the leader continue after the snapshot
+        server.replies("entries 2 and 3 are in the snapshot, and entries 4 and 5 match", success=True)
 
     server.receive("n2", append(2, (3, 1), 2, 2, 2))  # for a class that acknowledges only the snapshot at first
     server.replies("the entries follow the snapshot", success=True, match_index=6)
     server.has_log("only entry 6 is new", 2, 2, 2)
+
+    server = lab.server(1, 1, 1, 2, 2, snapshot=3)
+    server.is_now("a snapshot covers only committed entries", commit_index=3)
 
 
 def send_snapshot(lab: Lab) -> None:
