@@ -114,6 +114,9 @@ def broken_by_call(before: State, after: State) -> Iterator[tuple[Rule, str]]:
         yield rules.VOTE_NEVER_CHANGES, f"voted in term {after.term} for {before.vote} and {change}"
     if after.log != before.log:
         yield from _broken_by_new_log(before, after)
+    if after.commit_index > max(before.commit_index, after.log[-1].index):
+        what = f"committed entry {after.commit_index}, but its log ends at entry {after.log[-1].index}"
+        yield rules.COMMITS_WHAT_WAS_COMMITTED, what
 
 
 def _changes_vote(before: State, after: State) -> bool:

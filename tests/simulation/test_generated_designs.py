@@ -70,6 +70,14 @@ def test_choice_of_a_real_library_passes_the_scripts_that_it_affects(design, nam
     assert not attempt(load(file), snapshots.number, snapshots.probe()).failure
 
 
+def test_literal_formula_for_the_commit_index_costs_its_point_but_is_safe(tmp_path):
+    file = named("lowers the commit index on a short request").write(tmp_path)
+
+    (outcome,) = failed_safety_tests(file, lambda name: name.startswith("FollowerCommit"))
+
+    assert (outcome.scenario, outcome.violation) == ("FollowerCommits", None)
+
+
 def test_candidate_that_asks_for_pre_votes_logs_no_election():
     """The checker of real nodes reads `became_candidate` as a vote for itself."""
     raft = SimpleNamespace(role="follower", current_term=1, voted_for="n2", log=[Entry(0, 0)], commit_index=0)

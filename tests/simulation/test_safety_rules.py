@@ -56,6 +56,7 @@ def test_tables_name_only_scenarios_that_exist():
         ({"log": [*LOG, Entry(4, 2)]}, [rules.LOG_MATCHING]),
         ({"log": LOG[:2]}, [rules.LEADER_APPEND_ONLY]),
         ({"log": LOG[:1], "is_leader": False}, [rules.COMMITTED_ENTRIES_STAY]),
+        ({"commit_index": 9}, [rules.COMMITS_WHAT_WAS_COMMITTED]),
         ({"log": LOG[1:]}, []),
         ({"vote": "n2", "leader": "n2", "is_leader": False}, []),
         ({"log": LOG[:2], "is_leader": False, "term": 3, "vote": None}, []),

@@ -110,7 +110,7 @@ def follower_commits(lab: Lab) -> None:
 def _stays_committed(server: Solo, index: int) -> None:
     found = server.raft.commit_index
     problem = "{0}'s commit index decreased from {1} to {2}."
-    expect(found >= index, problem, "n1", index, found, decided="commit_index", rule=NEVER_DECREASES)
+    expect_progress(found >= index, problem, "n1", index, found, decided="commit_index", rule=NEVER_DECREASES)
 
 
 def _commits(server: Solo, case: Case) -> None:
