@@ -382,8 +382,12 @@ class Solo:
         """Wait until the server requests votes in a new term, as it must without a leader."""
         term = self.raft.current_term
         self.sent = []
+
+        def is_asked(peer: str) -> bool:
+            return any(request.term > term for request in self.messages(peer, RequestVote))  # a pre-vote has term 0
+
         if self.wait(ELECTION_S, lambda: self.raft.current_term > term):
-            self.wait(REACTION_S, lambda: all(self.messages(peer, RequestVote) for peer in self.raft.peers))
+            self.wait(REACTION_S, lambda: all(map(is_asked, self.raft.peers)))
 
     def heartbeat(self) -> None:
         """Wait until the leader has sent AppendEntries to all peers."""
