@@ -9,6 +9,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.check_values import check_node_settings, check_objects, render
 from raftlab.remote.kubernetes.release import Release
 from tests.chart.conftest import CHART
+from tests.sampling import slow
 
 RELEASE = Release("lab", "raft", "raft")
 SLOW_HEARTBEAT = {"raft": {"heartbeat_interval_s": 0.15}}
@@ -46,11 +47,11 @@ def test_values_that_cannot_work_are_rejected(check, values, problem):
     [
         {"raft": {"electionTimeoutSeconds": {"min": 1, "max": 2}, "preVote": True}},
         {"raft": {"state_machine": "/only/in/the/pod.py:Bank"}, "client": {"enabled": False}},
-        {"raft": {"setting_of_a_later_version": 1}, "image": {"tag": "9.0.0"}},
-        SLOW_HEARTBEAT | {"extraEnv": [{"name": "RAFT_ELECTION_TIMEOUT_S_MIN", "value": "0.45"}]},
-        SLOW_HEARTBEAT | {"extraEnv": [{"name": "RAFT_ELECTION_TIMEOUT_S_MIN", "valueFrom": TIMEOUT}]},
-        SLOW_HEARTBEAT | FROM_A_MAP,
-        {"extraEnv": [{"name": "RAFT_ADDRESS", "value": "$(POD_NAME).raft-headless"}]},
+        slow({"raft": {"setting_of_a_later_version": 1}, "image": {"tag": "9.0.0"}}),
+        slow(SLOW_HEARTBEAT | {"extraEnv": [{"name": "RAFT_ELECTION_TIMEOUT_S_MIN", "value": "0.45"}]}),
+        slow(SLOW_HEARTBEAT | {"extraEnv": [{"name": "RAFT_ELECTION_TIMEOUT_S_MIN", "valueFrom": TIMEOUT}]}),
+        slow(SLOW_HEARTBEAT | FROM_A_MAP),
+        slow({"extraEnv": [{"name": "RAFT_ADDRESS", "value": "$(POD_NAME).raft-headless"}]}),
     ],
     ids=["old names", "state machine", "other image", "environment", "valueFrom", "envFrom", "expansion"],
 )

@@ -5,6 +5,7 @@ import json
 import pytest
 
 from tests.chart.conftest import pod_spec, pod_template, template
+from tests.sampling import slow
 
 ALL_OBJECTS = {"backup": {"schedule": "0 3 * * *"}, "monitoring": {"enabled": True}}
 
@@ -14,8 +15,8 @@ ALL_OBJECTS = {"backup": {"schedule": "0 3 * * *"}, "monitoring": {"enabled": Tr
     [
         ({}, "raft", ["raft"]),
         ({"name": "ours"}, "ours", ["ours"]),
-        ({"create": False, "name": "ours"}, "ours", []),
-        ({"create": False}, "default", []),
+        slow({"create": False, "name": "ours"}, "ours", []),
+        slow({"create": False}, "default", []),
     ],
 )
 def test_all_pods_use_the_service_account(render, account, used, created):

@@ -8,6 +8,7 @@ import yaml
 
 from tests.chart.api_server import READING, serving
 from tests.chart.conftest import CHART, template
+from tests.sampling import slow
 
 
 @pytest.fixture
@@ -53,8 +54,8 @@ def test_the_notes_name_the_next_commands(notes):
     [
         ({"client": {"enabled": False}}, "\n  kubectl logs --follow raft-0 -n lab\n"),
         ({"replicas": 4}, "WARNING: replicas is even"),
-        ({"auth": {"mode": "none"}}, "WARNING: auth.mode is none"),
-        ({"raft": {"fault_injection": True}}, "WARNING: raft.fault_injection is on"),
+        slow({"auth": {"mode": "none"}}, "WARNING: auth.mode is none"),
+        slow({"raft": {"fault_injection": True}}, "WARNING: raft.fault_injection is on"),
     ],
 )
 def test_notes_depend_on_the_values(notes, values, text):
@@ -65,8 +66,8 @@ def test_notes_depend_on_the_values(notes, values, text):
     ("replicas", "text"),
     [
         (3, "there is no pod for raft-3, raft-4, whose data is still on a volume"),
-        (3, "the cluster tolerates fewer failures."),
-        (1, "the cluster has no quorum and cannot serve reads or writes. Restart them with replicas=5."),
+        slow(3, "the cluster tolerates fewer failures."),
+        slow(1, "the cluster has no quorum and cannot serve reads or writes. Restart them with replicas=5."),
     ],
 )
 def test_notes_name_voters_without_a_pod(notes, replicas, text):

@@ -5,6 +5,7 @@ import json
 import pytest
 
 from tests.chart.conftest import pod_spec, pod_template, read_manifests, template_once
+from tests.sampling import slow
 
 SHARED_SPEC = {
     "nodeSelector": {"disk": "ssd"},
@@ -64,7 +65,7 @@ def test_extras_are_added_to_the_nodes(render):
     assert pod_template(nodes)["metadata"]["annotations"]["kubectl.kubernetes.io/default-container"] == "raft"
 
 
-@pytest.mark.parametrize("probe", ["startupProbe", "livenessProbe", "readinessProbe"])
+@pytest.mark.parametrize("probe", ["startupProbe", slow("livenessProbe"), slow("readinessProbe")])
 def test_probe_timing_can_be_changed(render, probe):
     timing = {"failureThreshold": 12, "initialDelaySeconds": 4}
     (default,), (changed,) = (pod_spec(render(v)["StatefulSet", "raft"])["containers"] for v in ({}, {probe: timing}))

@@ -8,6 +8,7 @@ import pytest
 import yaml
 
 from tests.chart.conftest import CHART, pod_spec, read_manifests, template
+from tests.sampling import slow
 
 VERSION = yaml.safe_load((CHART / "Chart.yaml").read_text())["version"]
 DIGEST, OTHER_DIGEST = f"sha256:{'a' * 64}", f"sha256:{'b' * 64}"
@@ -41,8 +42,8 @@ def test_names_stay_strings(helm, number, word):
     [
         ({"registry": "", "tag": "1"}, "raft-zmq-server:1", "raft-zmq-client:1"),
         ({"registry": "[::1]:5", "tag": 20261226}, *(f"[::1]:5/raft-zmq-{x}:20261226" for x in ("server", "client"))),
-        ({"registry": "", "tag": f"1@{DIGEST}"}, f"raft-zmq-server:1@{DIGEST}", "raft-zmq-client:1"),
-        (
+        slow({"registry": "", "tag": f"1@{DIGEST}"}, f"raft-zmq-server:1@{DIGEST}", "raft-zmq-client:1"),
+        slow(
             {"registry": "", "tag": "1", "server": {"digest": DIGEST}, "client": {"digest": OTHER_DIGEST}},
             f"raft-zmq-server:1@{DIGEST}",
             f"raft-zmq-client:1@{OTHER_DIGEST}",

@@ -49,8 +49,8 @@ def test_values_decide_which_resources_exist(render, values, missing):
     [
         ("raft", "raft", "client"),
         ("raft2", "raft2", "raft2-client"),
-        ("my-raft", "my-raft", "my-raft-client"),
-        ("ledger", "ledger-raft", "ledger-raft-client"),
+        slow("my-raft", "my-raft", "my-raft-client"),
+        slow("ledger", "ledger-raft", "ledger-raft-client"),
     ],
 )
 def test_names_start_with_the_release(render, release, stem, client):
@@ -168,14 +168,14 @@ def test_dashboards_of_two_releases_have_nothing_in_common(render):
         ("0 3 * * *", 2),
         slow("*/30 * * * *", 2),
         slow("@daily", 2),
-        ("0 3 * * 0", 8),
+        slow("0 3 * * 0", 8),
         slow("0 3 * * 1-5", 8),
         slow("@weekly", 8),
-        ("0 3 1 * *", 32),
+        slow("0 3 1 * *", 32),
         slow("0 3 ? * *", 2),
         slow("0 3 */14 * *", 32),
         slow("0 3 1 */3 *", 367),
-        ("@yearly", 367),
+        slow("@yearly", 367),
     ],
 )
 def test_the_schedule_decides_when_a_backup_is_too_old(render, schedule, days):

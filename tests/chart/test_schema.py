@@ -9,6 +9,7 @@ import pytest
 import yaml
 
 from tests.chart.conftest import CHART, template
+from tests.sampling import slow
 
 # Users, the nodes or Kubernetes check the keys of these objects.
 OPEN = {"global", "raft", "clients", "nodeAffinity", "podAffinity", "podAntiAffinity"}
@@ -81,7 +82,7 @@ def test_names_that_no_service_can_have_are_rejected(helm, release):
     assert re.search(f"{release}(-raft)? is not a valid name for a Kubernetes Service", done.stderr)
 
 
-@pytest.mark.parametrize("cpu", [2, 1.5, "1500m"])
+@pytest.mark.parametrize("cpu", [2, slow(1.5), slow("1500m")])
 def test_cpu_can_be_a_number(render, cpu):
     """Kubernetes accepts `cpu: 1.5` without quotation marks, so a file with values often has it."""
     amounts = {"requests": {"cpu": cpu}, "limits": {"cpu": cpu}}

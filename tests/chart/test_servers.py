@@ -4,6 +4,7 @@ import pytest
 import yaml
 
 from tests.chart.conftest import CHART
+from tests.sampling import slow
 
 VERSION = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"]
 
@@ -45,8 +46,8 @@ def test_pod_settings_suit_a_raft_node(render):
     ("image", "expected"),
     [
         ({}, f"localhost:5001/raft-zmq-server:{VERSION}"),
-        ({"registry": "example.org", "tag": "src-1"}, "example.org/raft-zmq-server:src-1"),
-        ({"server": {"repository": "node"}}, f"localhost:5001/node:{VERSION}"),
+        slow({"registry": "example.org", "tag": "src-1"}, "example.org/raft-zmq-server:src-1"),
+        slow({"server": {"repository": "node"}}, f"localhost:5001/node:{VERSION}"),
     ],
 )
 def test_the_image_comes_from_registry_repository_and_tag(render, image, expected):

@@ -8,6 +8,7 @@ from tests.chart import api_server
 from tests.chart.api_server import READING, serving
 from tests.chart.conftest import CHART, NAMESPACE, ROOT, read_manifests, template
 from tests.chart.node_settings import load
+from tests.sampling import slow
 
 
 @pytest.fixture
@@ -89,6 +90,7 @@ def test_stopped_nodes_can_start_after_an_upgrade(live, upgrade):
     assert after["ConfigMap", "raft"]["data"]["raft.yaml"] == settings
 
 
+@pytest.mark.slow
 def test_client_runs_once_per_service(live, upgrade):
     assert ("Pod", "client") not in upgrade(live)
     assert ("Pod", "client") not in upgrade([m for m in live if m["kind"] != "Service"])
@@ -112,6 +114,7 @@ def test_upgrade_replaces_only_a_client_that_never_ran(live, upgrade, status, re
     assert (("Pod", "client") in upgrade(live)) == replaced
 
 
+@pytest.mark.slow
 def test_upgrade_leaves_a_pending_client_that_must_not_run(live, upgrade):
     one(live, "Pod")["status"] = {"phase": "Pending"}
     assert ("Pod", "client") not in upgrade(live, "--set=startCluster=false"), "it would write to restored data"
@@ -119,6 +122,7 @@ def test_upgrade_leaves_a_pending_client_that_must_not_run(live, upgrade):
     assert ("Pod", "client") not in upgrade(live), "it belongs to something else"
 
 
+@pytest.mark.slow
 def test_upgrade_keeps_a_running_client_workload(live, upgrade, render):
     workload = "--set=client.args={workload}"
     one(live, "Pod")["metadata"] = render({"client": {"args": ["workload"]}})["Pod", "client"]["metadata"]
@@ -198,6 +202,7 @@ def test_enabling_the_client_restarts_no_node(live, upgrade):
 
 
 @pytest.mark.parametrize("ready", [1, 3])
+@pytest.mark.slow
 def test_enabling_the_client_after_a_repair_restarts_no_node(live, upgrade, ready):
     """A converging run of the lab does both."""
     one(live, "StatefulSet")["status"] = {}
@@ -249,7 +254,8 @@ def test_clients_can_be_revoked_while_a_node_is_missing(live, upgrade):
 
 
 @pytest.mark.parametrize(
-    ("version", "limit"), [("1.34.9", None), ("1.35.0", 6), ("1.35.3-gke.1", 6), ("1.35.4", None), ("1.36.0", None)]
+    ("version", "limit"),
+    [slow("1.34.9", None), slow("1.35.0", 6), ("1.35.3-gke.1", 6), ("1.35.4", None), slow("1.36.0", None)],
 )
 def test_repair_replaces_unready_pods_on_kubernetes_1_35(live, upgrade, monkeypatch, version, limit):
     """Before 1.35.4, unready pods count towards the limit, and a rolling update replaces none of them."""

@@ -134,6 +134,7 @@ def test_cancelled_waiter_leaves_the_queue(client, with_async_client):
         assert not first.held
 
 
+@pytest.mark.slow
 def test_raftctl_lock_passes_token_and_exit_code(shared_node, client):
     done = shared_node.raftctl("lock", "cli", "--ttl-s=3600", "--", "sh", "-c", "echo $RAFTCTL_LOCK_TOKEN; exit 7")
     assert done.returncode == 7
@@ -243,6 +244,7 @@ def test_embedded_node_says_that_it_runs_the_built_in_raft(tmp_path, caplog):
     assert "ignores implementation=my_raft.py" in caplog.text
 
 
+@pytest.mark.slow
 def test_nodes_run_a_custom_state_machine(start_cluster):
     cluster = start_cluster(1, state_machine=f"{EXAMPLES / 'counter.py'}:Counter")
     with cluster.client() as client:

@@ -121,6 +121,7 @@ def test_slow_follower_disk_does_not_delay_commits():
 
 
 @pytest.mark.parametrize("sync_s", [(1.0, 1.0), (0.05, 0.8)], ids=str)
+@pytest.mark.slow
 def test_slow_disks_have_a_leader_within_ten_seconds(sync_s):
     """rule 32: at the start, and after the leader has failed"""
     for seed in range(20):

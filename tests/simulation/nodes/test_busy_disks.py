@@ -2,12 +2,15 @@
 
 import itertools
 
+import pytest
+
 from raft_zmq import events
 from raftlab.node_simulator.workloads import Writes
 
 FAST_S, SLOW_S = (0.001, 0.002), (0.2, 0.3)
 
 
+@pytest.mark.slow
 def test_leader_stays_when_all_disks_take_turns_at_being_slow(simulate):
     cluster = simulate()
     turns = itertools.cycle([*cluster.followers(), cluster.leader()])

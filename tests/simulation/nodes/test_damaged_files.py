@@ -71,6 +71,7 @@ def test_node_with_a_damaged_file_does_not_restart_for_a_recovery(behind):
     assert "a restart would lose its data" in cluster.raftctl("recover", "--yes").error
 
 
+@pytest.mark.slow
 def test_status_explains_a_voter_that_waits_for_a_repair(behind):
     cluster, leader, follower = behind
     name = damage(leader, ".snap", "flipped", 500 * KIB)

@@ -71,6 +71,7 @@ def test_leader_accepts_only_deletes_if_a_majority_needs_the_full_follower(simul
         client.put(b"more", VALUE)
 
 
+@pytest.mark.slow
 def test_leader_spares_followers_with_less_memory(simulate):
     """As in a rolling update to a higher limit. If the followers were OOM-killed, the cluster would lose its quorum."""
     cluster = simulate(**SIZES)
@@ -84,6 +85,7 @@ def test_leader_spares_followers_with_less_memory(simulate):
 
 
 @pytest.mark.parametrize("restarts", [False, True], ids=["running", "just restarted"])
+@pytest.mark.slow
 def test_entries_in_flight_fit_into_the_limit_of_a_stalled_follower(simulate, restarts):
     cluster = simulate()
     follower = limit_follower(cluster)
@@ -130,6 +132,7 @@ def test_restart_of_a_full_follower_needs_no_snapshot(simulate):
     assert not follower.logged(events.SnapshotInstalled)
 
 
+@pytest.mark.slow
 def test_last_record_does_not_keep_a_follower_from_receiving_entries(simulate):
     """The data takes 74% of the limit. With a copy of the large value, the follower would stay above 85%."""
     cluster = simulate(**SIZES)

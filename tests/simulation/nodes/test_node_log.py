@@ -92,6 +92,7 @@ def test_default_level_logs_no_keys_or_values(simulate):
     assert "secret" not in str(cluster["n1"].logged(events.Event))
 
 
+@pytest.mark.slow
 def test_only_a_node_that_keeps_waiting_suggests_raftctl_init(simulate):
     healthy = simulate()
     waiting = simulate(start=False)

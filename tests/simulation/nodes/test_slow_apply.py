@@ -4,6 +4,7 @@ import pytest
 
 from raft_zmq import events
 from raftlab.node_simulator.workloads import RandomOperations, Writes
+from tests.sampling import slow
 from tests.simulation.nodes.slow_apply import APPLY_S, slow_down, start_import
 
 
@@ -11,7 +12,7 @@ def backlog(node):
     return node.status.commit_index - node.status.last_applied
 
 
-@pytest.mark.parametrize("value_bytes", [1, 2000])
+@pytest.mark.parametrize("value_bytes", [1, slow(2000)])
 def test_import_disturbs_neither_the_leader_nor_other_clients(simulate, value_bytes):
     cluster = simulate()
     client, leader = cluster.client(timeout_s=120), cluster[cluster.leader()]

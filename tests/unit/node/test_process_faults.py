@@ -95,6 +95,7 @@ def test_killed_process_ends_without_a_duration(tmp_path):
     assert [path.name for path in tmp_path.iterdir()] == ["0"]
 
 
+@pytest.mark.slow
 def test_sigterm_ends_the_wait(tmp_path):
     command = [sys.executable, "-c", NODE, str(tmp_path), json.dumps([("kill", 60.0)])]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:

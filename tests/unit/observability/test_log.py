@@ -133,6 +133,7 @@ def test_unread_output_drops_lines_and_reports_the_gap():
         log.flush()
 
 
+@pytest.mark.slow
 def test_each_producer_of_an_event_or_status_gives_all_fields():
     """Also those with a default, which are missing only from older versions and simulated nodes."""
     kinds = {**EVENTS_BY_CLASS, "NodeStatus": NodeStatus}

@@ -274,6 +274,7 @@ def test_invalid_message_does_not_affect_valid_ones(new_node: NewNode) -> None:
     assert n1.counters.peer_messages_rejected == {"bad_header": 3, "bad_message": 6}
 
 
+@pytest.mark.slow
 def test_unknown_senders_cause_a_limited_number_of_connections(new_node: NewNode) -> None:
     """Each connection needs file descriptors. Without CURVE, anyone can invent senders."""
     n1 = new_node("n1", None)

@@ -1,5 +1,6 @@
 """Frames to messages and back: every message survives the way, and nothing else gets through."""
 
+import functools
 from typing import Any, get_args
 
 import msgspec
@@ -52,6 +53,7 @@ def values_of(kind: inspect.Type) -> st.SearchStrategy[Any]:
     raise TypeError(kind)
 
 
+@functools.cache
 def messages_of(union: Any) -> st.SearchStrategy[Any]:
     return st.one_of([values_of(inspect.type_info(kind)) for kind in get_args(union)])
 
