@@ -440,13 +440,17 @@ class Solo:
 
     def delay_acknowledgment(self, peer: str, index: int) -> Callable[[], None]:
         """Like `acknowledge`, but the last reply stays in the network until the result is called."""
-        stored = -1
+        requests = self._requests[peer, self.raft.current_term]
+        answered = 0
+        end_s = self._now_s + COPY_S
 
-        def has_sent_more() -> bool:
-            return self._last_sent(peer) > stored
+        def has_new_request() -> bool:
+            return len(requests) > answered
 
-        while self.wait(COPY_S, has_sent_more) and self._last_sent(peer) < index:
-            stored = self._last_sent(peer)
+        while self._now_s < end_s and self.wait(end_s - self._now_s, has_new_request) and self._last_sent(peer) < index:
+            stored = max(last for last, _ in requests[answered:])
+            answered = len(requests)
+            self._now_s += MESSAGE_S
             self.receive(peer, self._acknowledgment(peer, stored))  # a leader may wait for this before it sends more
 
         problem = "n1 does not send entry {0} to {1} within {2} s."
