@@ -32,7 +32,7 @@ class Latch:
             self._gate.release()
 
     def wait(self, timeout_s: float = math.inf) -> bool:
-        """Return whether it was set in time."""
+        """Block until the latch is set or the timeout expires, and return whether it is set."""
         try:
             if not self.is_set and self._gate.acquire(timeout=-1 if timeout_s == math.inf else max(0.0, timeout_s)):
                 self.set()  # for the next waiting thread
@@ -87,7 +87,7 @@ class Host:
         return Latch()
 
     def process_name(self) -> str:
-        """HOST:PID. In Kubernetes, the host name is that of the pod."""
+        """Return the name of this process as HOST:PID. In Kubernetes, the host name is that of the pod."""
         return f"{socket.gethostname().partition('.')[0]}:{os.getpid()}"
 
 

@@ -33,14 +33,20 @@ def new_name(old: str) -> str:
 
 
 def _module_with_old_names(spec: ModuleSpec) -> ModuleType:
-    """A `__getattr__` in the module's source would do the same, but mypy would then accept any name in it."""
+    """Create an empty module whose `__getattr__` finds the names that have moved out of it.
+
+    A `__getattr__` in the module's source would do the same, but mypy would then accept any name in it.
+    """
     module = ModuleType(spec.name)
     vars(module)["__getattr__"] = partial(_missing_name, module)
     return module
 
 
 def _missing_name(module: ModuleType, name: str) -> Any:
-    """Without `__all__`, `from module import *` would import only the names that the module still defines."""
+    """Look up a name that has moved out of the module, or return an `__all__` that includes the moved names.
+
+    Without `__all__`, `from module import *` would import only the names that the module still defines.
+    """
     if name != "__all__":
         return find(module.__name__, name, MOVED)
     moved = [old.rpartition(".")[2] for old in MOVED if old.rpartition(".")[0] == module.__name__]

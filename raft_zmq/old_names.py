@@ -85,7 +85,10 @@ def find(module: str, name: str, moved: Mapping[str, str] = MOVED) -> Any:
 
 
 def __getattr__(name: str) -> Any:
-    """This module is imported before `old_modules` can install `find` in it."""
+    """Look up a name that has moved out of this module.
+
+    This module is imported before `old_modules` can install `find` in it.
+    """
     return find(__name__, name)
 
 

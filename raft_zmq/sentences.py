@@ -26,7 +26,10 @@ _REFUSAL_REASONS = {
 
 
 class _Fields(dict[str, str]):
-    """Missing fields appear as "?", because a log may come from another version."""
+    """An event's fields, for filling in a sentence.
+
+    Missing fields appear as "?", because a log may come from another version.
+    """
 
     def __missing__(self, name: str) -> str:
         return "?"

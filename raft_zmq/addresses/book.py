@@ -34,9 +34,10 @@ class AddressBook:
         *,
         own_is_fixed: bool = False,
     ) -> None:
-        """`own` holds the addresses from the node's settings, and `known` the contacts that it last saved.
+        """Create the book, and give this node's own contact the next sequence number.
 
-        `own_is_fixed`: the settings specify this address explicitly, so other nodes cannot correct it.
+        `own` holds the addresses from the node's settings, and `known` the contacts that it last saved. `own_is_fixed`:
+        the settings specify this address explicitly, so other nodes cannot correct it.
         """
         self._reported = {contact.node_id: contact for contact in known}
         self._settings = {member.node_id: _contact(member) for member in settings}
@@ -102,9 +103,10 @@ class AddressBook:
                 self.changed = True
 
     def reached_at(self, address: str, client_port: int, contacts: Iterable[Contact]) -> None:
-        """Another node, which knows these contacts, has reached this one at `address`.
+        """Confirm or correct this node's own address, after another node has reached it at `address`.
 
-        If it knows this node's own report but uses another address, the report is wrong: the settings are out of date.
+        `contacts` are those that the other node knows. If it knows this node's own report but uses another address, the
+        report is wrong: the settings are out of date.
         """
         if address == self.own.peer_address:
             self._is_certain = True

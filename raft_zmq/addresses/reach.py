@@ -28,11 +28,11 @@ class Reach:
         self._since_s = now_s
 
     def changed(self, now_s: float, *, connected: bool) -> None:
-        """The connection was opened or lost. After each change, another node may be at the other end."""
+        """Record that the connection was opened or lost. After each change, another node may be at the other end."""
         self._enter(Stage.GREETED if connected else Stage.CONNECTING, now_s)
 
     def answered(self, now_s: float, *, by_right_node: bool) -> None:
-        """A node at the other end has answered."""
+        """Record whether the intended node or another one has answered the greeting."""
         if self.stage in (Stage.GREETED, Stage.REACHED):
             self._enter(Stage.REACHED if by_right_node else Stage.MISLED, now_s)
 

@@ -49,7 +49,10 @@ def status(control: Control) -> None:
 
 
 def _survey_until_one_responds(client: RaftClient, timeout_s: float) -> list[Surveyed]:
-    """A node that is down delays the table by only a second. If none responds, this machine or its link may be slow."""
+    """Ask all nodes for their status, doubling the wait each time, until one responds or the timeout expires.
+
+    A node that is down delays the table by only a second. If none responds, this machine or its link may be slow.
+    """
     until_s, wait_s = client.host.now_s() + timeout_s, DEFAULT_SURVEY_S
     names = UnresolvedNames()
     nodes = client.survey(timeout_s=min(timeout_s, wait_s))

@@ -72,7 +72,10 @@ def receive(client: RaftClient, node: str, consume: Callable[[Iterator[SnapshotP
 
 
 def _summary(problems: dict[str, str]) -> str:
-    """Give each reason once, because a faulty state machine fails in the same way on every node."""
+    """Describe why the nodes cannot provide a snapshot, given the reason for each address.
+
+    Each reason appears once, because a faulty state machine fails in the same way on every node.
+    """
     addresses: dict[str, list[str]] = {}
     for address, why in problems.items():
         addresses.setdefault(why, []).append(address)
@@ -159,7 +162,10 @@ def _is_still_writing(engine: Engine, call: Call, source: _Source) -> bool:
 
 
 def _ask_if_up(engine: Engine, source: _Source, on_end: Callable[[Call], None]) -> None:
-    """A request for a node that is down would be forwarded and lost, which looks like a long snapshot."""
+    """Ask the node for a snapshot if it responds to a status request. Otherwise, pass that failure to `on_end`.
+
+    A request for a node that is down would be forwarded and lost, which looks like a long snapshot.
+    """
     status = engine.ask(Status, STATUS_S, address=source.address)
     engine.wait(status)
     if status.error:
@@ -169,7 +175,10 @@ def _ask_if_up(engine: Engine, source: _Source, on_end: Callable[[Call], None]) 
 
 
 def _ask(engine: Engine, source: _Source, on_end: Callable[[Call], None]) -> None:
-    """A repeated request waits for the snapshot in progress."""
+    """Ask the node for a snapshot or a copy of its data, without waiting for the response.
+
+    A repeated request waits for the snapshot in progress.
+    """
     engine.ask(source.request, _ASK_AGAIN_S, on_end, address=source.address, retry=False)
 
 

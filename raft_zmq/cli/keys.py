@@ -99,7 +99,10 @@ def client(name: str, settings_file: Path | None, endpoint: str | None) -> None:
 
 
 def _hide_output_from_others() -> None:
-    """The shell creates the file for `> client.yaml`, usually with read permission for everyone."""
+    """If standard output is a file that everyone can read, restrict it to its owner.
+
+    The shell creates the file for `> client.yaml`, usually with read permission for everyone.
+    """
     with contextlib.suppress(OSError):  # the file may belong to another user
         mode = os.fstat(sys.stdout.fileno()).st_mode
         if stat.S_ISREG(mode) and mode & stat.S_IROTH:

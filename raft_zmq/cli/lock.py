@@ -100,7 +100,10 @@ def _run(command: tuple[str, ...], held: Lock) -> int:
 
 
 def _start_supervisor(command: tuple[str, ...], held: Lock) -> "tuple[subprocess.Popen[bytes], int, int]":
-    """Return the process and its two pipes. In its own process group, it survives a SIGKILL for that of raftctl."""
+    """Start the supervisor that runs the command. Returns its process, and the pipes for updates and results.
+
+    The supervisor has its own process group, so it survives a SIGKILL for the group of raftctl.
+    """
     (its_updates, updates), (results, its_results) = os.pipe(), os.pipe()
     arguments = (its_updates, its_results, os.getpgrp() if os.isatty(0) else 0, (1 - VALID_SHARE) / 2 * held.ttl_s)
     for pipe in (its_updates, its_results):

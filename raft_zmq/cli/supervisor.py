@@ -57,7 +57,10 @@ def descendants() -> set[int]:
 
 
 def kill_all(find: Callable[[], set[int]]) -> None:
-    """Repeat until none is left, because a process may fork just before it is killed."""
+    """Send SIGKILL to the processes that `find` returns.
+
+    This repeats until none is left, because a process may fork just before it is killed.
+    """
     while sum(_send(target, signal.SIGKILL) for target in find()):
         time.sleep(CHECK_S / 10)
 
@@ -80,7 +83,10 @@ def _prctl(option: int, value: int) -> None:
 
 
 class _Supervisor:
-    """`group` is the process group of raftctl if the command needs its terminal, and otherwise 0 for a new group."""
+    """Runs a command, forwards signals to it, and stops it when the lock is no longer held.
+
+    `group` is the process group of raftctl if the command needs its terminal, and otherwise 0 for a new group.
+    """
 
     def __init__(self, updates: int, group: int, grace_s: float) -> None:
         self._updates, self._group, self._grace_s = updates, group, grace_s
@@ -133,7 +139,7 @@ class _Supervisor:
         return _now_s() < self._held_until_s
 
     def _exit_code(self) -> int | None:
-        """Also reap the adopted orphans."""
+        """Return the command's exit code, or None while it runs. Also reap the adopted orphans."""
         with suppress(ChildProcessError):
             while (ended := os.waitpid(-1, os.WNOHANG))[0]:
                 if ended[0] == self._process.pid:

@@ -9,7 +9,10 @@ _DELAY_S_MIN = 1e-4  # so that time advances despite rounding
 
 
 class Alarms:
-    """Any number of deadlines share one timer, which runs in short steps while there are any."""
+    """Calls functions in an event loop at deadlines on the host's clock.
+
+    Any number of deadlines share one timer, which runs in short steps while there are any.
+    """
 
     def __init__(self, loop: asyncio.AbstractEventLoop, now_s: Callable[[], float]) -> None:
         self._loop = loop

@@ -42,7 +42,10 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         self._open_engine: AsyncEngine | None = None
 
     def __del__(self) -> None:
-        """The event loop refers to the engine, and would keep its connections open for as long as it runs."""
+        """Have the event loop close the engine of a client that was never closed.
+
+        The event loop refers to the engine, and would keep its connections open for as long as it runs.
+        """
         engine = getattr(self, "_open_engine", None)  # `__init__` may have failed
         if engine is None or engine.is_inherited:
             return

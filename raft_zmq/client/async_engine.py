@@ -80,7 +80,10 @@ class AsyncEngine:
                 self._release_oldest(timeout_s)
 
     def _release_oldest(self, timeout_s: float) -> None:
-        """This uses callbacks, because a task could outlive its loop."""
+        """Send the oldest pending lock release, retry it during an outage, and then continue with the next one.
+
+        This uses callbacks, because a task could outlive its loop.
+        """
 
         def go_on(call: Call) -> None:
             if self._closed:
@@ -135,7 +138,10 @@ class AsyncEngine:
         self._turn()
 
     def _turn(self) -> None:
-        """ZeroMQ's file descriptor is edge-triggered, so turns repeat until there is nothing left to do."""
+        """Let the engine send and receive without blocking, and schedule its next turn.
+
+        ZeroMQ's file descriptor is edge-triggered, so turns repeat until there is nothing left to do.
+        """
         if self._closed:
             return
         if self._engine.step():

@@ -6,7 +6,10 @@ _T = TypeVar("_T")
 
 
 class OpenBlocks(Generic[_T]):
-    """There is more than one only if a block still runs after it has lost its lock."""
+    """The open `with` blocks of one lock object, each with the thread or task that entered it.
+
+    There is more than one only if a block still runs after it has lost its lock.
+    """
 
     def __init__(self) -> None:
         self._blocks: list[tuple[object, _T]] = []

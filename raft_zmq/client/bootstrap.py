@@ -43,7 +43,10 @@ def bootstrap(
 
 
 def _leads_a_cluster(status: NodeStatus) -> bool:
-    """A Raft without a no-op entry is ready before its first commit, which it leaves to the clients."""
+    """Whether the node is the leader of a cluster whose bootstrap is complete.
+
+    A Raft without a no-op entry is ready before its first commit, which it leaves to the clients.
+    """
     return status.role == "leader" and (status.commit_index > 0 or status.ready)
 
 

@@ -69,21 +69,30 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         self._blocks: list[tuple[int, bool]] = []  # each open `with` block's thread, and whether it owns the client
 
     def __enter__(self) -> Self:
-        """The block owns the client if it is the first use, by the creating thread, as in `with RaftClient(path)`."""
+        """Enter a `with` block, and record whether it owns the client.
+
+        The block owns the client if it is the first use, by the creating thread, as in `with RaftClient(path)`.
+        """
         thread = self.host.thread_id()
         self._blocks.append((thread, self._creator == thread))
         self._creator = None
         return self
 
     def __exit__(self, *_: object) -> None:
-        """A block on a shared client leaves the locks and watches alone, because other code may rely on them."""
+        """Close the client if the block owns it, and otherwise only its idle connections.
+
+        A block on a shared client leaves the locks and watches alone, because other code may rely on them.
+        """
         if self._leave_block():
             self.close()
         else:
             self._close_idle_stores()
 
     def _leave_block(self) -> bool:
-        """Return whether the block owned the client. A web framework may exit a block in another thread."""
+        """Forget the innermost `with` block, and return whether it owned the client.
+
+        This thread's blocks come first, but a web framework may exit a block in another thread.
+        """
         blocks = self._blocks.copy()
         if not blocks:  # `ExitStack.push` exits without entering
             return True
@@ -134,9 +143,10 @@ class RaftClient(AbstractContextManager["RaftClient"]):
             self._stores.put(store)
 
     def _return_after_error(self, store: Store, scope: Scope, error: BaseException) -> None:
-        """An exception such as Ctrl-C may leave half a message or half a connection behind, so replace the engine.
+        """Return the store to the pool after an error, with a new engine if the old one was interrupted.
 
-        The sessions remain, so that the next write prevents an interrupted one from taking effect after it.
+        An exception such as Ctrl-C may leave half a message or half a connection behind. The sessions remain, so that
+        the next write prevents an interrupted one from taking effect after it.
         """
         if not isinstance(error, RaftLabError) or store.engine.was_interrupted:
             store.engine.close()
@@ -427,7 +437,10 @@ def _close_store(store: Store, timeout_s: float) -> None:
 
 
 def _unpickle(kind: type[RaftClient], config: ClientConfig, timeout_s: float) -> RaftClient:
-    """A process pool unpickles a client for each task and never closes it, so these clients share their sessions."""
+    """Recreate a pickled client.
+
+    A process pool unpickles a client for each task and never closes it, so these clients share their sessions.
+    """
     client = kind(config, timeout_s=timeout_s)
     client._stores = _stores_of_process(config)  # noqa: SLF001  # of this module's own class
     return client

@@ -29,9 +29,10 @@ class CommandGroup(click.Group):
     """A command group that keeps its commands in order and imports each one lazily."""
 
     def __init__(self, *arguments: Any, sections: Mapping[str, Mapping[str, str]] = {}, **options: Any) -> None:
-        """`sections` maps each help section's title to its commands, and each command to its module.
+        """Create the group without importing its commands.
 
-        The module must define a function with the same name as the command.
+        `sections` maps each help section's title to its commands, and each command to its module. The module must
+        define a function with the same name as the command.
         """
         super().__init__(*arguments, **options)
         self._sections = sections

@@ -5,7 +5,10 @@ from contextlib import AbstractContextManager
 
 
 class Interruption(AbstractContextManager["Interruption"]):
-    """Like `asyncio.timeout`, but for any reason. A cancellation from elsewhere passes through."""
+    """A context manager that lets other code cancel its block, and raise an error in place of the cancellation.
+
+    It works like `asyncio.timeout`, but for any reason. A cancellation from elsewhere passes through.
+    """
 
     def __init__(self) -> None:
         task = asyncio.current_task()
@@ -20,7 +23,7 @@ class Interruption(AbstractContextManager["Interruption"]):
         return not self._task.done() and self._task.cancelling() > self._cancellations
 
     def interrupt(self, error: BaseException) -> None:
-        """Call this from the event loop, outside the task."""
+        """Cancel the block, and make it raise `error`. Call this from the event loop, outside the task."""
         if self._error is None and not self._has_ended:
             self._error = error
             self._task.cancel()

@@ -50,12 +50,18 @@ class HeldLock(Protocol):
 
 
 def _is_lost(lock: HeldLock) -> bool:
-    """A `Lock` can be valid without being `held`, in a child process. A caller's own class need not know that."""
+    """Whether the lock is known to be lost. An object without `is_lost` counts as lost unless it is `held`.
+
+    A `Lock` can be valid without being `held`, in a child process. A caller's own class need not know that.
+    """
     return getattr(lock, "is_lost", not lock.held)
 
 
 def _acquired(lock: HeldLock) -> HeldLock:
-    """The object that `client.lock` returns can be entered many times, so it has no fencing token of its own."""
+    """Return the lock, or raise TypeError if it is not the result of a `with` statement.
+
+    The object that `client.lock` returns can be entered many times, so it has no fencing token of its own.
+    """
     if not hasattr(lock, "token"):
         raise TypeError(
             f"require: expected the lock that a `with` statement returns, found {type(lock).__name__}. "
@@ -115,7 +121,11 @@ class Store(Writer):
         return values
 
     def get_prefix(self, prefix: bytes, timeout_s: float) -> Steps[Values]:
-        """Read page by page. After each page, apply the changes made in the meantime to the keys read so far."""
+        """Return all keys with this prefix and their values at a single revision.
+
+        They are read page by page. After each page, the changes made in the meantime are applied to the keys read so
+        far.
+        """
         values: dict[bytes, bytes] = {}
         revision, last_key, more = 0, b"", True
         while more:

@@ -66,7 +66,11 @@ class AsyncClaim:
 
     @contextmanager
     def hold(self) -> Iterator[None]:
-        """Not an asynchronous generator: `asyncio.run` would close it at the same time as its caller, which is one."""
+        """Run the block while the lock is held. If the lock is lost, interrupt the block and raise LockLostError.
+
+        This is not an asynchronous generator: `asyncio.run` would close it at the same time as its caller, which is
+        one.
+        """
         if self._lock.held:  # the process may have been paused since
             with Interruption() as self._block:
                 yield
@@ -119,7 +123,10 @@ class AsyncClaim:
         return not self._is_stopped and self._block is not None and self._block.is_cancelled
 
     async def _keep_renewing(self) -> None:
-        """If the process was paused, a timer interrupts the block before any task resumes."""
+        """Renew the lock for as long as it is held.
+
+        If the process was paused, a timer interrupts the block before any task resumes.
+        """
         while self._lock.held:
             self._engine.alarms.add(self._interrupt, self._lock.expires_in_s)
             try:

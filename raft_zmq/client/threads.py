@@ -157,7 +157,10 @@ class _Releases(_Job):
     """Repeats the releases that failed in an outage, until they get through or the client is closed."""
 
     def start(self) -> None:
-        """One thread is enough, however many locks a program gives up during the outage."""
+        """Start the thread, unless this client already has one that repeats releases.
+
+        One thread is enough, however many locks a program gives up during the outage.
+        """
         if not any(isinstance(job, _Releases) and job.scope is self.scope for job in _jobs.copy()):
             super().start()
 
@@ -301,7 +304,10 @@ def _close(scopes: Iterable[Scope]) -> None:
 
 @atexit.register
 def _release_locks() -> None:
-    """Daemon threads never leave their blocks. The errors that this raises in them are no failure of the program."""
+    """Release the locks that are still claimed when the program exits.
+
+    Daemon threads never leave their blocks. The errors that this raises in them are not failures of the program.
+    """
     report = threading.excepthook
     threading.excepthook = lambda ended: None if ended.exc_type in (LockLostError, NotDoneError) else report(ended)
     _close({job.scope for job in _jobs.copy() if isinstance(job, Claim) and job.scope.host is REAL_HOST})

@@ -29,7 +29,10 @@ class CompactedError(RaftLabError):
 
 
 class WatchCursor:
-    """All changes up to `revision` have been returned. It is None until a watch without `after` has started."""
+    """The position of a watch, from which it requests the next changes.
+
+    All changes up to `revision` have been returned. It is None until a watch without `after` has started.
+    """
 
     def __init__(self, prefix: bytes, after: int | None) -> None:
         size_of("prefix", prefix, KEY_BYTES_MAX)

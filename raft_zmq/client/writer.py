@@ -27,7 +27,10 @@ class _Write(msgspec.Struct, eq=False):
 
 
 class Writer:
-    """A write waits in a queue until its own session is open, and those of all earlier writes."""
+    """Sends the writes of one engine in order, and opens the sessions that they need.
+
+    A write waits in a queue until its own session is open, and those of all earlier writes.
+    """
 
     def __init__(self, engine: Engine) -> None:
         self.engine = engine  # the owner may replace it while no step runs
@@ -74,7 +77,10 @@ class Writer:
         return call.body
 
     def _submit_in_turn(self, write: _Write) -> Steps[Call]:
-        """Whichever write first learns a session's ID submits the others too, so that no new write overtakes them."""
+        """Queue the write, and return its call once it has been submitted after all earlier writes.
+
+        Whichever write first learns a session's ID submits the others too, so that no new write overtakes them.
+        """
         self._queue[write] = None
         try:
             while True:

@@ -25,7 +25,10 @@ def may_apply(state: State) -> bool:
 
 
 def may_send_to(state: State, node_id: str, progress: Progress) -> bool:
-    """Rule 1: a follower's remaining space is reserved for elections and for entries that need it for a quorum."""
+    """Whether backpressure allows the leader to send entries to this follower.
+
+    Rule 1: a follower's remaining space is reserved for elections and for entries that need it for a quorum.
+    """
     if not progress.out_of_space:
         return True
     stopped = [name for name, other in state.progress.items() if other.out_of_space]

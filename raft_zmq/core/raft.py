@@ -295,7 +295,7 @@ class Raft:
         self._drop_trailing_if_full()
 
     def _capacity_changed(self, item: inputs.DiskChanged | inputs.MemoryChanged | inputs.BacklogChanged) -> None:
-        """The other servers learn of these from this server's next messages."""
+        """Record the new state of the disk, memory or backlog. This server's next messages tell the others."""
         state = self.state
         match item:
             case inputs.DiskChanged(full):
@@ -307,7 +307,10 @@ class Raft:
                 state.backlog_applied, state.backlog_full = applied_index, full
 
     def _drop_trailing_if_full(self) -> None:
-        """Entries before the snapshot are not worth rejecting writes for. Keep enough for a follower's restart."""
+        """If memory is full, drop the entries that the snapshot covers, except enough for a follower's restart.
+
+        These entries are not worth rejecting writes for.
+        """
         state, log = self.state, self.state.log
         if state.memory:
             bytes_max = state.window_bytes // FULL_TRAILING_RATIO

@@ -22,7 +22,7 @@ def takes_entries(
 
 
 def follower_takes_entries(state: State, progress: Progress) -> bool:
-    """The leader's view, as of the follower's last reply."""
+    """Whether the follower can take entries now (see `takes_entries`), as of its last reply to the leader."""
     is_late = lag.lag_s(progress) > max(KEEP_UP_S, rules.reply_timeout_s(state, progress))
     return takes_entries(
         disk_full=progress.disk_full,

@@ -69,7 +69,10 @@ def _needs_snapshot(state: State, progress: Progress) -> bool:
 
 
 def pause_disk_reads(state: State, until_s: float, unsent: dict[str, int]) -> None:
-    """Take the unsent chunks back. If the caller queued them, heartbeats would overtake them and signal a loss."""
+    """Request no disk reads before `until_s`, and rewind each transfer to the follower's offset in `unsent`.
+
+    If the caller queued the unsent chunks instead, heartbeats would overtake them and signal a loss.
+    """
     state.disk_reads_due_s = until_s
     for node_id, progress in state.progress.items():
         if node_id in unsent and progress.state is ProgressState.SNAPSHOT:
@@ -106,7 +109,10 @@ def send_due_heartbeats(state: State) -> None:
 
 
 def _check_for_lost_chunks(state: State, progress: Progress) -> None:
-    """A follower without space drops every chunk, so they are repeated at most once per election timeout."""
+    """Retransmit unacknowledged snapshot chunks if the follower has replied to a later heartbeat.
+
+    A follower without space drops every chunk, so they are repeated at most once per election timeout.
+    """
     if progress.read_token <= progress.waiting_token:
         state.read_token = max(state.read_token, progress.waiting_token + 1)  # identifies the later heartbeats
     elif state.now_s - progress.waiting_since_s >= state.config.election_timeout_s_max:

@@ -13,7 +13,7 @@ JOIN_HINT_S = 30.0  # the chart and `raftctl local up` form a cluster sooner, so
 
 
 class Announcements:
-    """Call `check` several times per second."""
+    """Logs that the node starts, stops, or waits to become a member. Call `check` several times per second."""
 
     def __init__(self, parts: Parts) -> None:
         self._parts = parts
@@ -54,7 +54,10 @@ class Announcements:
             parts.log.message("error", f"This node has {OUTDATED_DATA}.")
 
     def _was_just_recovered(self) -> bool:
-        """A recovery leaves a sole voter with nothing but a snapshot. Once it has run, it has voted for itself."""
+        """Whether this is the node's first start after a recovery or a restore.
+
+        A recovery leaves a sole voter with nothing but a snapshot. Once it has run, it has voted for itself.
+        """
         core, log = self._parts.raft.status(), self._parts.raft.log
         is_sole_voter = [voter.node_id for voter in core.membership.voters] == [self._parts.settings.node_id]
         return is_sole_voter and not core.voted_for and 0 < log.snapshot_index == log.last_index

@@ -152,7 +152,7 @@ class Backups(msgspec.Struct, eq=False):
         return None
 
     def check(self, now_s: float) -> None:
-        """Raises RestartError if the node must restart."""
+        """Raise RestartError once the restart for a restore or a recovery is due."""
         if now_s >= self._restart_at_s:
             data = "its own data" if self._recovers else "the backup"
             raise RestartError(f"Restarting the node from {data}.", recover=self._recovers)

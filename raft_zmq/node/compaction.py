@@ -184,7 +184,10 @@ class Compaction(msgspec.Struct, eq=False):
             self.mailbox.post(partial(self._written, taken))
 
     def _written(self, taken: events.SnapshotTaken) -> None:
-        """The snapshot is on disk: only now may the log before it be removed (rule 28)."""
+        """Finish a snapshot that is on disk: tell the core, remove the old entries, and respond to the requests for it.
+
+        Only now may the log before the snapshot be removed (rule 28).
+        """
         self._writing = False
         self._retry_at_s = self._retry_after_s = 0.0
         self._applied_bytes -= self._covered_bytes
@@ -199,7 +202,10 @@ class Compaction(msgspec.Struct, eq=False):
             self.responses.done(self._requests.pop(), taken.index)
 
     def _failed(self, error: Exception) -> None:
-        """Nothing depends on the unfinished file, so even a failed sync of it does not stop the node."""
+        """Reject the requests for a failed snapshot. Unless a newer one replaced it, log the error and back off.
+
+        Nothing depends on the unfinished file, so even a failed sync of it does not stop the node.
+        """
         self._writing = False
         reason = INSTALLING
         if not isinstance(error, _ReplacedError):

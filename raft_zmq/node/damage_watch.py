@@ -57,7 +57,10 @@ class DamageWatch:
             self._log.emit(events.FileDamaged(file=path.name, reason=reason))
 
     def check(self, now_s: float) -> None:
-        """Call this several times per second. Raises StorageError if a write to the log fails."""
+        """Start the file checks, repairs and scrubs that are due.
+
+        Call this several times per second. Raises StorageError if a write to the log fails.
+        """
         if now_s >= self._check_at_s and self._worker.is_idle:
             self._check_at_s = now_s + _CHECK_INTERVAL_S
             self._worker.submit(self._suspects_damage, self._confirm)
@@ -120,7 +123,10 @@ class DamageWatch:
             self._log.emit(events.FileRepaired(file=name))
 
     def _back_off(self, error: StorageError) -> None:
-        """A full disk is tried often, because the attempts do no harm and somebody is probably making room."""
+        """Double the delay before the next repair attempt, up to a limit, and log the error if the delay changed.
+
+        A full disk is tried often, because the attempts do no harm and somebody is probably making room.
+        """
         retry_s_max = _FULL_DISK_INTERVAL_S if isinstance(error, DiskFullError) else _REPAIR_INTERVAL_S_MAX
         previous_s, self._retry_s = self._retry_s, min(2 * self._retry_s, retry_s_max)
         if self._retry_s != previous_s:

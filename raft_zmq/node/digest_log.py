@@ -36,7 +36,10 @@ class DigestLog(msgspec.Struct, eq=False):
         self._emit(self.replica.position())
 
     def check_idle(self, now_s: float) -> None:
-        """Call this several times per second, but not while another thread restores the replica."""
+        """Log the replica's position and digest if it has applied nothing for a while.
+
+        Call this several times per second, but not while another thread restores the replica.
+        """
         if self.replica.last_applied != self._seen_index:
             self._seen_index = self.replica.last_applied
             self._seen_since_s = now_s

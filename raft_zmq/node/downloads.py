@@ -99,7 +99,7 @@ class Downloads(msgspec.Struct, eq=False):
             self._readers[index] = copy, self.host.now_s()
 
     def _read_part(self, request: ReadSnapshot) -> SnapshotPart | _Unreadable | None:
-        """None if the snapshot was replaced."""
+        """Return the requested part of a snapshot, or why it is unreadable; None if the snapshot was replaced."""
         newest = self.storage.snapshots.newest
         path = self.storage.snapshots.path_of(newest)
         try:
@@ -119,7 +119,10 @@ class Downloads(msgspec.Struct, eq=False):
         return SnapshotPart(reader.total_bytes, data)
 
     def _began_before_rewrite(self, request: ReadSnapshot, reader: SnapshotReader) -> bool:
-        """Two snapshots of the same entry can differ in their bytes, so their parts must not be mixed."""
+        """Whether this download began with a snapshot file that has been rewritten since.
+
+        Two snapshots of the same entry can differ in their bytes, so their parts must not be mixed.
+        """
         return request.index == self.storage.snapshots.rewritten_index and not reader.can_verify(request.offset)
 
     def _open(self, index: int) -> SnapshotReader | None:

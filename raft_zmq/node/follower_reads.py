@@ -40,7 +40,10 @@ class _Found(msgspec.Struct):
 
 
 class FollowerReads:
-    """Call `serve` for each Ready that asks for chunks or old entries, and whenever there are `chunks`."""
+    """Reads snapshot chunks and compacted entries from the leader's disk for its followers.
+
+    Call `serve` for each Ready that asks for chunks or old entries, and whenever there are `chunks`.
+    """
 
     def __init__(self, parts: Parts) -> None:
         self.chunks: dict[_Place, InstallSnapshot] = {}  # without data if there is nothing to send
@@ -68,7 +71,7 @@ class FollowerReads:
         parts.file_worker.submit(partial(self._read, missing, ready.log_reads, segments), self._deliver)
 
     def _send_found_chunks(self, sends: Sequence[Send]) -> list[Send]:
-        """Return the others. A follower's chunks keep their order."""
+        """Send the chunks that have been read already, and return the others. A follower's chunks keep their order."""
         found, self.chunks = self.chunks, {}
         missing: list[Send] = []
         waiting: set[str] = set()
@@ -90,7 +93,10 @@ class FollowerReads:
     # -- in the worker's thread ----------------------------------------------------------------------------------------
 
     def _read(self, sends: Sequence[Send], log_reads: Sequence[LogRead], segments: Sequence[Segment]) -> _Found:
-        """Read until the budget is spent. Each follower gets at least one message, so that none starves."""
+        """Read the requested snapshot chunks and log entries, until the time budget is spent.
+
+        Each follower gets at least one message, so that none starves.
+        """
         found = _Found(self._parts.storage.snapshots.newest)
         for to in dict.fromkeys(to for to, _ in sends):
             self._read_chunks([send for send in sends if send[0] == to], found)
@@ -103,7 +109,10 @@ class FollowerReads:
         return found
 
     def _read_chunks(self, sends: Sequence[Send], found: _Found) -> None:
-        """Stop at an error, because the next read would open the damaged file again, and keep it beyond its repair."""
+        """Read one follower's snapshot chunks into `found`.
+
+        Stop at an error, because the next read would open the damaged file again, and keep it beyond its repair.
+        """
         for to, wanted in sends:
             try:
                 with self._budget.reading():
@@ -161,7 +170,10 @@ class FollowerReads:
             self._send(to, wanted, chunk)
 
     def _report_unreadable(self, to: str, wanted: InstallSnapshot, error: StorageError) -> None:
-        """The core repeats the chunk until it can be read, so log each error once."""
+        """Report a chunk that cannot be read to the damage watch, and log the error if its cause is unknown.
+
+        The core repeats the chunk until it can be read, so log each error once.
+        """
         parts = self._parts
         is_explained = damage_in(error) or isinstance(error, DiskFullError)  # the latter: too many files are open
         if not is_explained and str(error) != self._send_error:

@@ -12,7 +12,10 @@ from raft_zmq.wire.node_messages import MemoryFull, Report, ReportRequest
 
 
 class Inbox:
-    """Peers' messages go to the core, and clients' requests to `Requests` or `OwnRequests`."""
+    """Waits for incoming messages and dispatches them.
+
+    Peers' messages go to the core, and clients' requests to `Requests` or `OwnRequests`.
+    """
 
     def __init__(self, parts: Parts, own_requests: OwnRequests) -> None:
         self._parts = parts
@@ -51,7 +54,10 @@ class Inbox:
                 parts.raft.step(now_s, received)
 
     def _can_take(self, message: PeerMessage, now_s: float) -> bool:
-        """Any other message counts as lost, and the sender will retransmit it."""
+        """Whether the disk has space for the node to handle this message now.
+
+        If not, the message counts as lost, and the sender will retransmit it.
+        """
         disk = self._parts.disk
         return not (disk.awaits_space or (isinstance(message, InstallSnapshot) and not disk.may_snapshot(now_s)))
 

@@ -39,7 +39,7 @@ class Installation(msgspec.Struct, eq=False):
     running: bool = False
 
     def store(self, chunks: Sequence[InstallSnapshot]) -> float:
-        """Return how long it took."""
+        """Store received snapshot chunks, and return how many seconds that took."""
         begun_s = self.host.now_s()
         for chunk in chunks:
             self.receive(chunk)
@@ -88,7 +88,10 @@ class Installation(msgspec.Struct, eq=False):
         self.log.emit(installed)
 
     def _rejected(self, chunk: InstallSnapshot, error: PeerError | StorageError) -> None:
-        """Nothing has changed, and the leader must send the snapshot again."""
+        """Give up a received snapshot that is invalid or cannot be stored, and tell the core.
+
+        Nothing has changed, and the leader must send the snapshot again.
+        """
         self.running = False
         if isinstance(error, StorageError):  # pause as for a full disk, but report only that one as full
             self.disk.snapshot_found_no_space(self.host.now_s(), received=isinstance(error, DiskFullError))

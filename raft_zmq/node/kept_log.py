@@ -77,7 +77,7 @@ class KeptLog(msgspec.Struct, eq=False):
         return retired_bytes
 
     def give_up(self, node_id: str, error: StorageError) -> None:
-        """The entries for this follower are unreadable, so it gets a snapshot instead."""
+        """Stop keeping the old log, which could not be read for this follower, so that it gets a snapshot instead."""
         reason = f"{error.file} is corrupt. Check the disk." if isinstance(error, CorruptionError) else error
         self.log.message("warning", f"{node_id} gets a snapshot instead of the old log: {reason}")
         self._keep_from(0)
@@ -85,7 +85,10 @@ class KeptLog(msgspec.Struct, eq=False):
             self.read_failed(error.file, error)
 
     def _delete(self, segments: Sequence[Segment]) -> tuple[Segment | None, StorageError | None]:
-        """In the worker's thread. Returns the last deleted segment, and why the next one remains."""
+        """Delete the segments in order, in the worker's thread.
+
+        Returns the last deleted segment, and the error that kept the next one from being deleted.
+        """
         deleted = None
         for segment in segments:
             if self.worker.is_closed:
@@ -98,7 +101,10 @@ class KeptLog(msgspec.Struct, eq=False):
         return deleted, None
 
     def _deleted(self, outcome: tuple[Segment | None, StorageError | None]) -> None:
-        """Segments that remain do no harm, and the next `trim` tries again."""
+        """Record the result of `_delete`, and log its error unless the previous attempt failed too.
+
+        Segments that remain do no harm, and the next `trim` tries again.
+        """
         deleted, error = outcome
         if deleted:
             self.storage.wal.forget(deleted)
@@ -119,7 +125,10 @@ class KeptLog(msgspec.Struct, eq=False):
         return min(self._least_bytes.get(follower.node_id, math.inf), backlogs[follower.node_id])
 
     def _is_kept(self, follower: Follower, backlog_bytes: int) -> bool:
-        """A follower that keeps losing ground is better served by a new snapshot, even if the disk has space."""
+        """Whether to keep the `backlog_bytes` of log that this follower still needs.
+
+        A follower that keeps losing ground is better served by a new snapshot, even if the disk has space.
+        """
         snapshots_bytes = KEPT_LOGS * self._snapshot_bytes()
         lost_bytes = backlog_bytes - self._least_bytes[follower.node_id]
         if lost_bytes > max(snapshots_bytes, self.config.inflight_bytes_max):
@@ -131,7 +140,10 @@ class KeptLog(msgspec.Struct, eq=False):
         return backlog_bytes <= min(max(snapshots_bytes, KEPT_BYTES), space_bytes)
 
     def _is_sending_to(self, follower: Follower) -> bool:
-        """A transfer continues without the log. Its snapshot is given up only if the node needs the space."""
+        """Whether to keep files open for this follower, which is receiving compacted entries or a snapshot.
+
+        A transfer continues without the log. Its snapshot is given up only if the node needs the space.
+        """
         if follower.state != "snapshot":
             return 0 < follower.next_index < self.raft.log.first_index
         if not (has_space := self.storage.free_bytes() >= self._reserved_bytes()):
@@ -147,5 +159,8 @@ class KeptLog(msgspec.Struct, eq=False):
 
 
 def has_caught_up(follower: Follower) -> bool:
-    """A follower that returns with an empty disk has no bottleneck at first, because its lag is measured again."""
+    """Whether the follower no longer lags, and receives new entries as they are appended.
+
+    A follower that returns with an empty disk has no bottleneck at first, because its lag is measured again.
+    """
     return not follower.bottleneck and follower.state == "replicate" and not follower.needs_from

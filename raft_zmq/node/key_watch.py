@@ -10,7 +10,10 @@ KEYS_INTERVAL_S = 1.0
 
 
 class KeyWatch:
-    """If the directory is invalid, for example half written, the node keeps the old keys."""
+    """Reloads the keys directory, and makes the node's sockets use the new keys.
+
+    If the directory is invalid, for example half written, the node keeps the old keys.
+    """
 
     def __init__(self, keys: KeyRing, network: Network, worker: Worker, log: EventLog) -> None:
         self._keys = keys
@@ -21,7 +24,7 @@ class KeyWatch:
         self._check_at_s = 0.0
 
     def check(self, now_s: float) -> None:
-        """Call this several times per second."""
+        """Reload the keys in the worker's thread, if that is due. Call this several times per second."""
         if now_s >= self._check_at_s and self._worker.is_idle:
             self._check_at_s = now_s + KEYS_INTERVAL_S
             self._worker.submit(self._reload, self._use)

@@ -26,7 +26,7 @@ class LagWatch(msgspec.Struct, eq=False):
         return tuple(lag for lag in found if lag.bottleneck in _BLOCKED or lag.backlog_bytes >= BACKLOG_BYTES_MIN)
 
     def check(self, core: Status) -> None:
-        """Log the changes. Call this several times per second."""
+        """Log each follower that has begun to lag, or has caught up. Call this several times per second."""
         for lag in self.lagging(core):
             if lag.peer not in self._reported:
                 self._reported.add(lag.peer)
@@ -38,9 +38,10 @@ class LagWatch(msgspec.Struct, eq=False):
                 self.log.emit(events.FollowerCaughtUp(peer=follower.node_id))
 
     def _describe(self, follower: Follower, core: Status) -> LaggingFollower:
-        """A follower that needs a snapshot lacks that snapshot, and the log after it.
+        """Return how many entries and bytes the follower lacks, and why it lags.
 
-        Of one that has never replied, this leader knows only that it lacks the entries from the first probe on.
+        A follower that needs a snapshot lacks that snapshot, and the log after it. Of one that has never replied, this
+        leader knows only that it lacks the entries from the first probe on.
         """
         held_index = follower.match_index or (follower.next_index - 1 if follower.state == "probe" else 0)
         wal, snapshots = self.storage.wal, self.storage.snapshots
@@ -52,7 +53,10 @@ class LagWatch(msgspec.Struct, eq=False):
         return LaggingFollower(follower.node_id, entries, backlog_bytes, self._bottleneck(follower))
 
     def _bottleneck(self, follower: Follower) -> str:
-        """The core cannot see the causes that lie in the leader's own files."""
+        """Return why the follower lags, correcting the core's reason where necessary.
+
+        The core cannot see the causes that lie in the leader's own files.
+        """
         if follower.bottleneck not in ("disk", "link", "leader_disk"):
             return follower.bottleneck
         if follower.state == "snapshot" and self.storage.snapshots.is_damaged:

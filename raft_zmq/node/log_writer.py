@@ -11,7 +11,7 @@ from raft_zmq.storage.errors import DiskFullError
 
 
 class LogWriter:
-    """`is_stopping` ends the wait for disk space."""
+    """Writes and syncs each Ready, and waits if the disk is full. `is_stopping` ends the wait for disk space."""
 
     def __init__(self, parts: Parts, inbox: Inbox, maintenance: Maintenance, is_stopping: Callable[[], bool]) -> None:
         self._parts = parts

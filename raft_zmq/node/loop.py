@@ -250,7 +250,10 @@ class Node:
                 parts.digests.log_checkpoints()
 
     def _follow_up(self, ready: Ready) -> None:
-        """This work may step the core, so it comes after `advance`."""
+        """React to a Ready's events, store its snapshot chunks, and check the memory after large writes.
+
+        This work may step the core, so it comes after `advance`.
+        """
         parts = self.parts
         for event in ready.events:
             react_to(event, parts, self._announcements, self._maintenance)

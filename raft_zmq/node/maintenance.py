@@ -16,7 +16,10 @@ from raft_zmq.wire.node_messages import MemoryFull
 
 
 class Maintenance:
-    """The loop calls `run` several times per second. `ran_at_s` is the time of the last call."""
+    """The node's periodic checks.
+
+    The loop calls `run` several times per second. `ran_at_s` is the time of the last call.
+    """
 
     def __init__(self, parts: Parts, announcements: Announcements) -> None:
         self.ran_at_s = parts.started_s
@@ -27,7 +30,10 @@ class Maintenance:
         self._clock_term = 0  # the last term in which this node started the clock
 
     def run(self, now_s: float) -> None:
-        """Raises RestartError and StorageError."""
+        """Run the periodic checks of connections, timeouts, disk, memory and followers, and advance cluster time.
+
+        Raises RestartError and StorageError.
+        """
         parts = self._parts
         self.ran_at_s = now_s
 
@@ -81,7 +87,10 @@ class Maintenance:
             parts.raft.step(now_s, current)
 
     def _report_full_memory(self, core: Status) -> None:
-        """In older versions of the protocol, a follower's replies do not say so."""
+        """Send MemoryFull to the leader if this follower's memory is full and the cluster uses an older protocol.
+
+        In those versions, a follower's replies do not report its memory.
+        """
         is_old_follower = core.role is Role.FOLLOWER and core.membership.protocol_version < LEVELS_VERSION
         if self._parts.memory.full and is_old_follower:
             self._parts.network.to_peer(core.leader_id, MemoryFull())

@@ -49,7 +49,7 @@ SNAPSHOT_RETRY_S: Final = 30.0  # delay after an oversized snapshot; the leader 
 
 
 class MemoryWatch:
-    """Watches one node; create it before the data is loaded.
+    """Watches one node's memory usage. Create it before the data is loaded.
 
     `level`, `used_bytes` and `limit_bytes` (0 without a limit) are as of the last `check`. The node sets
     `full_followers` from each Ready.

@@ -18,7 +18,10 @@ from raft_zmq.wire.node_messages import Report
 
 
 class OwnRequests:
-    """Clients' requests wait in `queue`, and `reports` answers the peers."""
+    """Handles the requests about this node, which do not go through the core.
+
+    Clients' requests wait in `queue`, and `reports` answers the peers.
+    """
 
     def __init__(self, parts: Parts) -> None:
         self._parts = parts

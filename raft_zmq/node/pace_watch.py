@@ -27,7 +27,10 @@ class _Durations(NamedTuple):
 
 
 class PaceWatch:
-    """Uses the durations that the node measures anyway. `slow` is None unless the node is a slow leader."""
+    """Detects a slow leader from the durations that the node measures anyway.
+
+    `slow` is None unless the node is a slow leader.
+    """
 
     def __init__(self, measures: Measures, election_timeout_s_min: float, now_s: float) -> None:
         self.slow: SlowLeader | None = None
@@ -37,13 +40,16 @@ class PaceWatch:
         self._begin_window(now_s)
 
     def ticked(self, late_s: float) -> None:
-        """While the process is stalled, requests wait in their sockets, where no commit latency is measured."""
+        """Count a stall if the loop's tick came too late.
+
+        While the process is stalled, requests wait in their sockets, where no commit latency is measured.
+        """
         if late_s > self._limit_s:
             self._stalls += 1
             self._stalled_s += late_s
 
     def check(self, now_s: float, *, is_leader: bool) -> None:
-        """Call this several times per second."""
+        """Update `slow` at the end of each measurement window. Call this several times per second."""
         if is_leader and now_s < self._begun_s + WINDOW_S:
             return
 

@@ -213,14 +213,20 @@ class Parts:
         return worker
 
     def _are_upgraded(self, node_ids: Sequence[str]) -> bool:
-        """A student's Raft cannot change its protocol version."""
+        """Whether this node and the given ones can switch to the newest protocol version.
+
+        A student's Raft cannot change its protocol version.
+        """
         return not self.settings.implementation and self.network.all_support(NODE_PROTOCOL_VERSION, node_ids)
 
     def step(self, item: inputs.CoreInput) -> None:
         self.raft.step(self.now_s(), item)
 
     def core_status(self) -> Status:
-        """The core counts the backlog as applied."""
+        """Return the core's status, with `last_applied` corrected to what the replica has really applied.
+
+        The core counts the backlog as applied.
+        """
         core = self.raft.status()
         if not self.backlog.batches:
             return core

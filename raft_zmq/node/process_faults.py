@@ -45,7 +45,10 @@ def lost_bytes() -> int:
 def _carry_out(
     fault: InjectFault, end_s: float, discard_data: Callable[[], None], lose_unsynced: Callable[[], int]
 ) -> None:
-    """A kill without a duration makes the process exit, which also stops its container."""
+    """Pause, restart or kill this process, and lose data if the fault requires it.
+
+    A kill without a duration makes the process exit, which also stops its container.
+    """
     match kind := cast(ProcessFault, fault.kind):  # Faults.inject has checked it
         case "pause":
             # PyDLL holds the GIL, so all threads block. A signal such as SIGTERM ends the pause.

@@ -9,7 +9,10 @@ from raft_zmq.storage.errors import RestartError
 
 
 def react_to(event: events.CoreEvent, parts: Parts, announcements: Announcements, maintenance: Maintenance) -> None:
-    """Raises RestartError or StorageError if the node must not continue with its data."""
+    """Update the node's components after an event from the core, such as a change of role or membership.
+
+    Raises RestartError or StorageError if the node must not continue with its data.
+    """
     if isinstance(event, events.MembershipChanged):
         core = parts.raft.status()
         parts.network.reach(core.membership, [follower.node_id for follower in core.followers])

@@ -17,7 +17,10 @@ def behind(core: Status) -> int:
 
 
 def _behind_leader(core: Status) -> int:
-    """Work that the leader has left too does not count, or one import could make all nodes unready at once."""
+    """Return how many committed entries the leader has applied that this node has not.
+
+    Entries that the leader has yet to apply do not count, or one import could make all nodes unready at once.
+    """
     if core.role is Role.LEADER:
         return 0
     return min(behind(core), core.leader_applied - core.last_applied) if core.leader_applied else behind(core)
@@ -32,7 +35,10 @@ class Lag:
         self._since_s = -math.inf  # … at that time
 
     def check(self, now_s: float, core: Status) -> None:
-        """Call this several times per second."""
+        """Record whether the node has applied, within KEEP_UP_S, what its leader had applied before.
+
+        Call this several times per second.
+        """
         if not core.leader_id:  # the node cannot know what it is missing
             self._is_late, self._since_s = True, -math.inf
             return
@@ -49,7 +55,10 @@ class Lag:
 
 
 class Readiness:
-    """Unless each leader `appends_no_op`, nothing is committed before the first request, which needs a ready node."""
+    """Decides whether a node is ready, from its disk, memory, backlog and lag.
+
+    Unless each leader `appends_no_op`, nothing is committed before the first request, which needs a ready node.
+    """
 
     def __init__(
         self, disk: DiskWatch, memory: MemoryWatch, backlog: Backlog, installation: Installation, *, appends_no_op: bool
@@ -62,7 +71,10 @@ class Readiness:
         self._appends_no_op = appends_no_op
 
     def is_ready(self, now_s: float, core: Status) -> bool:
-        """A leader that is out of space stays ready, because clients must reach it to read and to delete keys."""
+        """Whether the node knows a leader and can take entries now, so that the cluster may rely on it.
+
+        A leader that is out of space stays ready, because clients must reach it to read and to delete keys.
+        """
         disk = self._disk
         has_applied = core.last_applied > 0 or not self._appends_no_op
         if not core.leader_id or not has_applied or disk.awaits_space or disk.state == "deleted":

@@ -38,7 +38,7 @@ class SavedAddressBook(AddressBook):
     """An address book that saves its contacts in the data directory."""
 
     def __init__(self, config: Config, data_dir: str, disk: Disk = REAL_DISK) -> None:
-        """Persist this start's sequence number before any other node can learn it."""
+        """Load the saved contacts, and persist this start's sequence number before any other node can learn it."""
         listed = (member for member in config.initial_members if member.node_id == config.node_id)
         own = config.own_record or next(listed, Member(config.node_id))
         self._directory = Path(data_dir)

@@ -28,7 +28,10 @@ class WriteTrace(msgspec.Struct, eq=False):
     _appended_s: float = -math.inf
 
     def appended(self, entries: Sequence[Entry], now_s: float) -> None:
-        """`entries` are synced, and replace the log from their first index on."""
+        """Sample the client writes among these entries, and log that they were appended.
+
+        `entries` are synced, and replace the log from their first index on.
+        """
         if self._commands:
             self._commands = {index: text for index, text in self._commands.items() if index < entries[0].index}
         if now_s >= self._appended_s + PAUSE_S:

@@ -232,7 +232,7 @@ def _full(statuses: Sequence[NodeStatus]) -> Iterator[str]:
 
 
 def _invalid_keys(statuses: Sequence[NodeStatus]) -> Iterator[str]:
-    """Warn an operator who believes that a client is revoked."""
+    """Warn about nodes with an invalid keys directory, because an operator may believe that a client is revoked."""
     if names := [status.node_id for status in statuses if status.invalid_keys]:
         yield (
             f"Invalid keys directory: {', '.join(names)}. The old keys and clients are still in use. See the node's "

@@ -50,7 +50,7 @@ class LineWriter:
         self._queued_bytes += len(data)
 
     def _write_without_blocking(self, data: bytes) -> bytes:
-        """Return the part that is not written yet.
+        """Write as much as the stream accepts now, and return the rest.
 
         O_NONBLOCK would also affect the other processes that share the stream. Instead, rely on the fact that a
         writable pipe has space for PIPE_BUF bytes.
@@ -78,7 +78,10 @@ class LineWriter:
                     return
 
     def _is_writable(self, timeout_s: float | None) -> bool:
-        """Also True if the stream is broken, because a write then fails immediately."""
+        """Wait until the stream accepts a write or the timeout expires, and return whether it does.
+
+        Also True if the stream is broken, because a write then fails immediately.
+        """
         assert self._descriptor is not None
         try:
             return bool(select.select([], [self._descriptor], [], timeout_s)[1])
@@ -97,7 +100,7 @@ class LineWriter:
 
 
 def _descriptor_of(stream: IO[bytes] | io.RawIOBase) -> int | None:
-    """None for an in-memory stream, which cannot block."""
+    """Return the stream's file descriptor; None for an in-memory stream, which cannot block."""
     try:
         return stream.fileno()
     except (AttributeError, OSError, ValueError):

@@ -77,7 +77,10 @@ class EventLog:
             self.copy_line(encoded)
 
     def _gap_line(self, lines: int) -> bytes:
-        """Written at every log level: a reader must know that the log is incomplete."""
+        """Return the log line that says how many lines were dropped.
+
+        It is written at every log level, because a reader must know that the log is incomplete.
+        """
         event = LogLinesDropped(lines=lines)
         return _encode(self._line(event, event.level, self._term)) + b"\n"
 

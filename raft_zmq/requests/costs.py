@@ -10,7 +10,10 @@ COPIED_BYTES_PER_US: Final = 4096
 
 
 class Cost(NamedTuple):
-    """`copied_key` is the key of an append, which also takes the time to copy its value."""
+    """The estimated time to apply one write, in microseconds.
+
+    `copied_key` is the key of an append, which also takes the time to copy its value.
+    """
 
     fixed_us: int
     copied_key: bytes = b""

@@ -52,7 +52,10 @@ class Requests:
         replica: Replica | None = None,
         are_upgraded: Callable[[Sequence[str]], bool] = lambda _node_ids: False,
     ) -> None:
-        """`address_of` returns a member's current client address. Long polls need the node's `replica`."""
+        """Start without pending requests.
+
+        `address_of` returns a member's current client address. Long polls need the node's `replica`.
+        """
         replica = replica or Replica(KeyValueStore())
         self._is_store = replica.store is not None
         self._replica = replica
@@ -113,11 +116,18 @@ class Requests:
         return others
 
     def _suits_custom_machine(self, write: wire.Write) -> bool:
-        """An unexpected key-value operation could make `apply` raise, which stops every node."""
+        """Whether the write may be passed to a custom state machine.
+
+        An unexpected key-value operation could make `apply` raise, which stops every node.
+        """
         return write.is_custom or not store_operation(decode_client_command(write.command)) or self._replica.has_keys
 
     def _add_write_in_old_format(self, pending: Pending, command: bytes, memory_full: str) -> None:
-        """Only a confirmed leader can tell whether an upgrade is possible, so such a write takes the path of a read."""
+        """Queue a write while the cluster still uses an older protocol version.
+
+        Only a confirmed leader can tell whether an upgrade is possible, so a write that needs one takes the path of a
+        read.
+        """
         upgrade = self._upgrade
         if upgrade.is_needed_for(command) and (self._raft.status().role is not Role.LEADER or upgrade.is_possible()):
             self._reads.waiting.append(pending)
@@ -125,7 +135,10 @@ class Requests:
             self._writes.add(pending, command, memory_full)
 
     def _add_long_poll(self, pending: Pending) -> None:
-        """Committed changes are final, so a watch that continues on the leader needs no read index."""
+        """Queue a long poll with the reads.
+
+        Committed changes are final, so a watch that continues on the leader needs no read index.
+        """
         request = pending.request
         is_leader = self._recent_status().role is Role.LEADER
         if is_leader and isinstance(request, wire.Watch) and self._watches.is_applied(request.after):
@@ -134,7 +147,10 @@ class Requests:
             self._reads.waiting.append(pending)
 
     def _hold(self, pending: Pending) -> int:
-        """Returns the approximate size of the response, if there already is one."""
+        """Handle a watch, a request about a lock or a request for an upgrade, once it has passed the read path.
+
+        Returns the approximate size of the response, if there already is one.
+        """
         request = pending.request
         # A watch stores nothing, so it needs no new format and does not depend on the other members.
         if not (isinstance(request, wire.Watch) or self._upgrade.is_final or self._upgrade.is_possible()):

@@ -60,7 +60,7 @@ class Turns:
         return first is not None and first.request == write.request
 
     def add(self, write: Pending, size_bytes: int, cost: Cost) -> bool:
-        """False if there is no space."""
+        """Queue a write behind the others of its connection. Returns False if there is no space."""
         connection = self._connections.get(write.connection) or _Connection(deque())
         if self._connections and not self._has_space(connection.waiting_bytes, size_bytes):
             return False
@@ -76,15 +76,16 @@ class Turns:
         return True
 
     def _has_space(self, own_bytes: int, size_bytes: int) -> bool:
-        """A write leaves space for smaller ones. The more its connection has waiting, the more it leaves for others.
+        """Whether a write of `size_bytes` fits in the queue, if its connection already has `own_bytes` waiting.
 
-        With the default limit, two fifths fit the largest command.
+        A write leaves space for smaller ones. The more its connection has waiting, the more it leaves for others. With
+        the default limit, two fifths fit the largest command.
         """
         left_bytes = self._bytes_max - self.waiting_bytes - size_bytes
         return left_bytes >= size_bytes // 4 + min(16 * own_bytes, self._bytes_max * 2 // 5)
 
     def _line_up(self, name: bytes, connection: _Connection, start_bytes: float) -> None:
-        """The connection's first write begins to wait for its turn."""
+        """Schedule the turn of the connection's first waiting write."""
         self._connections[name] = connection
         connection.end_bytes = start_bytes + connection.writes[0][1] + TURN_BYTES
         connection.number = next(self._numbers)
@@ -116,7 +117,10 @@ class Turns:
         return taken
 
     def _advance(self, sent_bytes: float) -> None:
-        """Drop the overdue writes that were taken out of turn from the top of the heap. No other write has ended."""
+        """Advance the count of sent bytes, but not beyond the end of the next waiting write.
+
+        First, drop the overdue writes that were taken out of turn from the top of the heap.
+        """
         heap = self._heap
         while heap and not ((found := self._connections.get(heap[0][2])) and found.number == heap[0][1]):
             heappop(heap)

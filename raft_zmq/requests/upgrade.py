@@ -15,7 +15,10 @@ from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION, VERSION_1_COMMAND_BYTES_
 
 
 class Upgrade:
-    """`are_upgraded` tells whether members are connected and support the newest protocol version."""
+    """Decides when to raise the cluster's protocol version.
+
+    `are_upgraded` tells whether members are connected and support the newest protocol version.
+    """
 
     def __init__(self, raft: RaftCore, replica: Replica, are_upgraded: Callable[[Sequence[str]], bool]) -> None:
         self._raft = raft
@@ -37,7 +40,10 @@ class Upgrade:
         return silent.isdisjoint(members) and self._are_upgraded(members)
 
     def is_needed_for(self, encoded: bytes) -> bool:
-        """Clients close sessions and release locks on their own, so neither counts as the use of a feature."""
+        """Whether the encoded command uses a feature that requires the upgrade to be finalized.
+
+        Clients close sessions and release locks on their own, so neither counts as the use of a feature.
+        """
         replica, command = self._replica, commands.decode_client_command(encoded)
         if not isinstance(command, commands.SessionCommand):
             return isinstance(command, commands.ClaimLock)
@@ -49,7 +55,10 @@ class Upgrade:
         return commands.SINCE_VERSION.get(kind, 1) > replica.protocol_version and replica.has_keys
 
     def take_inputs(self) -> list[CoreInput]:
-        """If the core is busy with another change, it ignores the input, and the client's retry repeats it."""
+        """Return the input that raises the protocol version, if that is possible and was wanted since the last call.
+
+        If the core is busy with another change, it ignores the input, and the client's retry repeats it.
+        """
         is_wanted, self.is_wanted = self.is_wanted, False
         if is_wanted and self._raft.status().membership.protocol_version < NODE_PROTOCOL_VERSION and self.is_possible():
             return [RaiseProtocolVersion(NODE_PROTOCOL_VERSION)]

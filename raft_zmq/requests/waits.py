@@ -42,7 +42,10 @@ class LockWaits:
             self._responses.done(pending, None)
 
     def report_holder(self, pending: Pending, name: bytes) -> None:
-        """Omit the secret part of the owner, with which any client could release the lock."""
+        """Respond with the token and identity of the lock's holder, or with None if the lock is free.
+
+        The response omits the secret part of the owner, with which any client could release the lock.
+        """
         claim = self._replica.locks.holder(name)
         self._responses.done(pending, claim and Holder(claim.token, claim.owner[OWNER_SECRET_BYTES:]))
 

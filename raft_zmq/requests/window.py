@@ -48,7 +48,7 @@ class Window:
 
     @property
     def room_writes(self) -> float:
-        """Not a whole number."""
+        """How many more writes fit in the window. This need not be a whole number."""
         return self._affordable - self._writes
 
     @property
@@ -56,7 +56,10 @@ class Window:
         return self._size_bytes - self.used_bytes
 
     def room_us(self, connections: int) -> int:
-        """Each waiting connection adds one write, so that many light clients can share a sync."""
+        """Return how many more microseconds of estimated apply time fit in the window.
+
+        Each waiting connection adds one write, so that many light clients can share a sync.
+        """
         return round(QUEUED_S * 1e6) + connections * UNKNOWN_US - self._used_us
 
     def add(self, first_index: int, sizes: list[int], costs_us: list[int], proposed_s: float) -> None:
@@ -67,7 +70,10 @@ class Window:
         self.used_bytes += sum(sizes)
 
     def applied(self, last_applied: int, entry_s: float) -> None:
-        """`entry_s` is the time that an entry has recently taken to apply."""
+        """Remove the applied writes from the window, and adapt its limits.
+
+        `entry_s` is the time that an entry has recently taken to apply.
+        """
         if newest := self._release(last_applied):
             self._affordable = max(1.0, QUEUED_S / entry_s) if entry_s else math.inf
             self._resize(newest)
@@ -97,7 +103,10 @@ class Window:
         return proposal
 
     def _resize(self, newest: _Proposal) -> None:
-        """The queue may add QUEUED_S to the latency, or double it."""
+        """Adapt the window's size in bytes to the latency of the newest applied proposal.
+
+        The queue may add QUEUED_S to the latency, or double it.
+        """
         latency_s = self._clock() - newest.at_s
         if latency_s <= 0:
             return

@@ -112,7 +112,10 @@ class Writes:
         return urgent + self._take_turns(int(min(count, len(self.turns), self.window.room_writes)))
 
     def _take_turns(self, count: int) -> list[Pending]:
-        """Only the last write may exceed the window's room."""
+        """Remove up to `count` writes from the queue, in turn by connection, until the window is full.
+
+        Only the last write may exceed the window's room.
+        """
         window = self.window
         room_bytes, room_us = window.room_bytes, window.room_us(self.turns.connections)
         writes: list[Pending] = []
@@ -132,12 +135,15 @@ class Writes:
         return writes
 
     def _append_us(self, cost: Cost, taken_bytes: int) -> int:
-        """The writes ahead of an append may extend its value. All count, because tracking keys would slow each put."""
+        """Estimate the microseconds that an append takes to apply, including the copy of its value.
+
+        The writes ahead of an append may extend its value. All count, because tracking keys would slow each put.
+        """
         assert self._built_in is not None
         return cost.with_copy_us(self._built_in.value_bytes(cost.copied_key) + self.window.used_bytes + taken_bytes)
 
     def accepted(self, first_index: int, count: int) -> None:
-        """The latest proposal is in the log."""
+        """Add the writes of the latest proposal to the window, now that they are in the log."""
         if sizes := self._taken_sizes:
             self._taken_sizes = []
             self.window.add(first_index + count - len(sizes), sizes, self._taken_costs_us, self._taken_s)

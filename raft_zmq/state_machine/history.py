@@ -86,7 +86,10 @@ class History:
         self._lengths = set(map(len, self._feeds))
 
     def fit_into(self, memory_limit_bytes: int) -> None:
-        """Keep less under a small limit (0: none), because the changes hold on to deleted values."""
+        """Set the history's maximum size according to the node's memory limit (0: none).
+
+        It keeps less under a small limit, because the changes hold on to deleted values.
+        """
         self.bytes_max = min(HISTORY_BYTES, memory_limit_bytes // LIMIT_RATIO or HISTORY_BYTES)
 
     def clear(self) -> None:

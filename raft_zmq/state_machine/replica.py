@@ -44,7 +44,10 @@ CHECKED_VERSION: Final = 3
 
 
 class _Expired(bytes):
-    """Compare it by identity, because a custom state machine may return an empty outcome."""
+    """The type of the outcome that marks a command whose session has expired.
+
+    Compare it by identity, because a custom state machine may return an empty outcome.
+    """
 
 
 SESSION_EXPIRED: Final = _Expired()  # instead of an outcome: the session has expired, so the command was ignored
@@ -250,7 +253,10 @@ class Replica:
         self.last_applied = index + len(self.locks)
 
     def _configure(self, membership: Membership, index: int) -> None:
-        """The meaning of an entry depends on the configuration before it, never on the version of the node."""
+        """Switch to the rules of this configuration's protocol version. Raises UnknownEntryError if it is too new.
+
+        The meaning of an entry depends on the configuration before it, never on the version of the node.
+        """
         if membership.protocol_version > NODE_PROTOCOL_VERSION:
             raise UnknownEntryError(index, f"protocol version {membership.protocol_version}")
         self.protocol_version = membership.protocol_version

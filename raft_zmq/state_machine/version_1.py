@@ -33,7 +33,7 @@ _decode_outcome = msgspec.msgpack.Decoder(Outcome).decode
 
 
 def limits_values(membership: Membership) -> bool:
-    """Whether the rule applies under this configuration."""
+    """Whether the value size limit of protocol version 1 applies under this configuration."""
     return membership.bootstrap_id != "" and membership.protocol_version == 1
 
 

@@ -85,7 +85,7 @@ class Damage:
         return False
 
     def scrubs(self) -> dict[Path, file_checks.Scrub]:
-        """Read every byte of these files from the device. They may run in any thread."""
+        """Return a scrub for each file, which reads its bytes from the device. Scrubs may run in any thread."""
         scrubs: dict[Path, file_checks.Scrub] = {
             self._identity_path: partial(file_checks.scrub_identity, self._disk, self._identity_path)
         }
@@ -125,7 +125,10 @@ class Damage:
             return []
 
     def _has_directory(self) -> bool:
-        """A directory that was emptied, moved or given to another node is left alone: new files would look intact."""
+        """Whether the data directory still exists and belongs to this node.
+
+        A directory that was emptied, moved or given to another node is left alone: new files would look intact.
+        """
         if not self._wal.is_deleted():
             return True
         with contextlib.suppress(StorageError):
@@ -160,7 +163,10 @@ class Damage:
                 self._drop_segments(log, awaited_index)
 
     def _leave_segment(self) -> None:
-        """The new segment's record number then shows a start whether any earlier record is missing."""
+        """Continue the log in a new segment if the current one is damaged.
+
+        The new segment's record number then shows a start whether any earlier record is missing.
+        """
         if self._wal.segments[-1] in self._segments:
             if self._has_lost_records:
                 self._wal.mark_incomplete()

@@ -59,7 +59,7 @@ def check_segment(disk: Disk, wal: Wal, segment: Segment) -> None:
 
 
 def scrub_identity(disk: Disk, path: Path) -> Generator[None, None, None]:
-    """The next `check_identity` reads the device."""
+    """Evict the identity file from the page cache, so that the next `check_identity` reads the device."""
     _drop_cache(disk, path)
     yield
 

@@ -17,7 +17,10 @@ QUEUED_BYTES_MAX: Final = 1 << 20
 
 
 class JournalFile:
-    """Holds at most `bytes_max`, and exists only while the volume has `reserved_bytes` free for Raft."""
+    """The file with a node's recent log lines.
+
+    It holds at most `bytes_max`, and exists only while the volume has `reserved_bytes` free for Raft.
+    """
 
     def __init__(self, data_dir: Path, bytes_max: int, reserved_bytes: int, disk: Disk = REAL_DISK) -> None:
         self._data_dir = data_dir
@@ -50,7 +53,7 @@ class JournalFile:
         return 0 < self._bytes_max <= free_bytes - self._reserved_bytes
 
     def delete(self) -> None:
-        """Until this has succeeded, no line is appended, because it would hide the loss."""
+        """Try to delete the file. Until this has succeeded, no line is appended, because it would hide the loss."""
         self._has_lost_lines = True
         with suppress(OSError):
             self._disk.unlink(self._path)
@@ -58,13 +61,13 @@ class JournalFile:
             self._has_lost_lines = False
 
     def _make_directory(self) -> None:
-        """Only once, so that a data directory that someone empties stays empty."""
+        """Create the journal's directory, but only once, so that a data directory that someone empties stays empty."""
         if not self._has_made_directory:
             self._disk.make_directory(self._path.parent)
             self._has_made_directory = True
 
     def _write(self, lines: bytes) -> None:
-        """A full file is replaced with its newer half."""
+        """Append the lines to the file. A full file is replaced with its newer half."""
         disk = self._disk
         half_bytes = (self._bytes_max + 1) // 2
         with opened(disk, self._path, os.O_RDWR | os.O_CREAT) as descriptor:

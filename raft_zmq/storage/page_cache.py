@@ -19,7 +19,10 @@ def evict(descriptor: int, length: int) -> None:
 
 
 def _invalidate(descriptor: int, length: int) -> None:
-    """For macOS, where F_NOCACHE still reads the pages that are already cached. Python's mmap lacks this flag."""
+    """Evict the file's first `length` bytes from the page cache with msync(MS_INVALIDATE).
+
+    This is for macOS, where F_NOCACHE still reads the pages that are already cached. Python's mmap lacks the flag.
+    """
     libc = ctypes.CDLL(None, use_errno=True)
     libc.mmap.restype = ctypes.c_void_p
     size = ctypes.c_size_t(length)

@@ -132,7 +132,7 @@ def surplus_segments(directory: Path, disk: Disk, snapshot_index: int, kept_byte
 
 
 def first_record(directory: Path, disk: Disk, number: int) -> Record | None:
-    """None if the record is invalid, which `read_log` reports."""
+    """Return the first record of the segment with this number; None if it is invalid, which `read_log` reports."""
     with opened(disk, segment_path(directory, number)) as descriptor, contextlib.suppress(*UNREADABLE):
         if frame := read_frame(memoryview(disk.pread(descriptor, FIRST_RECORD_BYTES_MAX, 0)), 0, number):
             return decode(frame.body)

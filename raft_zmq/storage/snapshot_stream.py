@@ -5,7 +5,10 @@ from raft_zmq.storage.snapshot_file import BLOCK_HEADER, CHUNK_BYTES_MAX, END, M
 
 
 class StreamCheck:
-    """Holds at most one block in memory. The first part must contain the whole metadata."""
+    """Verifies the checksums of a snapshot file that arrives in parts.
+
+    It holds at most one block in memory. The first part must contain the whole metadata.
+    """
 
     def __init__(self) -> None:
         self._pending = bytearray()
@@ -24,7 +27,7 @@ class StreamCheck:
             raise self._damage()
 
     def _check_block(self) -> bool:
-        """Returns False if the next block has not arrived completely."""
+        """Verify the next block and drop it from the buffer. Returns False if it has not arrived completely."""
         if len(self._pending) < BLOCK_HEADER.size:
             return False
 

@@ -37,7 +37,10 @@ TEMPORARY_NAME = re.compile(r"([a-z]+\.json|[A-Z]+|received|copy|snapshot-\d+-\d
 
 
 def _delete_unused(disk: Disk, path: Path) -> None:
-    """A file that cannot be deleted only takes space, until the next attempt or start."""
+    """Delete a file, ignoring errors.
+
+    A file that cannot be deleted only takes space, until the next attempt or start.
+    """
     with contextlib.suppress(OSError):
         disk.unlink(path)
 
@@ -116,7 +119,7 @@ class SnapshotStore:
                 self._delete_older_files()
 
     def _delete_older_files(self) -> None:
-        """An open reader can continue to read its file."""
+        """Delete the snapshots before the newest one. An open reader can continue to read its file."""
         with contextlib.suppress(OSError):
             for path in self.disk.files(self.directory):
                 name = SNAPSHOT_NAME.fullmatch(path.name)
@@ -124,7 +127,7 @@ class SnapshotStore:
                     _delete_unused(self.disk, path)
 
     def mark_damaged(self, path: Path) -> None:
-        """Does nothing unless this file is the newest snapshot."""
+        """Set `is_damaged` if this file is the newest snapshot."""
         with self._lock:
             if path == self.path_of(self.newest):
                 self.is_damaged = True

@@ -14,7 +14,10 @@ SPARE_FILE = "wal.spare"
 
 
 class SpareSegment:
-    """At most one spare file. `disk_full`: the last attempt to allocate it found no space."""
+    """The preallocated file that becomes the next log segment. There is at most one.
+
+    `disk_full` is true if the last attempt to allocate it found no space.
+    """
 
     def __init__(self, directory: Path, disk: Disk) -> None:
         self.path = directory / SPARE_FILE

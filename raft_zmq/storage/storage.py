@@ -147,7 +147,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
 
     @property
     def followers(self) -> set[str]:
-        """Those for which something is being read. Any thread may ask."""
+        """The followers for which a snapshot or the log is being read. Any thread may ask."""
         return {*self._sending, *self._cursors}
 
     def read_entries(self, wanted: LogRead, bytes_max: int, segments: Sequence[Segment] = ()) -> tuple[Entry, ...]:

@@ -175,7 +175,7 @@ class Wal:
             self._disk.unlink(segment.path)  # the node continues if its directory was deleted
 
     def forget(self, deleted: Segment) -> None:
-        """This obsolete segment and the older ones are deleted."""
+        """Remove this segment and the older ones from `obsolete`, after their files have been deleted."""
         self.obsolete = [segment for segment in self.obsolete if segment.number > deleted.number]
 
     def compact(self, first_index_to_keep: int) -> int:

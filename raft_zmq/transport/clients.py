@@ -30,9 +30,10 @@ _ALLOWED: dict[Role, frozenset[type]] = {Role.READ_ONLY: _READS, Role.READ_WRITE
 
 
 class ClientPort:
-    """Poll `.socket` and call receive() when it is readable.
+    """The socket on which a node receives its clients' requests and sends the responses.
 
-    receive() returns only requests that are valid, authenticated and authorized, and rejects the rest.
+    Poll `.socket` and call receive() when it is readable. receive() returns only requests that are valid, authenticated
+    and authorized, and rejects the rest.
     """
 
     def __init__(

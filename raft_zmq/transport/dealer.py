@@ -132,7 +132,10 @@ class ClientConnection(Connection):
         context: sockets.Context | None = None,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
-        """Without `keys` the connection is not encrypted; the node needs `auth: none`, too."""
+        """Connect in the background.
+
+        Without `keys` the connection is not encrypted; the node needs `auth: none`, too.
+        """
         self._header = codec.encode(ClientHeader(PROTOCOL_VERSION, cluster_id))
         context = context or sockets.shared_context(os.getpid())
         # A proxy without a node behind it accepts and closes connections instantly. Without this option, libzmq would

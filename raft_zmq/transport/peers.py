@@ -41,8 +41,9 @@ _AWAY_S_MAX = 60.0  # give up on a non-member after this long; each attempt look
 
 
 class PeerTransport:
-    """Poll `.socket` and call receive() when it is readable; call check_connections() several times per second.
+    """Sends messages to the other nodes, and receives theirs.
 
+    Poll `.socket` and call receive() when it is readable; call check_connections() several times per second.
     `on_connection(peer, connected)` reports each change of the connection to a peer.
     """
 

@@ -40,7 +40,10 @@ class _Select:
 
 
 class Poller:
-    """After using a ZeroMQ socket, call `recheck`, unless the last operation found that the socket was empty."""
+    """Waits until one of several ZeroMQ or plain sockets may be readable.
+
+    After using a ZeroMQ socket, call `recheck`, unless the last operation found that the socket was empty.
+    """
 
     def __init__(self) -> None:
         self._kernel = select.poll() if hasattr(select, "poll") else _Select()

@@ -6,7 +6,10 @@ _INTERVAL_S = 30.0
 
 
 class UnresolvedNames:
-    """Makes no lookups itself: a connection looks up its name in the background until the other side accepts it."""
+    """Decides when to report a host name that does not resolve.
+
+    It makes no lookups itself: a connection looks up its name in the background until the other side accepts it.
+    """
 
     def __init__(self) -> None:
         self._due_at_s: dict[str, float] = {}

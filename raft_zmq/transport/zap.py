@@ -18,7 +18,10 @@ _REQUESTS_PER_CALL = 64
 
 
 class ZapHandler:
-    """Create it before the ports are bound. Poll `.socket`, and call `.handle()` when it is readable."""
+    """Accepts or rejects the key of each new connection.
+
+    Create it before the ports are bound. Poll `.socket`, and call `.handle()` when it is readable.
+    """
 
     def __init__(self, context: Context, keys: KeyRing, counters: TransportCounters, rejections: Rejections) -> None:
         self._keys = keys
