@@ -66,7 +66,7 @@ class Checker:
         return self.disks[node.name, incarnation]
 
     def check_end(self) -> None:
-        """After the clients have stopped, every node must match the model and hold no request or byte count."""
+        """Check that every node matches the model and holds no request or byte count, once the clients have stopped."""
         for node in self.cluster:
             self.model.compare(node.name, node.replica, with_values=True)
 
@@ -250,7 +250,10 @@ class CheckedRaft(Raft):
             )
 
     def _check_log_is_kept(self, first_index: int) -> None:
-        """With enough disk space, no limit in docs/reference/storage.md drops a backlog that fits into one window."""
+        """Check that keeping the log only from `first_index` on drops no small backlog that a follower needs.
+
+        With enough disk space, no limit in docs/reference/storage.md drops a backlog that fits into one window.
+        """
         node = self._node.node
         disk = self._node.disk
         if node is None or disk.damage or disk.is_filled or disk.capacity_bytes < math.inf:
@@ -311,7 +314,10 @@ class CheckedRaft(Raft):
             raise InvariantError(f"{self.node_id} granted {item.sender}'s {request}, although it has a leader")
 
     def _check_voters_are_asked(self, ready: Ready) -> None:
-        """A joint configuration needs a majority of the old voters too (§6)."""
+        """Check that a candidate requests a vote from every voter.
+
+        A joint configuration needs a majority of the old voters too (§6).
+        """
         state = self.state
         messages = (*ready.messages, *ready.messages_after_sync)
         asked = {self.node_id, *(to for to, message in messages if isinstance(message, VoteRequest))}
@@ -320,7 +326,7 @@ class CheckedRaft(Raft):
             raise InvariantError(f"{self.node_id} started an election without asking {', '.join(sorted(omitted))}")
 
     def _check_heard(self, moment_s: float, before_s: float, problem: str) -> None:
-        """A majority must have heard this leader at most `before_s`, on their clocks, before that moment."""
+        """Check that a majority heard from this leader at most `before_s`, on their clocks, before `moment_s`."""
         state = self.state
         cluster = self._checker.cluster
         if state.role is not Role.LEADER:

@@ -80,7 +80,7 @@ def _choose_file(node: SimulatedNode, rng: Random) -> Path:
 
 
 def _choose_offset(node: SimulatedNode, path: Path, rng: Random) -> int:
-    """Avoid padding and white space, where a change does no harm."""
+    """Choose a random byte of the file to damage. Avoid padding and white space, where a change does no harm."""
     file = node.disk.files[path]
     if path.suffix == ".log":
         records = record_offsets(file, int(path.stem.removeprefix("wal-")))

@@ -179,7 +179,7 @@ class SimulatedDisk:
             file.lose_power(self.rng)
 
     def undo_damage(self) -> None:
-        """The damaged files are intact again, so the empty segment that marks lost records goes too."""
+        """Make the damaged files intact again, and delete the empty segment that marks lost records."""
         for files in (self.files, *self.journal) if self.damage else ():
             for path in [path for path, file in files.items() if path.suffix == ".log" and not file.size_bytes]:
                 del files[path]
@@ -230,7 +230,7 @@ class Mount(Disk):
         del self._alive().opened[descriptor]
 
     def lock(self, descriptor: int, *, shared: bool) -> None:
-        """Only one process uses the disk at a time."""
+        """Do nothing, because only one process uses the disk at a time."""
 
     def size_bytes(self, descriptor: int) -> int:
         file, _ = self._alive().opened[descriptor]
@@ -273,7 +273,10 @@ class Mount(Disk):
         file.size_bytes = max(file.size_bytes, size_bytes)
 
     def fdatasync(self, descriptor: int) -> None:
-        """After a failed sync, the data stays in the page cache but is never written (rule 25)."""
+        """Make the file's writes durable, which takes simulated time.
+
+        After a failed sync, the data stays in the page cache but is never written (rule 25).
+        """
         file, path = self._alive().opened[descriptor]
         try:
             self._begin_on("fdatasync", descriptor)
@@ -333,7 +336,10 @@ class Mount(Disk):
             self._audit(disk.auditor.read_on)
 
     def _audit(self, check: Callable[..., None], *paths: Path) -> None:
-        """A node survives any error of a snapshot or a backup, so a violation must also end the run by itself."""
+        """Run one of the auditor's checks, and end the run if it fails.
+
+        A node survives any error of a snapshot or a backup, so a violation must also end the run by itself.
+        """
         try:
             check(*paths)
         except InvariantError as error:

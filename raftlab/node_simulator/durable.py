@@ -62,7 +62,7 @@ class Durable:
             self._next_path = segment_path(self._directory, self._segment + 1)
 
     def before_unlink(self, path: Path) -> None:
-        """The log must continue the snapshot, whichever file is deleted (rule 28 in docs/develop/raft.md)."""
+        """Check that the log still continues the snapshot without this file (rule 28 in docs/develop/raft.md)."""
         if path.suffix in (".log", ".snap"):
             left = {other: file for other, file in self._disk.files.items() if other != path}
             first = min((self._starts[other] for other in left if other in self._starts), default=0)

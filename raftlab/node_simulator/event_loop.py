@@ -35,7 +35,10 @@ class EventLoop(asyncio.BaseEventLoop):
         return self._now_s()
 
     def select(self, timeout_s: float | None) -> None:
-        """All simulated threads share one real thread, so the others must not see this loop as running."""
+        """Wait in simulated time until the loop is woken or the timeout expires.
+
+        All simulated threads share one real thread, so the others must not see this loop as running.
+        """
         hooks = sys.get_asyncgen_hooks()
         sys.set_asyncgen_hooks(*self._outer_hooks)
         asyncio._set_running_loop(None)  # noqa: SLF001
@@ -48,7 +51,7 @@ class EventLoop(asyncio.BaseEventLoop):
             sys.set_asyncgen_hooks(*hooks)
 
     def _process_events(self, _events: None) -> None:
-        """Sockets schedule their own callbacks."""
+        """Do nothing, because sockets schedule their own callbacks."""
 
     def _write_to_self(self) -> None:
         self._process.wake(self._wakeup)

@@ -73,7 +73,7 @@ def _broken_chunks() -> Iterator[bytes]:
 
 
 def _broken_snapshot() -> Iterator[bytes]:
-    """Fail at the call, before there is an iterator."""
+    """Stand in for a state machine's `snapshot`, and fail at the call, before there is an iterator."""
     return iter(list(_broken_chunks()))
 
 
@@ -206,7 +206,7 @@ class Faults:
 
     @_fault
     def power_failure(self, node: SimulatedNode) -> Steps:
-        """The power fails during the next sync, if there is one soon."""
+        """Cut the node's power, during its next sync if there is one soon."""
         until_s = self.cluster.now_s + 0.1
         while not node.disk.has_unsynced_log and self.cluster.now_s < until_s:
             yield node.disk.sync_s[1] / 2
@@ -257,7 +257,7 @@ class Faults:
 
     @_fault
     def freeze_leader(self, node: SimulatedNode) -> Steps:
-        """The leader hangs in a sync with writes in flight, and then gets all its successor's messages at once."""
+        """Hang the leader in a sync with writes in flight, and then deliver all its successor's messages at once."""
         cluster = self.cluster
         if self._is_frozen or not cluster.current_leader():  # two frozen nodes would have no successor
             self._missed("freeze_leader", node)
@@ -306,7 +306,7 @@ class Faults:
 
     @_fault
     def bulk_import(self, node: SimulatedNode) -> Steps:
-        """The node is slow to apply the writes, so that the other faults meet a backlog."""
+        """Write many keys at once. The node is slow to apply the writes, so that the other faults meet a backlog."""
         self.begin("slow_apply", node)
         return import_keys(self.cluster)
 
@@ -341,7 +341,7 @@ class Faults:
 
     @_fault
     def slow_open(self, node: SimulatedNode) -> Steps:
-        """A virus scanner delays each open of an existing file."""
+        """Delay each open of an existing file for a while, as a virus scanner does."""
 
         def scan(call: str, _path: Path) -> None:
             if call == "open" and node.host and node.node:
@@ -372,7 +372,10 @@ class Faults:
 
     @_fault
     def damage_file(self, node: SimulatedNode) -> Steps:
-        """One file per node at a time. A node that is installing a snapshot has no good copy in memory."""
+        """Damage one of the node's files, and wait until the node has repaired it or exited.
+
+        Skip a node that already has a damaged file, or that is installing a snapshot and so has no good copy in memory.
+        """
         is_damaged = any(file in node.disk.damage for file in node.disk.files.values())
         if is_damaged or node.node is None or node.node.parts.installation.running:
             self._missed("damage_file", node)
@@ -404,7 +407,7 @@ class Faults:
 
     @_fault
     def slow_snapshots(self, _: SimulatedNode) -> Steps:
-        """Backups start while all nodes are writing a snapshot that lacks an acknowledged write."""
+        """Slow down snapshots, so that backups start while all nodes write one that lacks an acknowledged write."""
         for node in self.cluster:
             self.cluster.scheduler.play(self._watch_disk(node, partial(_delay_snapshot, node), lambda: False))
             self.begin("snapshot", node)
@@ -460,7 +463,10 @@ class Faults:
 
     @_fault
     def overtaken_vote_requests(self, node: SimulatedNode) -> Steps:
-        """Voters learn a candidate's term from a rejected pre-vote, so their vote is all that they have to sync."""
+        """Isolate the leader, and let each candidate's term reach the voters before its vote requests do.
+
+        Voters learn a candidate's term from a rejected pre-vote, so their vote is all that they have to sync.
+        """
         for candidate in self.cluster:
             candidate.observers.append(self._announce_term)
         yield from self.isolate(self.cluster[self.cluster.current_leader() or node.name])
@@ -481,7 +487,7 @@ class Faults:
 
     @_fault
     def late_messages(self, node: SimulatedNode) -> Steps:
-        """One direction of a link almost stalls, often that of the responses to clients."""
+        """Almost stall one direction of a link for a while, often that of the responses to clients."""
         other = self._other_machine(node)
         self.cluster.network.set_bandwidth(node.name, other, self.rng.choice(_STALLED_BYTES_PER_S))
         yield self._duration_s()
@@ -495,7 +501,10 @@ class Faults:
 
     @_fault
     def unreliable_messages(self, node: SimulatedNode) -> Steps:
-        """TCP delivers messages in order, so the node itself has to drop, delay or duplicate them."""
+        """Make the node drop, delay or duplicate some of its messages for a while.
+
+        The node has to do that itself, because TCP delivers messages in order.
+        """
         kind = self.rng.choice(("drop", "delay", "duplicate"))
         duration_s = self._duration_s()
         yield from self._as_administrator(

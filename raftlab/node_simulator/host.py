@@ -97,7 +97,7 @@ class SimulatedHost(NodeHost):
         self.process.start_thread(work, self.rng.uniform(0, THREAD_START_S_MAX))
 
     def yield_cpu(self) -> None:
-        """Simulated sockets need no thread."""
+        """Do nothing, because simulated sockets need no thread."""
 
     def memory_gauge(self) -> MemoryGauge:
         return self.memory
@@ -106,10 +106,10 @@ class SimulatedHost(NodeHost):
         return _EventList(settings, self.on_event)
 
     def journal(self, settings: Settings) -> None:
-        """A simulated node writes no log lines."""
+        """Return no journal, because a simulated node writes no log lines."""
 
     def serve_pages(self, *_: Any, **__: Any) -> Callable[[], None]:
-        """A simulated node has no HTTP port."""
+        """Start no server, because a simulated node has no HTTP port."""
         return lambda: None
 
     def inject_process_fault(self, fault: InjectFault, *_: Any, **__: Any) -> None:

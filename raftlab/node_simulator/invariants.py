@@ -7,7 +7,10 @@ from raftlab.simulator.violated import violated
 
 
 class Invariants:
-    """Raises InvariantError. A recovered cluster has a new bootstrap ID, and therefore its own terms and entries."""
+    """Checks the leaders, votes and digests in the nodes' log events.
+
+    Raises InvariantError. A recovered cluster has a new bootstrap ID, and therefore its own terms and entries.
+    """
 
     def __init__(self) -> None:
         self._leaders: dict[tuple[str, int], str] = {}  # by bootstrap ID and term
@@ -52,7 +55,10 @@ class Invariants:
         self._last_votes[incarnation] = term, candidate
 
     def _check_stored_vote(self, node: SimulatedNode, incarnation: str) -> None:
-        """A node logs a vote only after syncing it, so the vote must survive any crash (Figure 2)."""
+        """Check that a restarted node still has the last vote that it logged.
+
+        A node logs a vote only after syncing it, so the vote must survive any crash (Figure 2).
+        """
         if node.core is None:
             return
         status = node.core.status()

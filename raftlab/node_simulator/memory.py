@@ -47,7 +47,10 @@ class SimulatedMemory(MemoryGauge):
         return self._limit_bytes()
 
     def used_bytes(self) -> int:
-        """Raises InvariantError above the limit, where the kernel would kill the node."""
+        """Return the bytes that the process held at the last measurement, after measuring again if that is due.
+
+        Raises InvariantError above the limit, where the kernel would kill the node.
+        """
         limit_bytes = self.limit_bytes()
         is_due = self._clock() >= self._measure_at_s or self._input_bytes() >= self._measure_at_bytes
         if not limit_bytes or not is_due:

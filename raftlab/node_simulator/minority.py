@@ -274,7 +274,10 @@ class Minority:
         since_s = cluster.now_s
 
         def have_caught_up() -> bool:
-            """A node that is steadily behind also reaches any fixed entry, so it must reach a recent one."""
+            """Whether the slow nodes have reached their goal in time. Once they reach it, set the next goal.
+
+            A node that is steadily behind also reaches any fixed entry, so it must reach a recent one.
+            """
             nonlocal goal, since_s
             if not all(node.node and node.replica.last_applied >= goal for node in self._slow):
                 return False
@@ -306,7 +309,7 @@ class Minority:
     # -- rule 3 --------------------------------------------------------------------------------------------------------
 
     def _check_lag_is_reported(self, index: int) -> None:
-        """The leader must report each node that still lacks this entry.
+        """Check that the leader reports each node that still lacks this entry.
 
         This can take longer than LAG_S, because the lag of a node with a new disk counts from its first reply.
         """

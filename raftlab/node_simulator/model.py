@@ -50,7 +50,10 @@ class ModelState(NamedTuple):
 
 
 class Model:
-    """`states[index]` is the state after that entry, and `changes` are all changes of keys."""
+    """An independent implementation of the replicated state, with which the nodes are compared.
+
+    `states[index]` is the state after that entry, and `changes` are all changes of keys.
+    """
 
     def __init__(self) -> None:
         self.states = [ModelState(Membership(), 0, 0, {}, {})]
@@ -147,7 +150,7 @@ class Model:
         self._sessions[command.session_id] = Session(session.nonce, self._time_ms, acknowledged, executed)
 
     def _execute(self, operation: commands.Operation) -> None:
-        """The workloads send no operation that fails."""
+        """Apply a key-value operation to the model. The workloads send no operation that fails."""
         values = self._values
         match operation:
             case commands.Put(key, value):

@@ -54,7 +54,7 @@ class Observer(Workload):
             self._follow(client)
 
     def _scan(self, client: RaftClient, rng: Random, first: int) -> None:
-        """The result must match the model at revision `first`, or at a later one."""
+        """Scan a random range, and check that the result matches the model at revision `first` or a later one."""
         after = SMALL + rng.choice((b"", b"n0", b"t0", b"t"))
         limit = rng.randint(1, 4)
         pairs = client.scan(SMALL, limit=limit, after=after)

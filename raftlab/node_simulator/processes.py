@@ -22,7 +22,10 @@ class Scheduler(Simulation):
         self.failure: Exception | None = None  # an uncaught exception from a thread
 
     def run(self, until: Callable[[], Any] | None = None, until_s: float = math.inf, limit_s: float = 30.0) -> Any:
-        """Raise a thread's error, and raise it again on every later call, since a waiting client may have caught it."""
+        """Run the simulation like `Simulation.run`, and raise the error of any thread that fails.
+
+        Every later call raises that error again, since a waiting client may have caught it.
+        """
         if self.failure is not None:
             raise self.failure
         try:

@@ -92,7 +92,7 @@ def _new_token(client: RaftClient) -> int:
 
 
 def _check_rebuilt(client: RaftClient, values: dict[bytes, bytes], issued: int) -> None:
-    """The cluster must have these values, and reuse no revision or fencing token up to `issued`."""
+    """Check that the cluster has these values, and reuses no revision or fencing token up to `issued`."""
     found = client.get_prefix(b"")
     token = _new_token(client)
     if found != values:

@@ -250,7 +250,7 @@ def _cluster_after(finished: SimulatedCluster, promise: str, *, is_built_in: boo
 
 
 def _workloads(plan: Plan, model: Model) -> list[Workload]:
-    """Watchers come first, so that they stop while others still write."""
+    """Create the plan's workloads. Watchers come first, so that they stop while others still write."""
     workloads = [new() for new in WORKLOADS]
     if plan.load == "store":
         workloads = [Watchers(), Transfers(), LockHolders(model)]
@@ -265,7 +265,7 @@ def _workloads(plan: Plan, model: Model) -> list[Workload]:
 
 
 def _check_catch_up(cluster: SimulatedCluster) -> None:
-    """While writes continue, every node must become a voter and apply everything committed so far."""
+    """Check that every node becomes a voter and applies everything committed so far, while writes continue."""
     committed = cluster[cluster.leader(CATCH_UP_S)].status.commit_index
 
     def have_caught_up() -> bool:

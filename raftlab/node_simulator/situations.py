@@ -90,7 +90,10 @@ def _receives_snapshot(node: SimulatedNode) -> bool:
 
 
 def _has_repeated_write(node: SimulatedNode) -> bool:
-    """Only writes in a session count: the renewals of a lock, for example, are all equal."""
+    """Whether the node's log holds the same write more than once.
+
+    Only writes in a session count: the renewals of a lock, for example, are all equal.
+    """
     assert node.core is not None
     log = node.core.log
     entries = log.entries(log.first_index, log.last_index)

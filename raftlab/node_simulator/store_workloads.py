@@ -93,7 +93,7 @@ class LockHolders(Workload):
         self.reached[situations.LOCK_EXPIRED] += before is not None and before.token not in self._released
 
     def _check_validity(self, lock: Lock, now_s: float) -> None:
-        """A holder must not rely on its lock for longer than the TTL after the leader accepted its claim."""
+        """Check that a holder relies on its lock for no longer than the TTL after the leader accepted its claim."""
         if self._model is None or not lock.held:
             return
 
@@ -141,7 +141,7 @@ class LockCycles(Workload):
         client.send_command(msgspec.msgpack.encode(command))
 
     def check(self, client: RaftClient) -> None:
-        """Only its speed matters."""
+        """Check nothing, because only the speed of this workload matters."""
 
 
 class Transfers(Workload):
@@ -212,7 +212,7 @@ class Watchers(Workload):
             client.host.sleep(rng.uniform(0, 1.5))
 
     def check(self, client: RaftClient) -> None:
-        """Every watcher must catch up. After that, it must receive a new change without a gap."""
+        """Check that every watcher catches up, and then receives a new change without a gap."""
         if not self._copies:
             self._start("reader", client.get_prefix(BANK))
         self._catch_up(client, b"first")
@@ -270,7 +270,7 @@ def _apply_transaction(values: Values, revision: int, changes: list[Change]) -> 
 
 
 def _check_bank(values: Values, where: str) -> None:
-    """A copy of the whole prefix must have the right total, and the receipt of only the latest transfer."""
+    """Check that a copy of the whole prefix has the right total, and the receipt of only the latest transfer."""
     _check_total(values, where)
     number = int(values[SEQUENCE])
     keys = len(PADDING) + len(ACCOUNTS) + len((SEQUENCE, RECEIPT)) + (MARKER in values)

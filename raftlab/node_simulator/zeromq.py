@@ -207,7 +207,10 @@ class Router(Socket):
         self._numbers = itertools.count(1)
 
     def get(self, option: int) -> Any:
-        """Computing takes no simulated time, so only a preempted process runs out of time while it reads."""
+        """Return a socket option, and sometimes preempt a process that finds messages waiting.
+
+        Computing takes no simulated time, so only a preempted process runs out of time while it reads.
+        """
         context = self.context
         if option == _EVENTS and self.inbox and context.network.rng.random() < context.machine.preempted_share:
             context.process.sleep(PREEMPTED_S)

@@ -86,7 +86,7 @@ class Bounds:
         return 0.0
 
     def _apply_s(self, demand: Demand) -> float:
-        """One thread both applies and syncs."""
+        """The time to apply the client's writes, including the syncs in between. One thread both applies and syncs."""
         work_s = demand.writes * self.load.apply_s
         syncs = min(demand.writes, work_s // APPLY_SLICE_S)
         return work_s + syncs * self.sync_s

@@ -40,13 +40,16 @@ Client = Callable[[CostlyCluster, Bounds], None]
 
 
 def _start_load(cluster: CostlyCluster, bounds: Bounds) -> float:
-    """Returns how long to wait for it."""
+    """Start the load, and return how many seconds to wait for it to fill the leader's queues."""
     bounds.load.start(cluster)
     return cluster.random("warm-up").uniform(*WARM_UP_S)
 
 
 def _blocking(use: Callable[[RaftClient, Bounds], None]) -> Client:
-    """The client has its session before the load starts, so it meets the load's first burst."""
+    """Return a row of the table that starts the load, and then calls `use` with a blocking client.
+
+    The client has its session before the load starts, so it meets the load's first burst.
+    """
 
     def run(cluster: CostlyCluster, bounds: Bounds) -> None:
         client = cluster.client(timeout_s=PATIENT_S)
@@ -58,7 +61,7 @@ def _blocking(use: Callable[[RaftClient, Bounds], None]) -> Client:
 
 
 def _concurrent(use: Callable[[AsyncClient, Bounds], Awaitable[None]]) -> Client:
-    """Like `_blocking`, with asyncio."""
+    """Return a row of the table like `_blocking` does, but call `use` with an asyncio client."""
 
     def run(cluster: CostlyCluster, bounds: Bounds) -> None:
         async def main(client: AsyncClient) -> None:
@@ -96,7 +99,10 @@ def _read(client: RaftClient, bounds: Bounds) -> None:
 
 
 def _get_prefix(client: RaftClient, bounds: Bounds) -> None:
-    """After each page but the first, the client also requests the changes since the previous one."""
+    """Check that a prefix with several pages of keys is read within the bound.
+
+    After each page but the first, the client also requests the changes since the previous one.
+    """
     for page in range(PAGES):
         client.transact(put={b"paged/%d/%d" % (page, number): b"" for number in range(PAGE_KEYS)})
 
@@ -110,7 +116,10 @@ def _transaction(client: RaftClient, bounds: Bounds) -> None:
 
 
 async def _watchers(count: int, client: AsyncClient, bounds: Bounds) -> None:
-    """The time counts from the response to the write."""
+    """Check that each change reaches `count` watchers within the bound.
+
+    The time counts from the response to the write.
+    """
     revision = (await client.get_many([b"watched"])).revision
     watches = [client.watch(b"watched", after=revision) for _ in range(count)]
 
@@ -123,7 +132,7 @@ async def _watchers(count: int, client: AsyncClient, bounds: Bounds) -> None:
 
 
 def _lock_renewal(client: RaftClient, bounds: Bounds) -> None:
-    """A renewal repeats the claim."""
+    """Check that a lock is claimed and renewed within the bound. A renewal repeats the claim."""
     claim = msgspec.msgpack.encode(ClaimLock(b"lock", bytes(NONCE_BYTES), LOCK_TTL_MS_MIN))
     for _ in range(2):
         with bounds.check(Demand()):
@@ -131,7 +140,10 @@ def _lock_renewal(client: RaftClient, bounds: Bounds) -> None:
 
 
 async def _lock_handover(client: AsyncClient, bounds: Bounds) -> None:
-    """After the release, the waiter's long poll returns, and it repeats its claim."""
+    """Check that a waiter gets a released lock within the bound.
+
+    After the release, the waiter's long poll returns, and it repeats its claim.
+    """
     acquired = asyncio.Event()
 
     async def wait_for_lock() -> None:
@@ -148,15 +160,19 @@ async def _lock_handover(client: AsyncClient, bounds: Bounds) -> None:
 
 
 def _new_connection(client: RaftClient, bounds: Bounds) -> None:
-    """It connects, finds the leader, opens a session, and writes."""
+    """Check that a new client's first write completes within the bound.
+
+    Its four round trips connect, find the leader, open a session, and write.
+    """
     with bounds.check(Demand(round_trips=4, writes=1)):
         RaftClient(client.config, timeout_s=PATIENT_S, host=client.host).put(b"small", b"")
 
 
 def _backup(client: RaftClient, bounds: Bounds) -> None:
-    """Four round trips confirm the leader. Five choose a follower, get its snapshot, read it twice, and confirm.
+    """Check that a backup is downloaded within the bound.
 
-    The follower may learn only from a heartbeat that the latest write is committed.
+    Four round trips confirm the leader. Five choose a follower, get its snapshot, read it twice, and confirm. The
+    follower may learn only from a heartbeat that the latest write is committed.
     """
     snapshot_s = HEARTBEAT_S + POLL_S + THREAD_START_S_MAX + SNAPSHOT_SYNCS * bounds.sync_s
     with bounds.check(Demand(round_trips=9, value_bytes=bounds.load.value_bytes, other_s=snapshot_s)):

@@ -17,7 +17,7 @@ Write = Callable[[AsyncClient], Awaitable[object]]
 
 
 class _Subclass(KeyValueStore):
-    """A node can assume nothing about the cost of its operations."""
+    """A store that counts as custom, so that a node can assume nothing about the cost of its operations."""
 
 
 class CostlyCluster(SimulatedCluster):
@@ -30,7 +30,10 @@ class CostlyCluster(SimulatedCluster):
         super().__init__(seed, machine=self._new_store, fault_injection=True)
 
     def _new_store(self) -> KeyValueStore:
-        """The time is added to the instance, so that the node still recognizes the built-in class."""
+        """Create a store whose operations and queries take simulated time.
+
+        The time is added to the instance, so that the node still recognizes the built-in class.
+        """
         store = KeyValueStore() if self.is_built_in else _Subclass()
         execute = store.execute
         query = store.query

@@ -17,7 +17,7 @@ UNREADY_S = 0.4  # followers learn of the leader's backlog with its next heartbe
 
 
 class Cell(NamedTuple):
-    """Keys of CLIENTS, LOADS and SYNCS_S."""
+    """One cell of the fairness table. Its fields are keys of CLIENTS, LOADS and SYNCS_S."""
 
     client: str
     load: str
@@ -32,7 +32,10 @@ class Cell(NamedTuple):
 
     @property
     def is_promised(self) -> bool:
-        """The leader does not measure whose writes are costly, so it shares the calls of `apply`, not their time."""
+        """Whether the bounds apply to this cell. They do not for concurrent writes beside costly ones.
+
+        The leader does not measure whose writes are costly, so it shares the calls of `apply`, not their time.
+        """
         return not (self.client == "concurrent writes" and LOADS[self.load].costly_s)
 
 
@@ -41,7 +44,10 @@ PROMISED_CELLS = tuple(cell for cell in TABLE if cell.is_promised)
 
 
 def check_cell(cluster: CostlyCluster, cell: Cell) -> None:
-    """Raises TooSlowError. The load keeps running, so each cell needs a new cluster."""
+    """Run the cell's client beside its load, and raise TooSlowError if the client waits longer than its bound.
+
+    The load keeps running, so each cell needs a new cluster.
+    """
     for node in cluster:
         node.disk.sync_s = SYNCS_S[cell.disk]
     cluster.apply_s = LOADS[cell.load].apply_s  # a property of the state machine, also before the load starts
@@ -55,7 +61,10 @@ def check_cell(cluster: CostlyCluster, cell: Cell) -> None:
 
 
 def _check_nodes_stay_ready(cluster: CostlyCluster) -> Steps:
-    """No load may take a healthy majority out of its Service, which a client needs in order to connect."""
+    """Keep watching the nodes, and raise TooSlowError if no majority is ready for longer than UNREADY_S.
+
+    No load may take a healthy majority out of its Service, which a client needs in order to connect.
+    """
     ready_s = cluster.now_s
     while cluster.now_s - ready_s <= UNREADY_S:
         if sum(node.status.ready for node in cluster) > len(cluster.nodes) // 2:

@@ -15,7 +15,10 @@ COSTLY_WRITES = 300  # three times as many as the window may take on trust
 
 
 class Load(msgspec.Struct, frozen=True):
-    """On each connection, each task repeats `step`. `scarce` is what that uses up, if anything."""
+    """The work that other clients keep doing in the background.
+
+    On each connection, each task repeats `step`. `scarce` is what that uses up, if anything.
+    """
 
     step: Callable[["Load", CostlyCluster, AsyncClient], Awaitable[None]]
     connections: int = 1

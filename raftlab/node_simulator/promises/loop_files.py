@@ -22,7 +22,10 @@ _MARKERS = tuple(Path(name).stem for name in (IDENTITY_FILE, DISCARDED_FILE, OUT
 
 
 def watch_loop_files(cluster: SimulatedCluster) -> None:
-    """From now on, the cluster's waits raise TooSlowError after a forbidden call."""
+    """Watch the nodes for file operations that their loops must not wait for.
+
+    From now on, the cluster's waits raise TooSlowError after such a call.
+    """
     for node in cluster:
         check = partial(_check_call, cluster, node)
         node.disk.before_call.append(check)

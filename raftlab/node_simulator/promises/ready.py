@@ -14,7 +14,10 @@ ABSENCES = ("restart", "pause", "partition")
 
 
 def check_ready_is_true(cluster: CostlyCluster, rng: Random) -> None:
-    """A follower misses costly writes. Once all nodes are ready again, the cluster has to rely on it."""
+    """Check that relying on a node that reports itself ready stops writes for no longer than a failover.
+
+    A follower misses costly writes. Once all nodes are ready again, the cluster has to rely on it.
+    """
     late, other = rng.sample(cluster.followers(), 2)
     absence = rng.choice(ABSENCES)
     _miss_writes(cluster, late, absence, rng.uniform(*MISSED_WORK_S))

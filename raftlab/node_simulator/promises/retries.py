@@ -19,7 +19,10 @@ ENTRIES_MAX = 12  # the new leader's, its clock's, and those of the attempts tha
 
 
 def check_retries_are_bounded(cluster: CostlyCluster, rng: Random) -> None:
-    """A program keeps trying a lock during an outage. Afterward, the log shows how much work its client had left."""
+    """Check that a client's failed attempts during an outage leave only a few writes for later.
+
+    A program keeps trying a lock during an outage. Afterward, the log shows how much work its client had left.
+    """
     host = cluster.client_host()
     attempted = host.new_latch()
     program = rng.choice((_try_locks_in_thread, _try_locks_in_task))
