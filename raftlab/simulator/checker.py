@@ -53,7 +53,10 @@ def _view(server: CheckedServer, status: Status) -> View:
 
 
 def _unsynced_memberships(core: RaftCore) -> Iterator[Membership]:
-    """A leader that saves late (thesis 10.2.1) uses a configuration before any write contains it."""
+    """Yield the configurations in the part of the log that is not synced yet.
+
+    A leader that saves late (thesis 10.2.1) uses a configuration before any write contains it.
+    """
     log = core.log
     for entry in log.entries(max(log.stable_index + 1, log.first_index), log.last_index):
         if entry.kind == EntryKind.CONFIGURATION:
@@ -86,7 +89,7 @@ class InvariantChecker:
     # -- starts and inputs ---------------------------------------------------------------------------------------------
 
     def started(self, server: CheckedServer, stored: Stored) -> None:
-        """Called when a server has started from its disk."""
+        """Record the state with which a server has started from its disk."""
         after = view_of(server)
         self._views[after.node_id] = after
         self.durable[after.node_id, server.disk.incarnation] = server.disk.log
@@ -94,7 +97,10 @@ class InvariantChecker:
         self.memberships[after.node_id] = stored.memberships()
 
     def stepped(self, server: CheckedServer, item: CoreInput, before: Status | None) -> None:
-        """Called after each input. `before` is the server's status before it, which only a VoteRequest needs."""
+        """Check the effect of one input: a pre-vote request, a vote, or a written snapshot.
+
+        Call this after each input. `before` is the server's status before it, which only a VoteRequest needs.
+        """
         message = item.message if isinstance(item, Received) else None
         if isinstance(message, VoteRequest) and message.pre_vote:
             assert before is not None
@@ -118,13 +124,13 @@ class InvariantChecker:
             self._check(invariants.majority_makes_a_leader, self.seen, after, membership, votes)
 
     def read_asked(self, node_id: str, ticket: int) -> None:
-        """Called when a client requests a read, which must reflect everything committed so far."""
+        """Record the commit index when a client requests a read, which must reflect everything committed so far."""
         self._reads[node_id, ticket] = self.seen.commit_index
 
     # -- rounds --------------------------------------------------------------------------------------------------------
 
     def round(self, server: CheckedServer, ready: Ready) -> None:
-        """Called after `ready()`, before the server acts on the result."""
+        """Check a server's state and its Ready against the invariants, before the server acts on that Ready."""
         status = server.core.status()
         after = _view(server, status)
         seen = self.seen
@@ -182,7 +188,10 @@ class InvariantChecker:
     def _check_membership(
         self, server: CheckedServer, after: View, in_use: Membership, ready: Ready
     ) -> list[Membership]:
-        """Returns the configurations that the server has used since the last round."""
+        """Check that the configuration changes in a Ready are safe, and that the server uses the latest one.
+
+        Returns the configurations that the server has used since the last round.
+        """
         memberships = self.memberships[after.node_id]
         used = [memberships[-1][1]]
         if ready.reset_log_to is not None:
@@ -219,7 +228,7 @@ class InvariantChecker:
                 self._check(durable, after.node_id, index, term, used[0], self.durable)
 
     def written(self, server: CheckedServer, ready: Ready) -> None:
-        """Called after a write, before its sync."""
+        """Check a write before its sync: the log must end like the one in memory, and the term must not go back."""
         log = server.core.log
         disk = server.disk
         end = disk.log.last_index, disk.log.term_at(disk.log.last_index)
@@ -233,7 +242,7 @@ class InvariantChecker:
             self._check(invariants.durable_term_never_goes_back, server.node_id, disk.hard_state, ready.hard_state)
 
     def synced(self, server: CheckedServer, ready: Ready) -> None:
-        """Called when the writes of a round have been synced.
+        """Check one vote per term and Log Matching, once the writes of a round have been synced.
 
         In a single-server cluster, the server becomes leader before its new term is synced. After a crash, it may
         therefore lead the same term again with different entries.
@@ -245,11 +254,11 @@ class InvariantChecker:
             self._check(invariants.log_matching, self.seen, server.node_id, previous_term, ready.entries)
 
     def sent(self, node_id: str, to: str, message: PeerMessage, disk: Disk) -> None:
-        """Called for each message that a server sends."""
+        """Check that whatever a sent message promises is already on the sender's disk."""
         self._check(invariants.promise_is_durable, node_id, to, message, disk.hard_state, disk.log)
 
     def disk_restored(self, node_id: str, disk: Disk) -> None:
-        """Called when a disk is restored from an old copy. The server may then vote again (see `Faults.old_copy`)."""
+        """Record that a disk was restored from an old copy. The server may then vote again (see `Faults.old_copy`)."""
         self.durable[node_id, disk.incarnation] = disk.log
         for key in [key for key in self.seen.votes if key[:2] == (node_id, disk.incarnation)]:
             del self.seen.votes[key]
@@ -257,16 +266,16 @@ class InvariantChecker:
     # -- the state machine ---------------------------------------------------------------------------------------------
 
     def applies(self, server: CheckedServer, entries: Sequence[Entry]) -> None:
-        """Called before a server applies entries."""
+        """Check State Machine Safety for the entries that a server is about to apply."""
         self._check(invariants.state_machine_safety, self.seen, server.node_id, server.replica.last_applied, entries)
 
     def state_changed(self, server: CheckedServer) -> None:
-        """Called when a server has applied entries or restored a snapshot."""
+        """Compare a server's digest with the others', after it has applied entries or restored a snapshot."""
         replica = server.replica
         self._check(invariants.equal_states, self.seen.digests, server.node_id, replica.last_applied, replica.digest)
 
     def snapshot(self, node_id: str, snapshot: Snapshot) -> None:
-        """Called when a server has written a snapshot."""
+        """Check that a snapshot that a server has written equals all others at the same index."""
         state = hashlib.sha256(snapshot.data).hexdigest()
         self._check(invariants.equal_states, self.seen.snapshots, node_id, snapshot.index, state)
 

@@ -87,12 +87,15 @@ class Seen:
 
 
 def is_pre_vote(message: PeerMessage) -> bool:
-    """Whether it only asks for a pre-vote (thesis 9.6). A user's Raft does that with term 0, which no election has."""
+    """Whether the message asks only for a pre-vote (thesis 9.6).
+
+    A user's Raft does that with term 0, which no election has.
+    """
     return isinstance(message, VoteRequest) and (message.pre_vote or message.term == 0)
 
 
 def is_vote(message: PeerMessage) -> bool:
-    """Whether it grants a vote in an election, rather than a pre-vote."""
+    """Whether the message grants a vote in an election, rather than a pre-vote."""
     return isinstance(message, VoteReply) and message.granted and not message.pre_vote and message.term > 0
 
 
@@ -148,7 +151,10 @@ def won_by_a_majority(node_id: str, term: int, membership: Membership, votes: It
 
 @checks(rules.MAJORITY_MAKES_A_LEADER)
 def majority_makes_a_leader(seen: Seen, after: View, membership: Membership, votes: Iterable[str]) -> Iterator[str]:
-    """`votes` are the voters that granted a vote in `after.term`, including after the election timeout."""
+    """Check that a candidate with a majority of the votes has become the leader.
+
+    `votes` are the voters that granted a vote in `after.term`, including after the election timeout.
+    """
     won = membership.voters and not any(won_by_a_majority(after.node_id, after.term, membership, votes))
     if won and after.role != LEADER and after.term not in seen.leaders:
         yield Text("{0} won a majority of the votes in term {1} but did not become leader.", after.node_id, after.term)
@@ -188,7 +194,10 @@ def pre_vote_changes_nothing(node_id: str, before: tuple[int, str], after: tuple
 def leader_append_only(
     before: View, after: View, written: Sequence[Entry], synced: LogView | None = None
 ) -> Iterator[str]:
-    """`written` must continue the log on disk: `synced`, which may lag (thesis 10.2.1), or else the log of `before`."""
+    """Check that a leader neither overwrites nor deletes entries in its log.
+
+    `written` must continue the log on disk: `synced`, which may lag (thesis 10.2.1), or else the log of `before`.
+    """
     last_index = before.last_index if synced is None else synced.last_index
     overwrites = after.last_index < before.last_index or (written and written[0].index != last_index + 1)
     if overwrites and _remains_leader(before, after):
@@ -202,7 +211,10 @@ def leader_append_only(
 
 @checks(rules.LOG_MATCHING)
 def log_matching(seen: Seen, node_id: str, previous_term: int | None, written: Sequence[Entry]) -> Iterator[str]:
-    """By induction: an (index, term) pair has the same content and the same predecessor in every log."""
+    """Check that logs that share an entry are identical up to that entry.
+
+    By induction: an (index, term) pair has the same content and the same predecessor in every log.
+    """
     entries = seen.entries
     if previous_term is None:
         yield Text("{0} left a gap before entry {1}.", node_id, written[0].index)
@@ -225,7 +237,10 @@ def log_matching(seen: Seen, node_id: str, previous_term: int | None, written: S
 
 @checks(rules.TRUNCATES_ONLY_A_CONFLICT)
 def truncates_only_a_conflict(node_id: str, log: LogView, written: Sequence[Entry]) -> Iterator[str]:
-    """`log` is the log before `written` overwrites it, starting at written[0].index."""
+    """Check that a server overwrites an entry only with one from a different term.
+
+    `log` is the log before `written` overwrites it, starting at written[0].index.
+    """
     first = written[0]
     if log.term_at(first.index) == first.term:
         problem = "{0} overwrote entry {1} from term {2} with an identical entry and dropped the entries after it."
@@ -267,7 +282,10 @@ def memory_equals_disk(
 def counts_only_what_is_synced(
     node_id: str, stable_index: int, in_memory: int | None, synced: int | None
 ) -> Iterator[str]:
-    """`in_memory` and `synced` are the terms at `stable_index` in memory and on disk."""
+    """Check that the last entry that a server treats as synced is on its disk.
+
+    `in_memory` and `synced` are the terms at `stable_index` in memory and on disk.
+    """
     if in_memory != synced or in_memory is None:
         problem = "{0} treats entry {1} as synced, but its term is {2} in memory and {3} on disk."
         yield Text(problem, node_id, stable_index, in_memory, synced)
@@ -320,7 +338,9 @@ def only_leaders_commit_first(seen: Seen, before: View, after: View) -> Iterator
 def committed_is_durable(
     node_id: str, index: int, term: int | None, membership: Membership, durable: Mapping[tuple[str, str], Log]
 ) -> Iterator[str]:
-    """`durable` maps (node id, incarnation) to the synced log. An initial member that was absent at bootstrap has no
+    """Check that a majority of each group of voters has synced a committed entry.
+
+    `durable` maps (node id, incarnation) to the synced log. An initial member that was absent at bootstrap has no
     incarnation among the old voters. It counts there once the new voters record its incarnation (decision 9).
     """
     named = {member.node_id: member.incarnation for member in membership.voters}
@@ -375,7 +395,10 @@ def state_machine_safety(seen: Seen, node_id: str, last_applied: int, applied: S
 
 @checks(rules.EQUAL_STATES)
 def equal_states(known: dict[int, str], node_id: str, last_applied: int, state: str) -> Iterator[str]:
-    """`known` is `Seen.digests` or `Seen.snapshots`, and `state` the corresponding hash."""
+    """Check that all servers have the same state after the same entry.
+
+    `known` is `Seen.digests` or `Seen.snapshots`, and `state` the corresponding hash.
+    """
     if known.setdefault(last_applied, state) != state:
         yield Text("{0}'s state after entry {1} differs from another server's.", node_id, last_applied)
 
@@ -425,7 +448,10 @@ def promise_is_durable(sender: str, to: str, message: PeerMessage, synced: HardS
 
 @checks(rules.ONE_CHANGE_AT_A_TIME)
 def one_change_at_a_time(after: View, log: LogView, previous_index: int, entry: Entry) -> Iterator[str]:
-    """The leader must also have committed an entry of its own term."""
+    """Check that a leader appends a configuration only after the previous one is committed.
+
+    The leader must also have committed an entry of its own term.
+    """
     if previous_index > after.commit_index:
         problem = "{0} appended a configuration at index {1} before the one at index {2} was committed."
         yield Text(problem, after.node_id, entry.index, previous_index)

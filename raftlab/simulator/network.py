@@ -109,23 +109,23 @@ class Network:
 
 
 def split(groups: Sequence[Sequence[str]]) -> list[tuple[str, str]]:
-    """Servers can communicate only within their group."""
+    """Return the links to block so that servers can communicate only within their group."""
     return [link for ours, theirs in itertools.permutations(groups, 2) for link in itertools.product(ours, theirs)]
 
 
 def isolate(node_id: str, node_ids: Sequence[str]) -> list[tuple[str, str]]:
-    """One server cannot communicate with the others."""
+    """Return the links to block so that one server cannot communicate with the others."""
     return split([[node_id], [other for other in node_ids if other != node_id]])
 
 
 def one_way(node_id: str, node_ids: Sequence[str], *, deaf: bool) -> list[tuple[str, str]]:
-    """One server cannot receive messages (`deaf`), or cannot send them."""
+    """Return the links to block so that one server cannot receive messages (`deaf`), or cannot send them."""
     others = [other for other in node_ids if other != node_id]
     return [(other, node_id) if deaf else (node_id, other) for other in others]
 
 
 def ring(node_ids: Sequence[str]) -> list[tuple[str, str]]:
-    """Every server can communicate only with its two neighbors."""
+    """Return the links to block so that every server can communicate only with its two neighbors."""
     count = len(node_ids)
     return [
         (node_ids[a], node_ids[b])
@@ -135,6 +135,6 @@ def ring(node_ids: Sequence[str]) -> list[tuple[str, str]]:
 
 
 def bridge(node_ids: Sequence[str]) -> list[tuple[str, str]]:
-    """Two halves are disconnected. Only the server in the middle can communicate with all servers."""
+    """Return the links to block between two halves, so that only the server in the middle reaches all servers."""
     middle = len(node_ids) // 2
     return split([node_ids[:middle], node_ids[middle + 1 :]])

@@ -78,7 +78,10 @@ def _run(plan: Plan, world: World) -> None:
 
 
 def _agreement_s_max(world: World, syncs: int = AGREEMENT_SYNCS_MAX) -> float:
-    """Without pre-votes, candidates that cannot win delay those that can."""
+    """Return how long the servers may take to agree, allowing for this many syncs.
+
+    Without pre-votes, candidates that cannot win delay those that can.
+    """
     seconds = AGREEMENT_S_MAX if world.options.pre_vote else 3 * AGREEMENT_S_MAX
     return seconds + syncs * world.options.sync_s[1]
 
@@ -115,7 +118,7 @@ def _works_without_a_minority(world: World, faults: Faults) -> None:
 
 
 def _repeats_no_entries(world: World) -> None:
-    """An unresponsive server is sent each entry only once, even by a new leader."""
+    """Check that an unresponsive server is sent each entry only once, even by a new leader."""
     world.run_for(STABLE_S)
     log = world.run(until=world.leader).core.log
     sent_before, last_before = world.network.sent_entries.copy(), log.last_index
