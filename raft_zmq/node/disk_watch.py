@@ -45,8 +45,8 @@ class DiskWatch:
         self._observed_s = 0.0
         self._retry_at_s = 0.0
         self._deleted = False
-        self._snapshot_at_s = 0.0
-        self._receive_at_s = 0.0
+        self._snapshot_at_s = 0.0  # snapshots are paused until then
+        self._receive_at_s = 0.0  # the core sees a full disk until then, because the leader's snapshot did not fit
         self._reported_full = False  # to the core
         self._transfer_at_s = 0.0
 
@@ -68,7 +68,10 @@ class DiskWatch:
             self._syncs_s.clear()
 
     def check(self, now_s: float) -> None:
-        """Call this after each sync, and several times per second."""
+        """Update `state`, tell the core whether the disk is full, and transfer leadership if it is full or slow.
+
+        Call this after each sync, and several times per second.
+        """
         if now_s >= self._retry_at_s:
             self._retry_at_s = now_s + RETRY_S
             self._deleted = self._wal.is_deleted()
@@ -95,21 +98,29 @@ class DiskWatch:
 
     @property
     def full(self) -> bool:
-        """Whether the log cannot grow."""
+        """Whether the log cannot grow, because the disk is full or the data directory was deleted."""
         return self.state != "usable"
 
     def snapshot_found_no_space(self, now_s: float, *, received: bool = False) -> None:
-        """Stop receiving and writing snapshots for a while. The sender of a `received` one learns why."""
+        """Free some space and pause snapshots for SNAPSHOT_RETRY_S, after a snapshot could not be stored.
+
+        `received` means that the snapshot came from the leader and did not fit. During the pause, `check` then reports
+        a full disk to the core even if the log still has space, and the core's replies pass that on to the leader.
+        """
         self.free_space()
         self._snapshot_at_s = now_s + SNAPSHOT_RETRY_S
         if received:
             self._receive_at_s = self._snapshot_at_s
 
     def may_snapshot(self, now_s: float) -> bool:
-        """Whether the data directory exists and no snapshot has failed recently because the disk was full."""
+        """Whether the node may start an automatic snapshot now, or receive one from the leader.
+
+        It may not if its data directory was deleted, or during the pause after `snapshot_found_no_space`.
+        """
         return self.state != "deleted" and now_s >= self._snapshot_at_s
 
     def _transfer_leadership(self, now_s: float) -> None:
+        """Start a leadership transfer if this node is the leader and another voter has a healthier disk."""
         core = self._raft.status()
         self.observe(now_s, core)
         if core.role is not Role.LEADER:

@@ -282,6 +282,3 @@ def _check_total(values: Values, where: str) -> None:
     total = sum(int(values.get(account, 0)) for account in ACCOUNTS)
     if total != BALANCE * len(ACCOUNTS):
         raise InvariantError(f"{where} shows a partial transaction: a total of {total} at revision {values.revision}")
-
-
-STORE_WORKLOADS = (Watchers, Transfers, LockHolders)  # watchers stop first, because they wait for transfers

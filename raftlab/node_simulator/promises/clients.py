@@ -19,7 +19,7 @@ from raftlab.node_simulator.promises.costly import PATIENT_S, CostlyCluster, Wri
 
 WARM_UP_S = (0.3, 0.6)  # for the load to fill the leader's queues
 CONCURRENT_WRITES = 2000
-CONCURRENT_APPLY_S_MAX = 0.5  # with a slow `apply`, fewer writes show the share
+CONCURRENT_APPLY_S_MAX = 0.5  # if `apply` is slow, send only as many writes as take this long to apply
 LARGE_TRANSFER_S = 0.08  # a longer one would delay the heartbeats behind it
 PAGES = 3
 PAGE_KEYS = 1000
@@ -80,11 +80,14 @@ def _small_write(client: RaftClient, bounds: Bounds) -> None:
 
 
 async def _concurrent_writes(client: AsyncClient, bounds: Bounds) -> None:
-    """The first round trip opens further sessions."""
+    """Check that many small writes of all kinds, sent at once by one client, complete within the bound."""
     apply_s = bounds.load.apply_s
     count = round(CONCURRENT_APPLY_S_MAX / apply_s) if apply_s else CONCURRENT_WRITES
+    writes = islice(cycle(_SMALL_WRITES), count)
+
+    # A session limits its pending writes, so the first round trip opens more sessions. The second carries the writes.
     with bounds.check(Demand(round_trips=2, writes=count)):
-        await asyncio.gather(*(write(client) for write in islice(cycle(_SMALL_WRITES), count)))
+        await asyncio.gather(*(write(client) for write in writes))
 
 
 def _large_write(client: RaftClient, bounds: Bounds) -> None:
