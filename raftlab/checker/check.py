@@ -118,14 +118,20 @@ def _remove_untested(results: dict[str, tuple[Rule, Checked]]) -> tuple[str, ...
 
 
 def _mark_as_unknown(results: dict[str, tuple[Rule, Checked]]) -> None:
-    """Any line that is missing may be the one that shows a violation. The check of the logs says which are missing."""
+    """Note missing evidence for each log-based check that found no violation, since a missing line might show one.
+
+    The check of the logs says which are missing.
+    """
     for rule, checked in results.values():
         if rule in CHECKS_OF_LOGS and rule != rules.NODE_LOGS and not checked.violations:
             checked.missing.append(UNKNOWN_IN_GAPS)
 
 
 def _not_simulated(run: Run) -> list[str]:
-    """Only a run of the lab is expected to have safety tests."""
+    """Return sentences about what the safety tests did not cover.
+
+    Only a run of the lab is expected to have safety tests.
+    """
     if run.safety_tests:
         return run.safety_tests.not_tested
     return [safety_tests.SKIPPED] if run.fault_scenario else []
@@ -149,7 +155,7 @@ def _result(statuses: set[str]) -> Result:
 
 
 def _order(run: Run, one: Violation) -> tuple[bool, str]:
-    """Sort by time, because the first violation often causes the rest.
+    """Return a key that sorts violations by time, because the first violation often causes the rest.
 
     For a database, lost writes come first. In the lab they come last, so that they never lead. Their time is
     the start of the read that missed the write, and that read may have waited for the restart or election that lost it.
@@ -173,6 +179,9 @@ def _violations(run: Run, rule: Rule, checked: Checked) -> Iterator[Violation]:
 
 
 def _usual_causes(run: Run, violation: Violation) -> tuple[str, ...]:
-    """Only in the lab is the code the suspect. Elsewhere, somebody may have replaced a disk."""
+    """Return the bug that usually causes this violation, if the run is one of the lab's fault scenario.
+
+    Only in the lab is the code the suspect. Elsewhere, somebody may have replaced a disk.
+    """
     cause = cause_in_logs(violation.rule_id)
     return (cause,) if cause and run.fault_scenario else ()

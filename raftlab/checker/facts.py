@@ -100,7 +100,7 @@ class Histories(msgspec.Struct, dict=True):
 
     @cached_property
     def _final_states(self) -> dict[tuple[str, bool], FinalState]:
-        """Several checks need the same searches."""
+        """The cache of `final_state`, because several checks need the same searches."""
         return {}
 
     @cached_property

@@ -189,7 +189,10 @@ def outage(verdict: Verdict) -> Ending | None:
 
 
 def to_check(rule: Rule, checked: Checked, tested_by: tuple[str, ...] = ()) -> Check:
-    """A violation fails the check. Without one, the check passes only if it checked something and lacks no evidence."""
+    """Turn the result of checking a rule into a row of the verdict.
+
+    A violation fails the check. Without one, the check passes only if it checked something and lacks no evidence.
+    """
     status: Status = "inconclusive"
     if checked.violations:
         status = "fail"

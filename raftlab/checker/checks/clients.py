@@ -26,7 +26,7 @@ _RESULT = re.compile(r"RESULT: (passed|failed), (\d{1,9}) of (\d{1,9}) steps (?:
 
 
 def scenario(run: Run) -> Checked | None:
-    """Every step of the client scenario passed."""
+    """Check that every step of the client scenario passed. Returns None if the run had no such scenario."""
     if run.client is None:
         return None
     log = "\n".join(run.client).strip()
@@ -87,7 +87,10 @@ def acknowledged_writes(run: Run) -> Checked:
 
 
 def _after_last_read(run: Run, result: Checked) -> Checked:
-    """A cluster outlives its test client, so later elections are normal, unless the run itself has caused them."""
+    """Extend the result of the lost-write check with what is known about elections after the clients' last read.
+
+    A cluster outlives its test client, so later elections are normal, unless the run itself has caused them.
+    """
     late = late_elections(run)
     if not late or not result.checked or result.violations:
         return result
@@ -109,7 +112,10 @@ def _after_last_read(run: Run, result: Checked) -> Checked:
 
 
 def _after_losing_disks(run: Run, result: Checked, emptied: EmptyMajority) -> Checked:
-    """Reads from before the loss of a majority's disks say nothing about what is left."""
+    """Revise the result of the lost-write check for a run in which a majority of the nodes lost their disks.
+
+    Reads from before the loss of a majority's disks say nothing about what is left.
+    """
     if result.violations:
         return replace(result, violations=[_with_empty_disks(found, emptied) for found in result.violations])
 
@@ -151,7 +157,10 @@ def _with_election(run: Run, lost: LostWrite, to_utc: Utc) -> Violation:
 
 
 def linearizability(run: Run) -> Checked:
-    """Each operation takes effect atomically between its invocation and its response (§8; Herlihy & Wing 1990)."""
+    """Check that each operation takes effect atomically between its invocation and its response.
+
+    See §8, and Herlihy & Wing 1990.
+    """
     if run.had_no_client:
         return Checked(0, "", untested=NO_CLIENT)
     if run.histories.error:
@@ -186,7 +195,10 @@ def linearizability(run: Run) -> Checked:
 
 
 def _with_setting(run: Run, found: Violation) -> Violation:
-    """A server under test may serve stale reads by design. This project's nodes have no such setting."""
+    """Add to the usual causes of a stale read that a server under test may serve such reads by design.
+
+    This project's nodes have no such setting.
+    """
     if not run.outputs or not isinstance(found.finding, StaleRead):
         return found
     return replace(found, usual_causes=(*found.usual_causes, STALE_BY_DESIGN), cause=f"{found.cause} {STALE_BY_DESIGN}")

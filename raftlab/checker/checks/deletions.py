@@ -23,7 +23,10 @@ class Proof(NamedTuple):
 
 
 def truncates_only_a_conflict(run: Run) -> Checked | None:
-    """The logs cannot decide every deletion, so this rule is listed only if they prove a violation."""
+    """Report followers that deleted entries which their leader had; None if there are none.
+
+    The logs cannot decide every deletion, so this rule is listed only if they prove a violation.
+    """
     violations = [_violation(line, proof) for line, proof in needless_deletions(run)]
     if not violations:
         return None
@@ -70,7 +73,10 @@ def _from_terms(deleted: LogTruncated, won: Line[BecameLeader] | None) -> Proof 
 
 
 def _from_applied(deleted: LogTruncated, applied: Line[Checkpoint] | None) -> Proof | None:
-    """Nodes before 0.8.0 log no terms, but all entries after one of the current term are also of that term."""
+    """Try to prove from an applied entry of the current term that the leader has the deleted entries.
+
+    Nodes before 0.8.0 log no terms, but all entries after one of the current term are also of that term.
+    """
     if applied is None or not applied.event.index <= deleted.commit_index < deleted.first_index:
         return None
 

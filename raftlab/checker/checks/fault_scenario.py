@@ -24,7 +24,7 @@ def tested_by(run: Run, rule: Rule) -> tuple[str, ...]:
 
 
 def completed(run: Run) -> Checked | None:
-    """Every possible situation occurred, and only the scenario stopped nodes."""
+    """Check that every possible situation of the fault scenario occurred, and that only the scenario stopped nodes."""
     scenario = run.fault_scenario
     if scenario is None:
         return None
@@ -36,7 +36,7 @@ def completed(run: Run) -> Checked | None:
 
 
 def _unexpected_restarts(run: Run, scenario: FaultScenario) -> Iterator[str]:
-    """Each fault that stops a node explains one restart."""
+    """Describe the restarts that the scenario did not cause. Each fault that stops a node explains one restart."""
     starts = list(_restarts(run))
     if scenario.restarts is None:
         yield from (_not_stopped(start) for start in starts if not _was_stopped(run, start))
@@ -57,7 +57,7 @@ def _stops(run: Run, node: str) -> list[Fault]:
 
 
 def _was_stopped(run: Run, start: Line[NodeStarted]) -> bool:
-    """Runs of 0.4.0 have only times to go by."""
+    """Whether the node started during a fault that had stopped it. Runs of 0.4.0 have only times to go by."""
     return any(
         to_unix_s(stop.ts) - CLOCK_SKEW_S < unix_s(start) < to_unix_s(stop.end_ts) + CLOCK_SKEW_S
         for stop in _stops(run, start.node)

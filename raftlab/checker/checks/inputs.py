@@ -119,7 +119,10 @@ def _is_needed(run: Run, node: str) -> bool:
 
 
 def _missing_parts(run: Run) -> Iterator[_Missing]:
-    """A gap that ended before the clients began only limits the coverage."""
+    """Yield each gap in the logs that the checks need, and each member's log that is missing entirely.
+
+    A gap that ended before the clients began only limits the coverage.
+    """
     coverage = cover(run)
     _, has_same_clock = utc_offset_s(run)
     begin = (coverage.judged_from or coverage.clients_begin) if has_same_clock else ""

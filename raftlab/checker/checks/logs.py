@@ -105,7 +105,10 @@ def _why_uncompared(run: Run) -> str:
 
 
 def _conflicting(line: Line[CommittedEntryConflict]) -> Violation:
-    """The node stops at this point, so it may never log the digest that would show the difference."""
+    """Build the violation for a node whose committed entry conflicts with the leader's log.
+
+    The node stops at this point, so it may never log the digest that would show the difference.
+    """
     conflict = line.event
     return violation(
         line,
@@ -292,7 +295,10 @@ def committed_entries_stay(run: Run) -> Checked:
 
 
 def _lost_with_disks(run: Run) -> list[str]:
-    """Each data directory is compared only with itself, which cannot show that all copies of an entry are gone."""
+    """Return a sentence about missing evidence if lost disks may have held all copies of the committed entries.
+
+    Each data directory is compared only with itself, which cannot show that all copies of an entry are gone.
+    """
     emptied = empty_majority(run)
     if emptied is None or emptied.holders or not any(line.event.index for line in run.of(Checkpoint)):
         return []

@@ -22,7 +22,10 @@ class _Configuration(NamedTuple):
 
 
 def as_requested(run: Run) -> Checked | None:
-    """None if there is no difference, because that tests no rule. Logs can begin before the deployment."""
+    """Check that the cluster had the requested Raft implementation and number of nodes.
+
+    Returns None if there is no difference, because that tests no rule. Logs can begin before the deployment.
+    """
     violations = [*_other_rafts(run), *_other_size(run)]
     missing = []
     is_named = any(start.event.implementation for start in run.of(NodeStarted))
@@ -58,7 +61,10 @@ def _other_size(run: Run) -> Iterator[Violation]:
 
 
 def _newest_configuration(run: Run) -> _Configuration | None:
-    """A node that lags or was removed still has an older one."""
+    """Return the newest of the nodes' final configurations, by log index.
+
+    A node that lags or was removed still has an older one.
+    """
     known = filter(None, map(_last_configuration, run.logs))
     return max(known, key=lambda configuration: configuration.log_index, default=None)
 

@@ -33,7 +33,9 @@ def is_of_the_lab(verdict: Verdict) -> bool:
 
 
 def broken_rules(verdict: Verdict) -> BrokenRules:
-    """The lab stops at the first violation, so one bug usually explains them all.
+    """Group the violations by rule, and choose the rules to explain in full.
+
+    A run of the lab gets only one: it stops at the first violation, so one bug usually explains them all.
 
     A violation on the deployed nodes is preferred to a simulated one, because the run can show it.
     """

@@ -1,4 +1,9 @@
-"""Choose the sentences that answer "What Raft must do" in a situation of the lab or of an experiment."""
+"""Choose the sentences with which the report tells what happened in a situation, in answer to "What Raft must do".
+
+A scene is the part of a run that belongs to one situation. A question is a function that looks for one thing in a
+scene, such as a new leader. Its answers are claims: sentences with their evidence. If the scene does not show that
+thing, it yields none. The subject, which is a situation of the lab or an experiment, decides which questions are asked.
+"""
 
 from collections.abc import Callable, Iterable
 from itertools import islice
@@ -16,16 +21,17 @@ Question = Callable[[Scene], Iterable[Claim]]
 
 
 def _proof(scene: Scene) -> Iterable[Claim]:
+    """Return the claims that prove that the scene's situation occurred."""
     return scene.chapter.claims
 
 
-# For a subject that has no questions of its own, or no answer to them.
+# The fallback questions, for a subject that is not in QUESTIONS or whose own questions have no answer.
 GENERAL: tuple[Question, ...] = (
     _proof, entries.error_exit, entries.member_changes, elections.new_leader, elections.same_leader,
     clients.writes_served, clients.longest_pause, entries.restart, elections.step_down,
 )  # fmt: skip
 
-# By the title of the lab's situation, or by the experiment's name. The main question comes first.
+# Each subject's questions, the most important first. A key is the title of a lab situation or an experiment's name.
 QUESTIONS: dict[str, tuple[Question, ...]] = {
     "All pods deleted": (entries.restart,),
     "Writes at an isolated leader": (clients.direct_writes, elections.new_leader),
@@ -72,19 +78,30 @@ QUESTIONS: dict[str, tuple[Question, ...]] = {
 
 
 def answer(scene: Scene, subject: str) -> list[Claim]:
-    """Return the first answers to the subject's questions, or else its own proof, or else the general answers."""
+    """Return up to `SENTENCES_MAX` claims that say what the nodes and clients did in the scene.
+
+    `subject` is the situation's title or the experiment's name, and selects the questions. If none of them has an
+    answer, fall back to the claims that prove that the situation occurred, and then to the `GENERAL` questions.
+    """
     own = _first_answers(scene, QUESTIONS.get(subject, GENERAL))
     return own or _first_answers(scene, [_proof]) or _first_answers(scene, GENERAL)
 
 
 def relevance(scene: Scene, subject: str) -> float:
-    """Return 1 if the scene answers the subject's main question, less for a later question, and 0 for none."""
+    """Rate from 0 to 1 how well the scene shows what the experiment `subject` is about.
+
+    The rating is 1/n if the first question that the scene answers is the subject's nth, and 0 if it answers none. The
+    report opens on the story with the highest rating.
+    """
     questions = enumerate(QUESTIONS.get(subject, ()), start=1)
     return next((1 / place for place, question in questions if _first_answers(scene, [question])), 0.0)
 
 
 def of_violation(record: Record, violation: Violation) -> Claim:
-    """Return a violation with its evidence. It may have none, because the simulator also checks what no node logs."""
+    """Turn a violation into a claim that cites its log lines and client operations.
+
+    The claim may cite nothing, because the simulator also checks state that no node logs.
+    """
     lines = tuple(line for line in record.lines if line.place in violation.evidence)
     operations = operations_of(violation.finding) if violation.finding else ()
     notes = tuple(clients.noted(operation, record.to_utc) for operation in operations)
@@ -92,4 +109,5 @@ def of_violation(record: Record, violation: Violation) -> Claim:
 
 
 def _first_answers(scene: Scene, questions: Iterable[Question]) -> list[Claim]:
+    """Ask the questions in order, and return the first `SENTENCES_MAX` claims that they yield in total."""
     return list(islice((told for question in questions for told in question(scene)), SENTENCES_MAX))

@@ -52,7 +52,9 @@ def zero_ts(run: Run) -> str:
 
 
 def situations_of(run: Run) -> list[Chapter]:
-    """Those of the lab, one for each fault of an experiment, and otherwise what the logs show. Numbers begin at 1.
+    """Return a run's situations: those of the lab, one for each fault of an experiment, or else what the logs show.
+
+    Numbers begin at 1.
 
     Runs of 0.4.0 and earlier did not record the times of the lab's situations.
     """
@@ -99,7 +101,10 @@ def _of_the_lab(run: Run, scenario: FaultScenario) -> Iterator[Chapter]:
 
 
 def _recorded_lines(found: Reached) -> tuple[Line[Event], ...]:
-    """They stay evidence even if the collected logs have lost them."""
+    """Decode the log lines that the lab saved as proof of a situation.
+
+    They stay evidence even if the collected logs have lost them.
+    """
     lines = []
     for fields in found.lines:
         with suppress(msgspec.ValidationError):

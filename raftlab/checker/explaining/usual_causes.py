@@ -12,7 +12,10 @@ from raftlab.rules import Rule
 
 
 class Causes(NamedTuple):
-    """A simulator sees the faulty step, so it can be more exact than the logs of deployed nodes."""
+    """The usual causes of a rule's violation, depending on where it was found.
+
+    A simulator sees the faulty step, so it can be more exact than the logs of deployed nodes.
+    """
 
     in_logs: str = ""
     in_simulator: tuple[str, ...] = ()
@@ -153,5 +156,8 @@ def causes_in_simulator(rule: Rule) -> tuple[str, ...]:
 
 
 def _general(rule_id: str) -> Causes:
-    """A narrower case has the ID of its rule, and follows it in the table."""
+    """Return the usual causes for the rule as a whole, rather than for a narrower case.
+
+    A narrower case has the ID of its rule, and follows it in the table.
+    """
     return next((causes for rule, causes in USUAL_CAUSES.items() if rule.id == rule_id), Causes())

@@ -46,7 +46,7 @@ class _Sorter:
         self._leading: list[TextLine] = []  # the output of a process before its first event
 
     def interrupt(self) -> None:
-        """The next line need not come from the process that wrote the previous one."""
+        """Forget the current run, because the next line need not come from the process that wrote the previous one."""
         self._current = None
         self._is_repeating = False
 
@@ -75,12 +75,18 @@ class _Sorter:
         self._is_repeating = False
 
     def finish(self) -> list[ProcessRun]:
-        """A process that could not start has left only text."""
+        """Return the runs, after adding any unassigned lines to the last one.
+
+        Such lines come from a process that could not start, and so has left only text.
+        """
         self.runs[-1].lines += self._leading
         return self.runs
 
     def _is_same_instant(self, ts: str) -> bool:
-        """A simulated node can log two equal lines at the same instant."""
+        """Whether a line with this time continues the current run at the instant of its last line.
+
+        A simulated node can log two equal lines at the same instant.
+        """
         return self._current is not None and not self._is_repeating and self._current.times[-1] == ts
 
     def _return_to(self, run: ProcessRun, ts: str) -> None:
@@ -141,7 +147,9 @@ def _field(name: str, text: str) -> str:
 
 
 def oldest_first(runs: list[ProcessRun], new_disks: Collection[str] = ()) -> list[ProcessRun]:
-    """Keep the saved order if the clock confirms it. Otherwise either may be wrong, so the state on disk decides.
+    """Put the process runs of a node into the order in which they happened.
+
+    Keep the saved order if the clock confirms it. Otherwise either may be wrong, so the state on disk decides.
 
     The runs are sorted by the state with which they began. A loss stays visible, because a run that began with too
     little then follows another one that had reached more. Only the clock orders different data directories,
@@ -178,7 +186,10 @@ def _start_of(run: ProcessRun) -> NodeStarted | None:
 
 
 def _first_term(run: ProcessRun) -> int:
-    """Lines that are logged before the disk is read have no term."""
+    """Return the term with which the process began, or 0 if it is unknown.
+
+    Lines that are logged before the disk is read have no term.
+    """
     texts = (text for _, text in run.lines if _node_of(text) and _field("event", text) != _REPAIRED)
     found = _TERM.search(next(texts, ""))
     return int(found[1]) if found else 0

@@ -68,7 +68,10 @@ class Anomalies:
 
     @cached_property
     def _stale_outcomes(self) -> dict[str, SearchOutcome]:
-        """A linearizable key also fits the weaker model, so only the other keys need another search."""
+        """The result of a search that allows stale reads, for each key that is not linearizable.
+
+        A linearizable key also fits the weaker model, so only the other keys need another search.
+        """
         return {found.key: self._stale_outcome(found.key) for found in self._histories.explanations}
 
     def _stale_outcome(self, key: str) -> SearchOutcome:
@@ -82,7 +85,10 @@ class Anomalies:
         return best
 
     def _backdated(self, key: str) -> Iterator[list[Operation]]:
-        """One history for each final read, since one of them must be current. A loss is already reported as such."""
+        """Yield variants of the key's history in which reads are backdated, so that they may be stale.
+
+        There is one for each final read, since one of those must be current. A loss is already reported as such.
+        """
         reads = () if key in self._lost else self._final_state(key).reads
         for operations in self._with_initial_values(key):
             if not reads:
@@ -91,7 +97,10 @@ class Anomalies:
                 yield backdated(operations, current=read)
 
     def _with_initial_values(self, key: str) -> Iterator[list[Operation]]:
-        """If the key may start with any value, a stale read may be the only one that reveals it."""
+        """Yield the key's history, and possibly a variant that starts with the first unexplained value that was read.
+
+        If the key may start with any value, a stale read may be the only one that reveals it.
+        """
         operations = self._histories.by_key[key]
         yield operations
 

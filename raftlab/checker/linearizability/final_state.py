@@ -117,7 +117,10 @@ def _reflects(writes: Sequence[Operation], reads: Sequence[Operation]) -> Search
 
 
 def _with_reads(writes: Sequence[Operation], reads: Sequence[Operation]) -> SearchOutcome:
-    """NOT_LINEARIZABLE only if the reads are to blame. The consistency check reports contradictory writes."""
+    """Check whether the reads fit an order of the writes.
+
+    The result is NOT_LINEARIZABLE only if the reads are to blame. The consistency check reports contradictory writes.
+    """
     outcome = outcome_of([*writes, *reads], STEPS_MAX)
     if outcome is not SearchOutcome.NOT_LINEARIZABLE:
         return outcome

@@ -174,7 +174,10 @@ class Periods:
         return list(self._each_write())
 
     def _each_write(self) -> Iterator[Write]:
-        """One write at a time, because the values of many appends do not fit into memory together."""
+        """Yield the initial state, and then the writes in a valid order.
+
+        They come one at a time, because the values of many appends do not fit into memory together.
+        """
         places = [
             (value_chain.first_end + value_chain.last_call, number) for number, value_chain in enumerate(self.chains)
         ]

@@ -15,7 +15,10 @@ def configurations(run: Run) -> list[Line[MembershipChanged]]:
 
 
 def _not_deleted(log: NodeLog) -> list[Line[MembershipChanged]]:
-    """A configuration counts once it is appended, and is rolled back with its entry (§6)."""
+    """Return the node's configuration changes, except those whose entries it later deleted.
+
+    A configuration counts once it is appended, and is rolled back with its entry (§6).
+    """
     kept = []
     for line in log.events:
         if has(line, MembershipChanged):

@@ -15,7 +15,9 @@ from raftlab.checker.verdict import Gap
 
 
 class Downtime(NamedTuple):
-    """`before` are the lines of the process that ended, and `after` those of the next one. Either may be empty.
+    """The time after one of a node's processes has ended, until the next one starts.
+
+    `before` are the lines of the process that ended, and `after` those of the next one. Either may be empty.
 
     `lost` is the line of the first peer that noticed. With `has_gap`, lines may be missing between the two processes.
     """

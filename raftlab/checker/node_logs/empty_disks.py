@@ -73,12 +73,18 @@ def index_held(line: Line[Event]) -> int:
 
 
 def _voters(line: Line[Event]) -> set[str]:
-    """An empty node's initial configuration may be outdated, so it does not count."""
+    """Return the voters if the line reports a configuration, and otherwise an empty set.
+
+    An empty node's initial configuration may be outdated, so it does not count.
+    """
     return set(line.event.voters) if has(line, MembershipChanged) and line.event.index else set()
 
 
 def _holders(run: Run, others: set[str], applied: dict[str, int]) -> list[str]:
-    """A node whose log shows nothing, or ends early, may have all entries."""
+    """Return the nodes among `others` that may still have all applied entries.
+
+    A node whose log shows nothing, or ends early, may have all entries.
+    """
     highest = max(applied.values(), default=0)
     unknown = {log.node for log in run.logs if why_short(run, log)}
     return in_order(node for node in others if node in unknown or applied.get(node, highest) == highest)

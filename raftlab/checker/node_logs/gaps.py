@@ -74,7 +74,10 @@ def describe_gap(gap: Gap) -> str:
 
 
 def _with_log_level(gap: Gap, events: list[Line[Event]]) -> Gap:
-    """A higher log level also omits node_started. Unlike a rotation, it keeps omitting lines."""
+    """Attribute an apparent log rotation to the log level if only warnings and errors follow the gap.
+
+    A higher log level also omits node_started. Unlike a rotation, it keeps omitting lines.
+    """
     later = (line for line in events if line.ts >= gap.end)
     if gap.reason == ROTATED and all(line.raw.get("level") in ("warning", "error") for line in later):
         return Gap(gap.begin, "", _LOG_LEVEL)

@@ -28,7 +28,7 @@ class LastWord(NamedTuple):
 
 
 def last_words(run: Run) -> dict[str, LastWord]:
-    """By node. It includes the members that have no log."""
+    """Return the last known state of each node, by name, including the members that have no log."""
     logged = {log.node: _of_log(log) for log in run.logs}
     words = {node: _unless_vanished(run, word, logged) for node, word in logged.items()}
 

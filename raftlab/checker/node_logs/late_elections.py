@@ -17,7 +17,7 @@ Process = tuple[str, int]
 
 
 def late_elections(run: Run) -> list[Line[BecameLeader]]:
-    """In chronological order."""
+    """Return the elections that were won after the clients' last successful read began, in chronological order."""
     reads = (read for read in run.histories.operations if read.op == "get" and read.result == "ok")
     last_read_ns = max((read.call for read in reads), default=0)
 
@@ -40,7 +40,7 @@ def _read_term(run: Run, last_read_ns: int) -> int:
 
 
 def has_applied_all_writes(run: Run, leader: Line[BecameLeader]) -> bool:
-    """Whether the logs prove it for the process that won this election."""
+    """Whether the logs prove that the process that won this election has applied all acknowledged writes."""
     written = _after_last_write(run)
     return written is not None and _process(leader) in _holders(run, written)
 

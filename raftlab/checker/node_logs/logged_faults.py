@@ -54,7 +54,10 @@ def _injected(run: Run) -> Iterator[Fault]:
 
 
 def _requested(node: str, request: Line[FaultInjected], later: Sequence[Line[Event]]) -> Fault:
-    """A node keeps working for a moment after it has logged a request to stop."""
+    """Build a fault from the request that a node logged, and find its end in the `later` lines.
+
+    A node keeps working for a moment after it has logged a request to stop.
+    """
     # Imported late, because it loads the whole wire protocol, which a plain history does not need.
     from raft_zmq.wire.client_messages import PROCESS_FAULT_DELAY_S
 
@@ -106,7 +109,10 @@ def _are_simultaneous(first: Fault, second: Fault) -> bool:
 
 
 def _without_repeats(faults: Sequence[Fault]) -> list[Fault]:
-    """Nodes log each renewal of a fault, and both ends of a link log its partition."""
+    """Remove the faults that only repeat another one.
+
+    Nodes log each renewal of a fault, and both ends of a link log its partition.
+    """
     kept: list[Fault] = []
     for fault in sorted(faults, key=lambda fault: (-len(fault.peers), fault.ts)):
         similar = [other for other in kept if other.action == fault.action and _overlap(other, fault)]
@@ -128,7 +134,10 @@ def _killed(run: Run) -> Iterator[Fault]:
 
 
 def _with_logged_times(recorded: Fault, injected: Sequence[Fault]) -> Fault:
-    """The lab records when it asked a node to stop, but the node's log shows when it did, and how long it paused."""
+    """Correct the times of a recorded fault that stops nodes, using the faults that the nodes logged.
+
+    The lab records when it asked a node to stop, but the node's log shows when it did, and how long it paused.
+    """
     action = action_named(recorded.action)
     if not action.stops:
         return recorded
@@ -150,7 +159,7 @@ def _explains(recorded: Fault, logged: Fault) -> bool:
 
 
 def _overlap(first: Fault, second: Fault, late_s: float = 0.0) -> bool:
-    """`second` may begin `late_s` after the end of `first`."""
+    """Whether two faults overlap in time. `second` may begin `late_s` after the end of `first`."""
     if second.end_ts and second.end_ts < first.ts:
         return False
     return not first.end_ts or to_unix_s(second.ts) <= to_unix_s(first.end_ts) + late_s

@@ -43,14 +43,20 @@ def _all_are_short(run: Run) -> bool:
 
 
 def _is_known_complete(run: Run, log: NodeLog) -> bool:
-    """The collector describes what it could not read. An experiment saves whole logs, and may leave a node behind."""
+    """Whether the log can be trusted not to be cut off, even if it ends early.
+
+    The collector describes what it could not read. An experiment saves whole logs, and may leave a node behind.
+    """
     is_collected = bool(run.manifest and run.manifest.file_of(log.node)) and not _all_are_short(run)
     is_experiment = bool(run.faults) and run.fault_scenario is None
     return is_collected or is_experiment or run.simulated is not None or _ends_a_broken_run(run, log)
 
 
 def _ends_a_broken_run(run: Run, log: NodeLog) -> bool:
-    """After a violation, a node may never get the acknowledged writes. Its log is whole if it shows the node's stop."""
+    """Whether the fault scenario found a violation, and this log ends with the node's shutdown.
+
+    After a violation, a node may never get the acknowledged writes. Its log is whole if it shows the node's stop.
+    """
     scenario = run.fault_scenario
     is_broken = scenario is not None and bool(scenario.violations or scenario.seen_in_logs)
     return is_broken and has(log.events[-1], NodeStopped)

@@ -96,7 +96,10 @@ def _read_folder(folder: Path, run: Run) -> None:
 
 
 def _until(stop_ts: str, faults: list[Fault]) -> list[Fault]:
-    """The simulator records the planned end of a fault, but stops at a violation."""
+    """Return the faults, with the end time removed from those that were still active at `stop_ts`.
+
+    The simulator records the planned end of a fault, but stops at a violation.
+    """
     return [msgspec.structs.replace(fault, end_ts="") if fault.end_ts > stop_ts else fault for fault in faults]
 
 
@@ -156,7 +159,10 @@ def _read_node_logs(paths: list[Path], manifest: Manifest | None, scenario: Faul
 
 
 def _logs_without_events(paths: list[Path], nodes: list[str]) -> list[NodeLog]:
-    """Such a file stands for a node of its name, unless it is a known node's, as an empty raft-0-previous.log is."""
+    """Read each file without events as the log of a node that is named like the file.
+
+    Files of known `nodes`, such as an empty raft-0-previous.log, are skipped.
+    """
     return [
         read_node_log(path.stem, read_lines(path))
         for path in paths
@@ -165,7 +171,10 @@ def _logs_without_events(paths: list[Path], nodes: list[str]) -> list[NodeLog]:
 
 
 def _set_aside_earlier_events(log: NodeLog, begin: str) -> None:
-    """Once the period has begun, a line belongs to it even if the clock was set back."""
+    """Move the log's events from before `begin` to its `earlier_events`.
+
+    Once the period has begun, a line belongs to it even if the clock was set back.
+    """
     first = next((number for number, line in enumerate(log.events) if line.ts >= begin), len(log.events))
     log.earlier_events = log.events[:first]
     log.events = log.events[first:]

@@ -83,7 +83,10 @@ class Translator:
             raise ValueError(f"the initial value `{edn}` is not valid for a {self.model}") from None
 
     def operation(self, exchange: Exchange) -> Operation:
-        """Each part of a transaction may take effect at any point during the transaction. Raises ValueError."""
+        """Convert a Jepsen invocation and its completion to an operation in this project's format.
+
+        Each part of a transaction may take effect at any point during the transaction. Raises ValueError.
+        """
         call, name, request, response = exchange
         try:
             begun = begin(call.begin.process, name, self._invocation(request), call.begin.time)

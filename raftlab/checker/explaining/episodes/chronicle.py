@@ -17,7 +17,7 @@ STOPPING_S = 0.1  # a node stops this soon after its last act, such as a handove
 
 
 def chronicle(run: Run, since: str = "", recorded: tuple[str, str] | None = None) -> list[Episode]:
-    """Each fault or restart with what it led to, and all else by itself.
+    """Return the run's episodes after `since`, in order. A fault or restart forms one episode with what it led to.
 
     The writes of the period `recorded` are left out, because the clients' history tells them better.
     """

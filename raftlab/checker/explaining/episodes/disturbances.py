@@ -32,7 +32,7 @@ TITLES: dict[type[events.Event], str] = {
 
 
 def injected_faults(run: Run) -> Iterator[Episode]:
-    """Those that end a process are told as restarts."""
+    """Yield an episode for each injected fault, except those that end a process, which are told as restarts."""
     requests = list(run.of(events.FaultInjected))
     for fault in faults_of(run):
         alike = (line for line in requests if line.node in fault.nodes and line.event.kind == fault.action)

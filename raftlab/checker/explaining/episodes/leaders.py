@@ -55,7 +55,10 @@ def leader_changes(run: Run) -> Iterator[Episode]:
 
 
 def _election(won: Line[BecameLeader], in_term: Lines, before: Lines) -> Episode:
-    """`before` are the lines of the previous term."""
+    """Describe an election or a handover as an episode.
+
+    `in_term` are the lines of the term that was won, and `before` those of the previous term.
+    """
     candidacy = _last(in_term, BecameCandidate, won.node)
     if candidacy and candidacy.event.transfer:
         return episode(f"Handover to {won.node}", DUTY, [_handover(candidacy, won, before)])._replace(is_requested=True)

@@ -18,7 +18,10 @@ Configuration = Line[MembershipChanged]
 
 
 def member_changes(run: Run) -> Iterator[Episode]:
-    """A joint configuration is only a step to the next one, and the first one belongs to the first election."""
+    """Yield an episode for each change of the cluster's members.
+
+    A joint configuration is only a step to the next one, and the first one belongs to the first election.
+    """
     settled = [line for line in configurations(run) if not line.event.outgoing]
 
     changes: list[list[Configuration]] = []

@@ -115,7 +115,10 @@ def how_it_ended(line: Line[Event]) -> str:
 
 
 def _return(downtime: Downtime, start: Line[NodeStarted], ended: Claim | None) -> Claim:
-    """In a gap, the node may have run and stopped any number of times."""
+    """Describe when a node started again, and with which entries.
+
+    If its log has a gap, the downtime is left out, because the node may have run and stopped any number of times.
+    """
     if downtime.has_gap or not downtime.before:
         origin = " from before these logs" if start.event.last_log_index and not downtime.before else ""
         return claim(f"{start.node} started at {clock(start.ts)} with {_entries(start)}{origin}.", start)

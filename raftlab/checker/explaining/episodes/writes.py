@@ -45,7 +45,7 @@ def recorded_writes(run: Run) -> Episode | None:
 
 
 def last_agreement(run: Run) -> Iterator[Claim]:
-    """About the last entry that every node has applied."""
+    """Yield a claim that the nodes agree up to the last entry that all have applied, if their digests show it."""
     highest = [max((line.event.index for line in log.events if has(line, Applied)), default=0) for log in run.logs]
     index = min(highest, default=0)
     lines = [line for line in run.of(Applied) if line.event.index == index]
