@@ -114,7 +114,7 @@ class DrillCluster:
     # -- what happens to the cluster -----------------------------------------------------------------------------------
 
     def lose_a_majority(self) -> None:
-        """The leader's disk survives, and it holds every acknowledged write."""
+        """Delete the disks of all followers. The leader's disk survives, and it holds every acknowledged write."""
         leader = self.leader()
         lost = [name for name in self.names if name != leader]
         self.lose_disks(lost)

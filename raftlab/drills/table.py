@@ -29,7 +29,10 @@ Place = TypeVar("Place", bound=DrillCluster)  # DrillCluster itself for a drill 
 
 
 class Drill(msgspec.Struct, Generic[Place], frozen=True, kw_only=True):
-    """`sees` is all that the operator is told. `ways` holds a short solution for each supported platform."""
+    """An exercise for an operator: how to break the cluster, and how to check the repair.
+
+    `sees` is all that the operator is told. `ways` holds a short solution for each supported platform.
+    """
 
     name: str
     title: str
@@ -88,7 +91,10 @@ def _three_members(cluster: DrillCluster) -> Problems:
 
 
 def _memory_is_enough(cluster: DrillCluster) -> Problems:
-    """A new leader can accept a few more orders, so those prove nothing."""
+    """Yield a problem for each node that is too close to its memory limit.
+
+    Successful orders prove nothing, because a new leader can accept a few more.
+    """
     for status in (node.status for node in cluster.survey() if node.status):
         if status.memory_limit_bytes and status.memory_bytes > MEMORY_SHARE_MAX * status.memory_limit_bytes:
             yield f"{status.node_id} uses {status.memory_bytes / status.memory_limit_bytes:.0%} of its memory limit."
