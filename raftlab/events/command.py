@@ -95,7 +95,7 @@ def _follow(folder: Path | None, pods: Release, selection: Selection) -> None:
 
 
 def _read_events(folder: Path) -> list[Event]:
-    """Raises SettingsError if there are none."""
+    """Read the events of the run in this directory. Raises SettingsError if there are none."""
     if events := sources.read_folder(folder):
         return events
 
@@ -108,7 +108,10 @@ def _read_events(folder: Path) -> list[Event]:
 
 
 def _read_run(folder: Path) -> tuple[Run, list[Event]]:
-    """The events have the same faults as the report, including those that only the nodes have logged."""
+    """Read a run, and return it with its events in chronological order.
+
+    The events have the same faults as the report, including those that only the nodes have logged.
+    """
     logged = [event for event in _read_events(folder) if event["node"]]
     run = gather(folder)
     faults = [fault | {"text": f"Fault: {fault['text']}"} for fault in sources.fault_events(faults_of(run))]

@@ -71,7 +71,10 @@ class Selection(NamedTuple):
 
 
 def _is_about_election(event: Event) -> bool:
-    """The output of a system under test is plain text, so only its words can tell."""
+    """Whether the event concerns an election.
+
+    The output of a system under test is plain text, so only its words can tell.
+    """
     if event["event"] == "message":
         return bool(_ELECTION_WORDS.search(str(event.get("text"))))
     return event["event"] in ELECTION_EVENTS
@@ -96,13 +99,13 @@ def _keys_of(event: Event) -> list[str]:
 
 
 def check_nodes(wanted: Sequence[str], nodes: Sequence[str]) -> None:
-    """Raises SettingsError."""
+    """Raise SettingsError if a wanted node is not among `nodes`."""
     if unknown := [node for node in wanted if node not in nodes]:
         raise SettingsError(f"There is no node {unknown[0]}. The nodes are: {', '.join(nodes)}.")
 
 
 def check_key(key: str, events: Sequence[Event]) -> None:
-    """Raises SettingsError."""
+    """Raise SettingsError if a key is given and no event mentions it."""
     if not key or any(_is_about_key(event, key) for event in events):
         return
 
@@ -118,7 +121,10 @@ def check_key(key: str, events: Sequence[Event]) -> None:
 
 
 def find_situation(wanted: str, situations: Mapping[int, Chapter]) -> Chapter:
-    """`wanted` is a number or a part of the title. Raises SettingsError."""
+    """Return the situation whose number is `wanted`, or whose title contains it.
+
+    Raises SettingsError unless exactly one matches.
+    """
     if not situations:
         raise SettingsError("This log has no situations and no faults. Select a time span with --from and --to.")
 
@@ -145,7 +151,10 @@ def span(since: str, until: str, zero_s: float) -> tuple[str, str]:
 
 
 def _timestamp(time: str, zero_s: float, margin_s: float) -> str:
-    """A time of day is taken to be within 12 hours of the run's start. Raises SettingsError."""
+    """Convert seconds since `zero_s`, or a time of day, to a log timestamp, adding `margin_s`.
+
+    A time of day is taken to be within 12 hours of the run's start. Raises SettingsError.
+    """
     try:
         if ":" not in time:
             return utc(zero_s + float(time.removesuffix("s")) + margin_s)

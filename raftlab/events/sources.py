@@ -131,7 +131,7 @@ def save_pod_logs(release: Release, folder: Path) -> list[str]:
 
 
 def _pod_names(release: Release) -> list[str]:
-    """Raises SettingsError unless there is exactly one release."""
+    """Return the sorted names of the nodes' pods. Raises SettingsError unless there is exactly one release."""
     find_nodes(release)
     return in_order(pod["metadata"]["name"] for pod in node_pods(release))
 
