@@ -18,7 +18,10 @@ HIDDEN = "(not collected)"
 
 
 def _below(parents: str, fields: str) -> str:
-    """Paths are separated by spaces, and their parts by dots. A list has the fields of its items."""
+    """Return the path PARENT.FIELD for each combination of a parent and a field.
+
+    Paths are separated by spaces, and their parts by dots. A list has the fields of its items.
+    """
     return "".join(f" {parent}.{field} " for parent in parents.split() for field in fields.split())
 
 
@@ -96,7 +99,10 @@ PHRASES = re.compile(
 
 
 def allowed_fields(found: Object) -> Object:
-    """A Kubernetes object. Of its variables, only the product's own keep their values."""
+    """Copy a Kubernetes object with only the fields that a run folder may hold.
+
+    Of its environment variables, only the product's own keep their values.
+    """
     kept: Object = _pick(found, f"{EVERY_OBJECT} {FIELDS.get(found.get('kind', ''), '')}".split())
     for original, copy in zip(_variables_of(found), _variables_of(kept), strict=True):
         if original["name"] in VARIABLES and "value" in original:
@@ -112,7 +118,7 @@ def _variables_of(found: Object) -> list[Object]:
 
 
 def allowed_values(values: Object) -> Object:
-    """The chart's values."""
+    """Copy the chart's values, keeping only those that a run folder may hold."""
     return dict(_pick(values, VALUES.split()))
 
 

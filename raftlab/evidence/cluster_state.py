@@ -19,7 +19,10 @@ KINDS = "statefulsets,pods,services,pvc,poddisruptionbudgets"
 
 
 def state_files(release: Release, selector: str, objects: list[Object]) -> dict[str, Callable[[], str]]:
-    """A function for each file. `selector` selects the chart's objects, and `objects` has its pods and nodes."""
+    """Map the name of each file in cluster/ to a function that returns its contents.
+
+    `selector` selects the chart's objects, and `objects` has its pods and nodes.
+    """
     values = helm.command(release, "get", "values", "--all", "--output=json", release.name)
     describe = [*release.command, "get", KINDS, selector, "--output=json"]
     events = [*release.command, "get", "events", "--sort-by=.lastTimestamp", "--output=json"]
@@ -46,7 +49,10 @@ def _own_objects(listed: str) -> str:
 
 
 def _own_events(objects: list[Object], listed: str) -> str:
-    """kubectl cannot select events by label."""
+    """Format the Kubernetes events in the JSON `listed` that concern these objects, their claims or their owners.
+
+    They are filtered here because kubectl cannot select events by label.
+    """
     names = {name_of(found) for found in objects}
     names |= {f"data-{name}" for name in names}
     names |= {owner.get("name") for found in objects for owner in found["metadata"].get("ownerReferences", ())}

@@ -125,6 +125,9 @@ def _has_earlier_client(pods: list[Object], sets: list[Object]) -> bool:
 
 
 def _kept_folders(pods: list[Object], removed: Path) -> list[Path]:
-    """The lab files its evidence under the StatefulSet's UID, so that of an earlier installation is left out."""
+    """Return the directories below `removed` in which the lab keeps earlier evidence about these nodes.
+
+    The lab files its evidence under the StatefulSet's UID, so that of an earlier installation is left out.
+    """
     owners = {owner["uid"] for pod in filter(runs_node, pods) for owner in pod["metadata"].get("ownerReferences", ())}
     return [removed / owner for owner in owners]

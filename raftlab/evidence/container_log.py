@@ -34,7 +34,10 @@ class Output(NamedTuple):
 
 
 def read_outputs(release: Release, container: Container, saved: Path | None, installed: str) -> list[Output]:
-    """`saved` holds the lines that the lab has read earlier."""
+    """Read the output of a container's runs, and add the known lines that Kubernetes no longer has.
+
+    `saved` holds the lines that the lab has read earlier.
+    """
     known = read_saved(saved) if saved else []
     if container.role == "node" and container.state == "running":
         known = merge(known, read_journal(release, container.pod, installed))

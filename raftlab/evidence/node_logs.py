@@ -1,4 +1,7 @@
-"""Read all lines of a release's nodes, including those that Kubernetes no longer has."""
+"""Read all lines of a release's nodes, including those that Kubernetes no longer has.
+
+A log is a list of stretches. A stretch is a list of consecutive lines; between two stretches, lines may be missing.
+"""
 
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -28,18 +31,25 @@ _LAST_LINES_S = 5  # time for a deleted pod to stop
 
 
 def installed_at(nodes: Object) -> str:
-    """When this StatefulSet was created. Its volumes may be older."""
+    """Return the UTC time at which the nodes' StatefulSet was created. Its volumes may be older."""
     return in_utc(nodes["metadata"].get("creationTimestamp", ""))
 
 
 def read_journal(release: Release, pod: str, installed: str = "") -> list[Stretch]:
-    """Empty if it cannot be read, as with an older release, a missing permission or a crash loop."""
+    """Read the journal, which is the copy of its recent log lines that a node keeps on its volume.
+
+    Processes that held entries before the time `installed` are left out. The result is empty if the journal cannot be
+    read, as with an older release, a missing permission or a crash loop.
+    """
     text, error = release.capture("exec", pod, f"--container={NODE_CONTAINER}", "--", "sh", "-c", _PRINT_JOURNAL)
     return [] if error else list(filter(None, since(installed, split_journal(text))))
 
 
 def read_node(release: Release, pod: str, installed: str = "") -> tuple[list[Stretch], str]:
-    """The journal and the container's logs, and the error if its current log cannot be read."""
+    """Read a node's journal and the logs of its previous and current container, and merge them.
+
+    Also returns the error message if the current container's log cannot be read, and otherwise "".
+    """
     journal = read_journal(release, pod, installed)
     runs = read_runs(release, pod, NODE_CONTAINER)
     live = list(map(_whole_lines, runs))
@@ -49,7 +59,10 @@ def read_node(release: Release, pod: str, installed: str = "") -> tuple[list[Str
 
 
 def read_saved(path: Path) -> list[Stretch]:
-    """An empty line separates the stretches. Older versions may have saved a log twice."""
+    """Read a log file that `NodeLogs` has saved; empty if the file does not exist.
+
+    An empty line separates the stretches. Repeated parts are skipped, since older versions may have saved a log twice.
+    """
     lines = (text for _, text in once(read_lines(path, blank=True))) if path.exists() else ()
     return [list(stretch) for has_text, stretch in groupby(lines, bool) if has_text]
 
@@ -59,24 +72,30 @@ def text_of(*stretches: Stretch) -> str:
 
 
 def _whole_lines(log: Log) -> Stretch:
+    """Split a log into lines, leaving out blank ones and an unfinished last one."""
     return [line.rstrip() for line in log.text.split("\n")[:-1] if line.strip()]
 
 
 class NodeLogs:
-    """Keeps every line that the lab has read in `folder`, because a node may crash or lose its volume afterward."""
+    """Reads the nodes' logs repeatedly, and accumulates their lines in `folder`, in one file for each pod.
+
+    The lines are saved at once, because a node may crash or lose its volume afterward. Once `read` has found that the
+    cluster was recovered or restored, `texts` and `recent` leave out the processes that served the earlier cluster.
+    """
 
     def __init__(self, release: Release, folder: Path, installed: str = "") -> None:
         self._release = release
         self._folder = folder
         self._installed = installed
-        self._recovered = ""
+        self._recovered = ""  # when the cluster was last recovered or restored
         self._known = {path.stem: read_saved(path) for path in folder.glob("*.log")}
 
     def texts(self) -> dict[str, str]:
-        """What has been read of each node, including those that were removed."""
+        """Return each node's log as read so far, by pod name, including removed nodes. This fetches nothing."""
         return {pod: text_of(*since(self._recovered, stretches)) for pod, stretches in self._known.items()}
 
     def read(self, pods: Sequence[str]) -> None:
+        """Fetch and save the new lines of these pods in parallel, and note when the cluster was last recovered."""
         _for_each(pods, self._catch_up)
         self._recovered = last_recovery(chain(*self._known.values()))
 
@@ -86,7 +105,11 @@ class NodeLogs:
         _for_each(pods, lambda pod: self._add(pod, [self._read_current(pod, *options)]))
 
     def recent(self, pod: str) -> list[str]:
-        """The text of each stretch so far. This takes one request, unless the container is new."""
+        """Fetch the pod's new lines, and return its whole log so far, as one string for each stretch without a gap.
+
+        This usually takes one request. If the container's log begins with an event that has not been read before, as
+        after a restart, the journal and the previous container's log are fetched too.
+        """
         lines = self._read_current(pod)
         first = first_event(lines)
         if first and first not in events_in(chain(*self._known.get(pod, []))):
@@ -95,7 +118,7 @@ class NodeLogs:
         return list(map(text_of, since(self._recovered, self._known[pod])))
 
     def _catch_up(self, pod: str) -> None:
-        """Read the pod's new lines. Its journal and its previous container matter only if lines may be missing."""
+        """Fetch the pod's new lines. If lines may be missing, also read its journal and its previous container."""
         known = self._known.get(pod, [])
         has_no_gap = len(known) == 1 and begins_with_start(known[0])
         lines = self._read_current(pod) if has_no_gap else []
@@ -105,13 +128,16 @@ class NodeLogs:
             self._read_all(pod)
 
     def _read_current(self, pod: str, *options: str) -> Stretch:
+        """Return the log of the pod's current container, without saving it. `options` are for `kubectl logs`."""
         return _whole_lines(read_log(self._release, pod, NODE_CONTAINER, *options))
 
     def _read_all(self, pod: str) -> None:
+        """Fetch and save the pod's journal, and the logs of its previous and current container."""
         stretches, _ = read_node(self._release, pod, self._installed)
         self._add(pod, stretches)
 
     def _add(self, pod: str, stretches: list[Stretch]) -> None:
+        """Merge these lines into the pod's known log, and replace its file atomically."""
         self._known[pod] = merge(self._known.get(pod, []), stretches)
 
         temporary = self._folder / f"{pod}.tmp"

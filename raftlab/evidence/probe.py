@@ -63,7 +63,10 @@ class Probe:
         self.period["observations"] = list(self._seen.values())
 
     def _ask_through(self, service: str) -> None:
-        """The other requests go to the nodes' own addresses, but applications use the Service."""
+        """Request a status through the Service, and record a problem if no node responds.
+
+        The other requests go to the nodes' own addresses, but applications use the Service.
+        """
         try:
             self._client.status(service)
         except RaftLabError as error:

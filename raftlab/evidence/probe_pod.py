@@ -48,7 +48,9 @@ class Report(msgspec.Struct):
 
 
 def run_probe(release: Release, name: str, show: Callable[[str], None] = click.echo) -> Report:
-    """Raises DeploymentError if it cannot work, and SettingsError if the release cannot be checked at all.
+    """Run the check's client in a temporary pod beside the release `name`, and return its report.
+
+    Raises DeploymentError if the deployment cannot work, and SettingsError if the release cannot be checked at all.
 
     Other errors become the period's problems.
     """
@@ -68,7 +70,10 @@ def run_probe(release: Release, name: str, show: Callable[[str], None] = click.e
 
 
 def _wait_for_rollout(release: Release, nodes: Object, show: Callable[[str], None]) -> None:
-    """A rollout would disturb the client. If the rollout is stuck, the nodes that run may still serve."""
+    """Wait until the nodes' rollout is complete, because it would disturb the client.
+
+    A stuck rollout raises PodsError only if no node runs, since those that run may still serve.
+    """
     try:
         wait_for_nodes(release, nodes, ROLLOUT_S, show, verifies=False)
     except PodsError:
@@ -107,7 +112,7 @@ def _check_settings(release: Release, nodes: Object) -> None:
 
 
 def describe_pod(nodes: Object, pods: list[Object]) -> Object:
-    """The pod has the nodes' settings and keys."""
+    """Build the manifest of the pod that runs probe.py with the nodes' settings and keys."""
     name = f"{nodes['metadata']['name']}-check-{secrets.token_hex(4)}"
     node = container_of(nodes)
     arguments = [name, "/history/history.jsonl", f"{service_of(nodes)}:{CLIENT_PORT}"]

@@ -35,7 +35,7 @@ def first_event(lines: Iterable[str]) -> str:
 
 
 def continuing_events(stretches: list[Stretch]) -> set[str]:
-    """The events before which no line is missing."""
+    """Return the events that follow another event of their stretch, so that no line is missing just before them."""
     return {event for stretch in stretches for event in list(events_in(stretch))[1:]}
 
 
@@ -44,7 +44,9 @@ def begins_with_start(lines: Stretch) -> bool:
 
 
 def split_journal(text: str) -> list[Stretch]:
-    """A crash may cost the last lines. Its signs are a torn line, and a start in a term that no line had reached.
+    """Split a node's journal into stretches, wherever lines may be missing.
+
+    A crash may cost the last lines. Its signs are a torn line, and a start in a term that no line had reached.
 
     New entries after a clean shutdown are the sign of a process that kept no journal.
     """
@@ -65,7 +67,10 @@ def split_journal(text: str) -> list[Stretch]:
 
 
 def merge(older: list[Stretch], newer: list[Stretch]) -> list[Stretch]:
-    """Each line once. A stretch begins only at an event whose predecessor neither copy has."""
+    """Merge two overlapping copies of a log, keeping each line once.
+
+    A stretch begins only at an event whose predecessor neither copy has.
+    """
     continuing = continuing_events([*older, *newer])
 
     stretches: list[Stretch] = [[]]
