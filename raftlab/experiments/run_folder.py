@@ -48,7 +48,10 @@ def create(name: str, repeat: str, parent: Path | None = None) -> Path:
 
 
 def link_to(folder: Path, link: Path | None) -> None:
-    """The link is relative, so that it still works in a copy of `artifacts`. It replaces only another link."""
+    """Make `link`, if given, a symbolic link to the folder.
+
+    The link is relative, so that it still works in a copy of `artifacts`. It replaces only another link.
+    """
     if link is None:
         return
 

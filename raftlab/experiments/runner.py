@@ -99,7 +99,10 @@ class Runner:
         return Row(experiment.name, NOT_RUN, why) if why else None
 
     def _try(self, experiment: Experiment, repeat: str) -> Row:
-        """An experiment that cannot run is inconclusive. The error is re-raised if the nodes do not work at all."""
+        """Run an experiment and return its result row, turning errors into rows too.
+
+        An experiment that cannot run is inconclusive. The error is re-raised if the nodes do not work at all.
+        """
         try:
             return self._run(experiment, repeat)
         except ServerFailedError as error:

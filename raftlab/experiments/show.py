@@ -56,7 +56,10 @@ class Coverage(NamedTuple):
 
 
 def coverage(rows: Sequence[Row], impossible: Mapping[str, str], untested: Sequence[str]) -> Coverage:
-    """`impossible` maps each skipped experiment to the reason. An inconclusive run covers nothing."""
+    """Summarize which situations the experiments reached, and what remained untested.
+
+    `impossible` maps each skipped experiment to the reason. An inconclusive run covers nothing.
+    """
     covered = {name for row in rows if row.status in ("passed", "failed") for name in row.reached}
     by_reason: dict[str, list[str]] = {}
     for row in rows:

@@ -48,7 +48,10 @@ def _status(result: Result, results: Sequence[Result]) -> Status:
 
 
 def _casts_doubt(doubt: Result, result: Result) -> bool:
-    """Once the faults are over, the cluster must accept writes, whether or not they hit their targets."""
+    """Whether `doubt` is an inconclusive result that means the server may not be to blame for `result`.
+
+    Once the faults are over, the cluster must accept writes, whether or not they hit their targets.
+    """
     is_outage = any(isinstance(finding, WritesUnavailable) for finding in result.findings)
     is_harmless = is_outage and (doubt.kind, doubt.value) == (FAULTS, OVER)
     return doubt.kind in DOUBTS and doubt.status == "inconclusive" and not is_harmless

@@ -78,7 +78,11 @@ def _acknowledged_by(writes: Sequence[Operation]) -> tuple[str, ...]:
 
 
 def _separations(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> list[Separation]:
-    """Empty if writes reached the other side anyway, for example because the client program contacts another node."""
+    """Find the faults that cut nodes off from every majority, with the writes that these nodes acknowledged meanwhile.
+
+    The result is empty if writes reached the other side anyway, for example because the client program contacts another
+    node.
+    """
     found = []
     for fault in faults:
         unreachable = {node: _unreachable(node, fault) for node in nodes}

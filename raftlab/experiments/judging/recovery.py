@@ -42,7 +42,10 @@ class Recovery(NamedTuple):
 
 
 def of_processes(seen: Responses) -> Recovery:
-    """All nodes that the lab started must be running and responsive."""
+    """Decide whether the server has recovered, judging by its responses and by the exits of its processes.
+
+    It must have acknowledged a write, and all nodes must be running and responsive, unless they restarted without data.
+    """
     at_ns = int(seen.now_s * 1e9)
     silent_s = seen.now_s - seen.asked_s
     hanging = [name for name in seen.overdue if name not in seen.exit_codes]
@@ -67,7 +70,10 @@ def of_processes(seen: Responses) -> Recovery:
 
 
 def of_pods(seen: Responses) -> Recovery:
-    """A slow replica is never a failure, because its recovery time depends on Kubernetes and on the data size."""
+    """Decide whether a server in pods has recovered: it has acknowledged a write, and its pods respond.
+
+    A slow replica is never a failure, because its recovery time depends on Kubernetes and on the data size.
+    """
     if not seen.has_written:
         return Recovery("failed", _no_write(seen), (_unavailable(seen),))
     if seen.overdue:

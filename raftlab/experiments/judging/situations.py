@@ -130,7 +130,10 @@ def _failover(seen: Seen, fault: Fault) -> str:
 
 
 def _old_leader_read(seen: Seen, fault: Fault) -> str:
-    """The read must be pending when the fault ends, because the old leader learns of its successor soon after."""
+    """Describe the reads that the old leader received after a failover; "" if there were none.
+
+    The read must be pending when the fault ends, because the old leader learns of its successor soon after.
+    """
     if not (found := _first_write_of_successor(seen, fault)):
         return ""
 
@@ -158,7 +161,10 @@ def _write_after_fault(seen: Seen, fault: Fault) -> str:
 
 
 def _write_without_quorum(seen: Seen, fault: Fault) -> str:
-    """A write that started just before the fault counts if the fault blocked it."""
+    """Say how many writes were attempted without a quorum during the fault; "" if there were none.
+
+    A write that started just before the fault counts if the fault blocked it.
+    """
     begin_s, end_s = fault.window_s
     kind = fault.step.kind
     target = fault.step.target
@@ -179,7 +185,10 @@ def _write_without_quorum(seen: Seen, fault: Fault) -> str:
 
 
 def _rollback(seen: Seen, fault: Fault) -> str:
-    """A power failure counts only if the lab watched the nodes' data files, as recent syncs or lost writes prove."""
+    """Say which nodes lost unsynced data in a power failure, or had synced everything; "" without proof.
+
+    A power failure counts only if the lab watched the nodes' data files, as recent syncs or lost writes prove.
+    """
     if not fault.step.kind.loses_unsynced or fault.effect.state != "installed":
         return ""
     is_watched = any(at_s > fault.at_s - SYNCED_S for at_s in fault.synced_s.values())
@@ -206,7 +215,10 @@ def _backlog(seen: Seen, fault: Fault) -> str:
 
 
 def _snapshot_catch_up(seen: Seen, fault: Fault) -> str:
-    """Only reads served from the node's own state can show what the snapshot contained."""
+    """Describe a node that installed a snapshot after the fault, and then led or served reads; "" if none did.
+
+    Only reads served from the node's own state can show what the snapshot contained.
+    """
     for install in seen.installs:
         if install.node_id not in fault.nodes or install.at_s < fault.window_s[1]:
             continue
@@ -258,7 +270,10 @@ def _read_elsewhere(seen: Seen, _: Fault | None) -> str:
 
 
 class Situation(NamedTuple):
-    """`meaning` describes the situation, and `setting` says what to change in server.yaml if it is not reached."""
+    """A situation that an experiment can require, with the function that looks for its `proof`.
+
+    `meaning` describes the situation, and `setting` says what to change in server.yaml if it is not reached.
+    """
 
     proof: Callable[..., str]
     meaning: str

@@ -81,7 +81,10 @@ class DescribedServer(Deployment):
         return f"{action} {self._impossible.get(action, NOT_FROM_OUTSIDE)}"
 
     def forbids(self, step: Step) -> str:
-        """An in-memory server loses its data if a majority stops at once, and has no disk to inject faults into."""
+        """Why the step makes no sense for this server; "" if it can run.
+
+        An in-memory server loses its data if a majority stops at once, and has no disk to inject faults into.
+        """
         if self.nodes == 1 and step.action in NetworkFaults.actions:
             return "A single node sends no messages."
         if not self._carries_messages and step.action in NetworkFaults.actions:
@@ -101,7 +104,7 @@ class DescribedServer(Deployment):
         return not_tested(self.behavior)
 
     def agree(self, experiments: Sequence[Experiment]) -> None:
-        """No confirmation is needed, because the lab owns the nodes."""
+        """Do nothing: no confirmation is needed, because the lab owns the nodes."""
 
     @abstractmethod
     def start(self, count: int) -> Cluster: ...

@@ -140,7 +140,10 @@ class ServerPlatform(LivePlatform):
         self._is_intact |= verdict(results) == "passed" and not self._processes.ended()
 
     def wait_until_healthy(self, limit_s: float) -> bool:  # noqa: ARG002
-        """The server is known to work when the experiment starts. Its recovery is checked as part of the evidence."""
+        """Return True at once, because the server is known to work when the experiment starts.
+
+        Its recovery is checked as part of the evidence.
+        """
         return True
 
     def node_ids(self) -> list[str]:
@@ -200,7 +203,10 @@ class ServerPlatform(LivePlatform):
         return writes
 
     def _pick_any(self, working: Sequence[str]) -> bool:
-        """Without a leader, any node that acknowledges writes takes its place in the experiment."""
+        """Pick a random node that acknowledges writes to stand in for the leader of a leaderless server.
+
+        Returns False if there is none.
+        """
         if not working:
             self._led = Effect("unknown", "no node had recently acknowledged a write")
             return False
@@ -298,7 +304,11 @@ class ServerPlatform(LivePlatform):
             self._recovery = self._deployment.check_recovery(self._responses())
 
     def _has_one_primary(self) -> bool:
-        """Every responsive node must have received a write; otherwise a deposed primary could go unnoticed."""
+        """Whether exactly one node acknowledges writes after the last fault.
+
+        Always true if nodes forward writes. Every responsive node must have received a write; otherwise a deposed
+        primary could go unnoticed.
+        """
         if self._forwards:
             return True
         seen = self.seen()

@@ -36,7 +36,7 @@ class Kubernetes(ReleaseNodes):
         return self
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
-        """Also scale the cluster to the size that the experiment needs."""
+        """Start the client pod, and scale the cluster to the size that the experiment needs."""
         super().prepare(experiment, seed, folder)
         self.running.push(self._restore)
         self._resize(experiment.nodes)
@@ -53,7 +53,10 @@ class Kubernetes(ReleaseNodes):
         return f"{node_id} did not become a voter {problem}" if problem else ""
 
     def save_logs(self) -> None:
-        """The checks need every member's log, including members that earlier experiments removed."""
+        """Copy the node logs and the client history to the run's directory.
+
+        The checks need every member's log, including members that earlier experiments removed.
+        """
         self._logs.read(self.node_ids())
         for node_id, text in self._logs.texts().items():
             (self.folder / f"{node_id}.log").write_text(text, encoding="utf-8")

@@ -25,7 +25,7 @@ class PodDeletion:
         self._logs = logs
 
     def begin(self, fault: Fault) -> str:
-        """Return once the pods are gone."""
+        """Delete the fault's pods, and return once they are gone."""
         began_s = time.monotonic()
         try:
             uids = {pod["metadata"]["uid"] for pod in node_pods(self._release) if name_of(pod) in fault.nodes}
@@ -37,11 +37,15 @@ class PodDeletion:
         return ""
 
     def end(self, fault: Fault) -> Effect:  # noqa: ARG002
-        """The StatefulSet recreates the pods."""
+        """Do nothing, because the StatefulSet recreates the pods."""
         return Effect()
 
     def _delete(self, names: Sequence[str], uids: set[str]) -> None:
-        """The exit code proves nothing, and kubectl can wait forever for a pod whose successor has the same name."""
+        """Delete the pods, save their last lines, and poll until these UIDs are gone.
+
+        Raises RaftLabError. kubectl's exit code proves nothing, and it can wait forever for a pod whose successor has
+        the same name.
+        """
 
         def remaining() -> list[Object]:
             return [pod for pod in node_pods(self._release) if pod["metadata"]["uid"] in uids]

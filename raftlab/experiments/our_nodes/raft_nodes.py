@@ -62,7 +62,7 @@ class NodeFaults:
     def __init__(
         self, control: "Control", add_node: Callable[[str], str], stopped: Callable[[], set[str]] = set
     ) -> None:
-        """`stopped` returns the nodes that the lab has stopped from outside, which cannot receive a request."""
+        # `stopped` returns the nodes that the lab has stopped from outside, which cannot receive a request.
         self._control = control
         self._add_node = add_node
         self._stopped = stopped
@@ -120,7 +120,10 @@ class NodeFaults:
         return [self._control.fault(node_id, step.action, **options) for node_id in running]
 
     def end(self, fault: Fault) -> Effect:
-        """The nodes have confirmed the fault and clear it themselves. Only a holdable fault must be cleared early."""
+        """End the fault, and tell the nodes to clear it if it was held until a situation occurred.
+
+        Other faults need no request: the nodes have confirmed them, and clear them on their own.
+        """
         self._active.remove(fault)
         if not fault.step.until or fault.step.action not in RENEWABLE:
             return Effect()
@@ -191,7 +194,10 @@ class RaftNodes(LivePlatform):
         return self.control.history_since(offset_bytes)
 
     def seen(self) -> Seen:
-        """The logs are collected only at the end. Until then, a leader in a new term is evidence of an election."""
+        """Return the evidence so far: the recent operations, and the election that a step is waiting for.
+
+        The logs are collected only at the end. Until then, a leader in a new term is evidence of an election.
+        """
         awaits_leader = any(fault.step.until and fault.unseats for fault in self.active)
         leader = leader_of(self.control.statuses()) if awaits_leader else None
         is_new = leader is not None and leader.term > self._term
@@ -199,7 +205,10 @@ class RaftNodes(LivePlatform):
         return Seen(self.recent_operations(), elections, limits=self.limits)
 
     def can_hold(self, fault: Fault) -> bool:
-        """A node that stopped its own process cannot be told to stay down longer."""
+        """Whether the fault can last until the lab clears it.
+
+        A node that stopped its own process cannot be told to stay down longer.
+        """
         return not (fault.step.action in PROCESS_FAULTS and isinstance(self._injector(fault), NodeFaults))
 
     def probe(self, node_id: str) -> None:

@@ -25,7 +25,10 @@ POD_FOLDER = "/experiment"
 
 
 class ReleaseNodes(RaftNodes):
-    """It never scales the release, and never deletes a volume."""
+    """A platform that uses the nodes of an existing Helm release.
+
+    It never scales the release, and never deletes a volume.
+    """
 
     actions = NodeFaults.actions | PodDeletion.actions
     control_module = CONTROL
@@ -69,7 +72,7 @@ class ReleaseNodes(RaftNodes):
         self._end_earlier_faults()
 
     def can_hold(self, fault: Fault) -> bool:
-        """Kubernetes recreates a deleted pod at once."""
+        """Whether the fault can last until the lab clears it. Kubernetes recreates a deleted pod at once."""
         return fault.step.action not in PodDeletion.actions and super().can_hold(fault)
 
     def node_ids(self) -> list[str]:

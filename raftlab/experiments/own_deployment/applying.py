@@ -111,7 +111,7 @@ class Applied:
         self._charts.stop()
 
     def start_clients(self) -> None:
-        """Helm has already started those of a chart."""
+        """Apply the client Pods and Jobs that were held back. Helm has already started those of a chart."""
         self._apply(self._held_back)
 
     def diagnose(self) -> list[Finding]:
@@ -137,7 +137,10 @@ class Applied:
                 yield f"==> container {title} <==\n{run.text or run.error}\n"
 
     def _remove_releases(self) -> None:
-        """Only those that the lab has installed. `helm uninstall` would also delete the objects that hold data."""
+        """Remove the Helm releases that the lab has installed, but keep their data.
+
+        `helm uninstall` would also delete the objects that hold data.
+        """
         for namespace, name in helm.releases(self.release, BY_THE_LAB):
             release = Release(self.release.context, namespace)
             objects = installed_by_helm(release, name)
@@ -145,13 +148,19 @@ class Applied:
             helm.forget(release, name)
 
     def _adopt_kept_objects(self) -> None:
-        """Helm did not create the namespace, nor what an earlier run has applied with kubectl."""
+        """Let each chart's release take over those of its objects that are kept between runs.
+
+        Helm did not create the namespace, nor what an earlier run has applied with kubectl.
+        """
         for chart in (manifest for manifest in self._manifests if manifest.release):
             for target in _targets(found for found in chart.objects if found["kind"] in KEPT_KINDS):
                 adopt(self.release, chart.release, target)
 
     def _replace_record(self) -> None:
-        """Pods must be recreated to run a rebuilt image, and the manifests may no longer have some of the objects."""
+        """Delete the objects that the previous run recorded, and record those that the next run must delete.
+
+        Pods must be recreated to run a rebuilt image, and the manifests may no longer have some of the objects.
+        """
         system = Release(self.release.context, "kube-system")
         record = json.loads(
             system.kubectl("get", "configmap", RECORD, "--ignore-not-found", "-ojsonpath={.data}") or "{}"
@@ -176,7 +185,10 @@ class Applied:
                 self._apply([found])
 
     def _error(self, source: str, reason: str, is_rejected: bool = True) -> RaftLabError:
-        """The reason may quote any field of an object, so only the terminal gets all of it."""
+        """Print why a manifest could not be applied, and return an error with advice.
+
+        The reason may quote any field of an object, so only the terminal gets all of it.
+        """
         self.release.kubectl("get", "--raw=/readyz")  # raises if the cluster is at fault
         click.echo(reason)
         said = f"{source}: {allowed_phrases(reason)}."
@@ -210,7 +222,10 @@ class RejectedManifestError(RaftLabError):
 
 @contextmanager
 def only_allowed_fields(release: Release) -> Iterator[None]:
-    """A diagnosis becomes a row of the report, and Kubernetes' messages may quote a command with a password."""
+    """Re-raise a DeploymentError from the body with only the details that a run folder may hold.
+
+    A diagnosis becomes a row of the report, and Kubernetes' messages may quote a command with a password.
+    """
     try:
         yield
     except DeploymentError as error:
@@ -236,17 +251,20 @@ def _helm_hooks(found: Object) -> str:
 
 
 def _is_installed(found: Object) -> bool:
-    """A file that `helm template` has written also has the hooks for tests, upgrades and deletions."""
+    """Whether `helm install` would create the object.
+
+    A file that `helm template` has written also has the hooks for tests, upgrades and deletions.
+    """
     return not _helm_hooks(found) or "install" in _helm_hooks(found)
 
 
 def _is_client(found: Object) -> bool:
-    """A hook belongs to the installation."""
+    """Whether the object is one of the user's client Pods or Jobs. A hook belongs to the installation."""
     return found["kind"] in CLIENT_KINDS and not _helm_hooks(found)
 
 
 def _decode(text: str) -> Iterator[Object]:
-    """kubectl prints one JSON document after another."""
+    """Yield the objects in kubectl's output, which is one JSON document after another. Lists are flattened."""
     decoder = json.JSONDecoder()
     while text := text.lstrip():
         found, end = decoder.raw_decode(text)

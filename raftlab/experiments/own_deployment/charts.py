@@ -77,7 +77,10 @@ class Charts:
 
 
 def adopt(release: Release, name: str, target: str) -> None:
-    """Helm installs over an existing object only if it has these marks. An object of another release stays as it is."""
+    """Label and annotate the object `target`, if it exists, as belonging to the Helm release `name`.
+
+    Helm installs over an existing object only if it has these marks. An object of another release stays as it is.
+    """
     output = release.kubectl("get", target, "--ignore-not-found", "-ojson")
     if not output.strip():
         return

@@ -55,7 +55,7 @@ class _Container(NamedTuple):
 
     @property
     def key(self) -> tuple[str, str]:
-        """It stays the same when the container restarts, but not when its pod is replaced."""
+        """The container's identity, which stays the same when it restarts, but not when its pod is replaced."""
         return self.pod["metadata"]["uid"], self.status["name"]
 
     @property
@@ -63,7 +63,7 @@ class _Container(NamedTuple):
         return "running" in self.status["state"]
 
     def exit_since(self, restarts: int) -> _Exit | None:
-        """Its latest exit, if it has exited since it ran with this restart count."""
+        """The container's latest exit, if it has exited since it ran with this restart count."""
         has_restarted = self.status["restartCount"] > restarts
         end = self.status["lastState" if has_restarted else "state"].get("terminated")
         if not end:
@@ -75,7 +75,10 @@ class _Container(NamedTuple):
 
 
 class DeployedPods(RunningPods):
-    """Also proves that the Service works, notices a container that crashes, and performs the rolling update."""
+    """The platform for pods that the lab has deployed from a user's manifests.
+
+    Unlike its base class, it proves that the Service works, notices crashes, and performs the rolling update.
+    """
 
     _update: RollingUpdate | None = None  # set during its stage
 
@@ -86,7 +89,10 @@ class DeployedPods(RunningPods):
         self._restarts: dict[tuple[str, str], int] = {}  # by pod UID and container
 
     def wait_until_listening(self) -> None:
-        """Without a readiness probe, a pod is ready even if its program is about to exit. Raises RaftLabError."""
+        """Wait until every node accepts connections on its client port.
+
+        Without a readiness probe, a pod is ready even if its program is about to exit. Raises RaftLabError.
+        """
         cluster = self._running_cluster(THROUGH_SERVICE)
 
         def closed() -> list[str]:
@@ -107,7 +113,10 @@ class DeployedPods(RunningPods):
             ) from None
 
     def _running_cluster(self, stage: Experiment) -> RunningCluster:
-        """The lab cannot replace these nodes, so all stages share one cluster."""
+        """Return the cluster, connecting to it on first use.
+
+        The lab cannot replace these nodes, so all stages share one cluster.
+        """
         try:
             self._cluster = self._cluster or self._provide_cluster(replace(stage, nodes=self.nodes))
         except PodsError as error:  # which says nothing about the user's pods
@@ -119,7 +128,10 @@ class DeployedPods(RunningPods):
         return obstacle(read_workloads(self._applied.release, self._pods().values()))
 
     def forbids(self, step: Step) -> str:
-        """Nodes without a disk can survive a rolling update, although it restarts all of them."""
+        """Why the step cannot run on these pods; "" if it can, as the rolling update always does.
+
+        Nodes without a disk can survive a rolling update, although it restarts all of them.
+        """
         return "" if step in ROLLING_UPDATE.steps else super().forbids(step)
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
@@ -160,7 +172,10 @@ class DeployedPods(RunningPods):
         self._restarts = {container.key: container.status["restartCount"] for container in running}
 
     def _raise_crash(self, error: RaftLabError) -> None:
-        """A mistake in the server file can explain a failed smoke test, but not a node that crashes."""
+        """Raise ServerFailedError in place of `error` if a node has crashed.
+
+        A mistake in the server file can explain a failed smoke test, but not a node that crashes.
+        """
         for name, end in self._exits().items():
             if end.code and not isinstance(error, ServerFailedError):
                 crash = NodeCrashed(name, end.code, tuple(self._last_output(name)))
@@ -213,7 +228,10 @@ class DeployedPods(RunningPods):
             )
 
     def _only_service_fails(self) -> bool:
-        """If the pods acknowledge hardly any writes, the incomplete warm-up is the reason to report."""
+        """Whether the pods acknowledge enough writes, but some kind of request never succeeded through the Service.
+
+        If the pods acknowledge hardly any writes, the incomplete warm-up is the reason to report.
+        """
         writes = sum(1 for _ in self.seen().acknowledged())
         return writes >= self.limits.warm_up_writes and bool(self._missing_at_service())
 
@@ -223,7 +241,10 @@ class DeployedPods(RunningPods):
         return [kind for op, kind in (("put", "write"), ("get", "read")) if op not in done]
 
     def may_continue_after(self, row: Row) -> bool:
-        """While the cluster works, neither a doubt nor a stale read may hide a lost write in a later stage."""
+        """Whether the next stage should run although this one did not pass.
+
+        While the cluster works, neither a doubt nor a stale read may hide a lost write in a later stage.
+        """
         has_only_doubts = row.status == "inconclusive" and bool(row.folder) and self._recovery.status == "passed"
         return has_only_doubts or self.has_only_stale_reads(row)
 
@@ -261,7 +282,10 @@ class DeployedPods(RunningPods):
 
 
 def _are_stale_reads(findings: Sequence[object]) -> bool:
-    """Stale reads can also make a key fit no order."""
+    """Whether the findings include a stale read, and nothing else but keys that are not linearizable.
+
+    Stale reads can cause those too.
+    """
     return {type(finding) for finding in findings} - {NotLinearizable} == {StaleRead}
 
 

@@ -51,7 +51,7 @@ class RollingUpdate:
         self._moved_s: dict[str, float] = {}  # when the node's clients got the new address
 
     def begin(self, fault: Fault) -> str:
-        """Return once the update has finished or is stuck."""
+        """Perform the rolling update, and return once it has finished or is stuck."""
         self.began_s = fault.at_s
         self._cluster.clients.watch_nodes()
 
@@ -189,7 +189,10 @@ def without_quorum(away: Mapping[str, Span], outage: Span, count: int) -> list[s
 
 
 def describe_probe(pod: Object) -> str:
-    """Such as "readinessProbe (httpGet, port 8080)"; "" if the pod has none. A command or URL may hold a password."""
+    """Describe the pod's readiness probe, as in "readinessProbe (httpGet, port 8080)"; "" if it has none.
+
+    Its command or URL is left out, because it may hold a password.
+    """
     for container in allowed_fields({**pod, "kind": "Pod"})["spec"]["containers"]:
         if (probe := container.get("readinessProbe")) is not None:
             handlers = [f" ({kind}, port {port})" for kind in probe if (port := field_of(probe, kind, "port"))]

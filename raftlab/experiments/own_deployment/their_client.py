@@ -15,7 +15,7 @@ POLL_S = 1.0
 
 
 def run_client(applied: Applied) -> Row | str:
-    """The result, or why there is none."""
+    """Start the user's client pods, and wait for them. Returns their result, or a sentence on why there is none."""
     if not applied.clients:
         return "your client: the manifests have no client Pod or Job"
 
@@ -57,7 +57,10 @@ def _has_succeeded(client: Object, pods: list[Object]) -> bool:
 
 
 def _has_exited_with_0(pod: Object) -> bool:
-    """With the default restartPolicy, a pod never reaches the phase Succeeded."""
+    """Whether all of the pod's containers last exited with code 0.
+
+    With the default restartPolicy, a pod never reaches the phase Succeeded.
+    """
     ends = [
         field_of(status, "state", "terminated") or field_of(status, "lastState", "terminated")
         for status in pod["status"].get("containerStatuses", ())
@@ -66,6 +69,6 @@ def _has_exited_with_0(pod: Object) -> bool:
 
 
 def _has_ended(client: Object, pods: list[Object]) -> bool:
-    """A Job replaces a pod that has failed."""
+    """Whether a client Pod or Job has succeeded, or has failed for good. A Job replaces a pod that has failed."""
     is_final = any(not pod["metadata"].get("ownerReferences") for pod in pods)
     return _has_succeeded(client, pods) or (is_final and "Failed" in _phases(pods))

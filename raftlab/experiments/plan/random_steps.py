@@ -76,7 +76,10 @@ def _draw(
 
 
 def _shuffled_forever(pool: Sequence[Step], rng: random.Random) -> Iterator[Step]:
-    """Every step is drawn before any is repeated, so that a short run also covers them."""
+    """Yield the pool's steps endlessly, in random order.
+
+    Every step is drawn before any is repeated, so that a short run also covers them.
+    """
     while pool:
         yield from rng.sample(pool, len(pool))
 
