@@ -31,7 +31,10 @@ from raftlab.workload.loop import Loop, Requests, Steps, output_of_call
 
 
 class ScriptedControl(Control):
-    """Each write has its own key, so that no later write hides its loss."""
+    """A control process that also sends the fault scenario's single reads and writes.
+
+    Each write has its own key, so that no later write hides its loss.
+    """
 
     def __init__(
         self,

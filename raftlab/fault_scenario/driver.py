@@ -169,7 +169,11 @@ class Driver:
         self.scenario.read_term = term
 
     def _agreed_term(self, committed: int) -> int:
-        """The logs need not be equal, because other clients may keep writing."""
+        """Return the nodes' common term.
+
+        Raises _NotYetError unless all are in one term and have applied `committed`. The logs need not be equal, because
+        other clients may keep writing.
+        """
         statuses = self.control.statuses()
         if silent := self.others(*statuses):
             raise _NotYetError(f"{listed(silent)} did not respond.")
@@ -269,7 +273,10 @@ class Driver:
         return self._repeat(otherwise, attempt, timeout_s, self.logs)  # the logs may already show the cause
 
     def _insist_on_progress(self, otherwise: str, attempt: Callable[[], None]) -> None:
-        """The same for an attempt that needs a working majority. A proven stall is a violation."""
+        """Repeat an attempt that needs a working majority, until it succeeds or times out.
+
+        Raises BrokenError on a timeout. If the cluster has provably stalled, that is also recorded as a violation.
+        """
         samples: list[tuple[float, Statuses]] = []
         logs: list[proofs.Logs] = []
 
@@ -306,7 +313,7 @@ class Driver:
 
 
 def _check_reply(error_message: str | None) -> None:
-    """The control process cannot raise an exception in this one."""
+    """Raise _NotYetError if the control process returned an error, since exceptions cannot cross processes."""
     if error_message is not None:
         raise _NotYetError(error_message)
 

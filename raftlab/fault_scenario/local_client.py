@@ -45,7 +45,10 @@ def run_client(directory: Path, command: Sequence[str]) -> int:
 
 
 def _first_crash(directory: Path) -> str:
-    """The client also kills a node, but that leaves no error in its log."""
+    """Describe the crash of the first stopped node whose log ends with an error; "" if there is none.
+
+    The client also kills a node, but that leaves no error in its log.
+    """
     stopped = [node.node_id for node in folder.load(directory).nodes if not process_id(directory, node)]
     logs = {node: (directory / f"{node}.log").read_text(encoding="utf-8", errors="replace") for node in stopped}
     return next(filter(None, (crash_in(node, text) for node, text in logs.items())), "")

@@ -29,14 +29,17 @@ MISSED_WRITES = 3  # few, because a leader may go back only one entry with each 
 
 
 def delete_all_pods(lab: Driver) -> None:
-    """Each pod must return with its own volume."""
+    """Delete all pods at once, and wait until they have restarted. Each pod must return with its own volume."""
     lab.begin(situations.PODS_DELETED)
     deletion = lab.inject("delete_pod", lab.nodes, duration="0s")
     lab.reached(lab.wait_for_restart(deletion))
 
 
 def diverge_and_repair(lab: Driver) -> None:
-    """Entries without a majority must not be committed, must not win an election, and must be replaced (§5.3, §5.4)."""
+    """Write to an isolated leader, let it stand for election after the failover, and wait until its log is repaired.
+
+    Entries without a majority must not be committed, must not win an election, and must be replaced (§5.3, §5.4).
+    """
     lab.connect_to_leader()
     before = lab.leader()
     old_leader = before.node_id
@@ -62,7 +65,11 @@ def diverge_and_repair(lab: Driver) -> None:
 
 
 def _appended_alone(lab: Driver, before: NodeStatus) -> Proof:
-    """A leader that syncs the writes only after it has stepped down could not have acknowledged them anyway."""
+    """Return proof that the isolated leader appended the writes without a majority.
+
+    Raises MissedError. A leader that syncs the writes only after it has stepped down could not have acknowledged them
+    anyway.
+    """
     node = before.node_id
     last_index = lab.status(node).last_log_index
     if last_index < before.last_log_index + UNCOMMITTED_WRITES:
@@ -91,7 +98,9 @@ def _check_acknowledgments(lab: Driver, isolation: Fault) -> None:
 
 
 def read_from_deposed_leader(lab: Driver) -> None:
-    """A leader must confirm its role before it serves a read (§8), and its old term must be rejected (§5.1).
+    """Pause the leader until it has been replaced, and send it a read of a key that its successor has written.
+
+    A leader must confirm its role before it serves a read (§8), and its old term must be rejected (§5.1).
 
     An isolated leader may step down at about the time of the failover. A paused one cannot, so it resumes as the
     leader, finds the read, and sends heartbeats, to which it gets no reply.
@@ -118,7 +127,10 @@ def read_from_deposed_leader(lab: Driver) -> None:
 
 
 def fall_behind(lab: Driver) -> None:
-    """A node that has missed committed entries must not be elected (§5.4.1), and must catch up."""
+    """Kill a follower, write without it, and then let it stand for election with its shorter log.
+
+    A node that has missed committed entries must not be elected (§5.4.1), and must catch up.
+    """
     leader = lab.leader().node_id
     follower = lab.others(leader)[0]
 
@@ -169,7 +181,7 @@ def _stand_for_election(lab: Driver, stale: str, isolation: Fault) -> Proof:
 
 
 def compete_for_votes(lab: Driver) -> None:
-    """A node votes only once in a term (§5.2).
+    """Make two candidates request the same node's vote in one term. A node votes only once in a term (§5.2).
 
     The followers lose the leader's heartbeats together. On a slow network, each of them is a candidate before it hears
     of the others. The old leader receives all their requests.
@@ -190,7 +202,10 @@ def compete_for_votes(lab: Driver) -> None:
 
 
 def delay_syncs(lab: Driver) -> None:
-    """A node replies only after its sync (Figure 2), so no write can be faster than the syncs of a majority."""
+    """Slow down the disks of enough followers that every majority includes one, and time some writes.
+
+    A node replies only after its sync (Figure 2), so no write can be faster than the syncs of a majority.
+    """
     leader = lab.leader().node_id
     slow_nodes = lab.others(*lab.no_majority_with(leader))
 
@@ -216,7 +231,10 @@ def _time_write(lab: Driver) -> float:
 
 
 def cut_power(lab: Driver) -> None:
-    """Terms, votes and entries must be on disk (Figure 2). The nodes restart from a snapshot and the log after it."""
+    """Simulate a power failure of all nodes under load, and wait until they accept a write again.
+
+    Terms, votes and entries must be on disk (Figure 2). The nodes restart from a snapshot and the log after it.
+    """
     lab.begin(situations.POWER_FAILURE)
     lab.end(lab.inject("snapshot", lab.nodes))
 

@@ -58,7 +58,7 @@ def is_ahead(lines: Lines, term: int) -> bool:
 
 
 def stale_candidacy(logs: Logs, candidate: str, voters: Sequence[str], position: int) -> Proof | None:
-    """The candidate requested votes that the voters had only one reason to refuse: its log (§5.4.1).
+    """Find proof that the candidate requested votes that the voters could refuse only because of its log (§5.4.1).
 
     Somewhere after `position`, its log says that its requests are no longer dropped. Only later ones count.
     """
@@ -93,7 +93,7 @@ def _candidacies(lines: Lines) -> list[Candidacy]:
 
 
 def _after_last(lines: Lines, matches: Callable[[Line[Event]], bool]) -> Lines:
-    """All lines if none matches."""
+    """Return the lines after the last one that matches, or all lines if none does."""
     return list(takewhile(lambda line: not matches(line), reversed(lines)))[::-1]
 
 
@@ -125,14 +125,20 @@ def _must_compare_logs(request: Candidacy, before_request: Lines, of_voter: Line
 
 
 def _may_vote_in_its_term(request: Candidacy, voter_term: int, is_repeated: bool) -> bool:
-    """A voter that objects to the term of a pre-vote replies with its own, so it cannot object to the next one."""
+    """Whether the voter's term allows it to grant this request for a vote or pre-vote.
+
+    A voter that objects to the term of a pre-vote replies with its own, so it cannot object to the next one.
+    """
     if isinstance(request.event, BecameCandidate):
         return request.term > voter_term
     return request.term + 1 > voter_term or is_repeated
 
 
 def _is_connected(lines: Lines, peer: str) -> bool:
-    """A log whose beginning was rotated away may not mention a connection that has never changed."""
+    """Whether the node is connected to the peer at the end of these lines.
+
+    The default is True: a log whose beginning was rotated away may not mention a connection that has never changed.
+    """
     is_connected = True
     for line in lines:
         if isinstance(line.event, NodeStarted):
@@ -151,7 +157,7 @@ def _last_entry(candidacy: Candidacy) -> str:
 
 
 def rival_candidates(logs: Logs, voter: str, term: int, silent_s: float, latency_s: float) -> Proof | None:
-    """After the voter had voted in a term after `term`, a second candidate's request arrived in the same term.
+    """Find proof that a second candidate asked the voter in a term after `term` in which it had already voted.
 
     The voter's latest fault began `silent_s` ago, which gives the current time on the nodes' clock.
     """
@@ -192,7 +198,7 @@ def election_timeouts_s(logs: Logs) -> list[float]:
 
 
 def truncation(lines: Lines, term: int) -> Proof | None:
-    """The node removed entries that conflict with the log of a leader after `term`."""
+    """Find proof that the node removed entries that conflict with the log of a leader after `term`."""
     for line in lines:
         if has(line, LogTruncated) and line.term > term:
             return Proof(f"{line.node} deleted its entries {line.event.first_index} to {line.event.last_index}", [line])
@@ -210,7 +216,10 @@ def last_fault(lines: Lines, kind: str) -> Lines:
 
 
 def first_write_after(lines: Lines, index: int, term: int) -> Lines:
-    """Its sync, and its commit if there was one. Like all lines about writes, they exist only at the level debug."""
+    """Return the lines about the first write of `term` after `index`: its sync, and its commit if there was one.
+
+    Like all lines about writes, they exist only at the level debug.
+    """
     steps = (line for line in lines if isinstance(line.event, WriteAppended | WriteCommitted))
     later = [line for line in steps if line.raw["index"] > index and line.raw["entry_term"] == term]
     return [line for line in later if line.raw["index"] == later[0].raw["index"]]
@@ -227,7 +236,7 @@ def last_commits(lines: Lines, count: int) -> list[Line[WriteCommitted]]:
 
 
 def last_write(logs: Logs, leader: str) -> Lines:
-    """Its sync on each node, and its commit at the leader."""
+    """Return the lines about the leader's last committed write: its sync on each node, and its commit."""
     commits = last_commits(logs[leader], 1)
     entries = [(line.event.index, line.event.entry_term) for line in commits]
     synced = (line for lines in logs.values() for line in lines if has(line, WriteAppended))

@@ -25,7 +25,10 @@ UNFINISHED = "The scenario did not run to its end."
 
 
 def run(cluster: LabCluster, is_new: bool, say: Callable[[Reached], None]) -> FaultScenario:
-    """`is_new`: this run of the lab has created the cluster, so it holds no data that anyone needs."""
+    """Run the fault scenario on the cluster, save its evidence, and return what happened.
+
+    `is_new` means that this run of the lab has created the cluster, so it holds no data that anyone needs.
+    """
     nodes = len(cluster.node_ids())
     phases, not_tested = plan(nodes, has_pods="delete_pod" in cluster.actions, is_new=is_new)
     scenario = FaultScenario(not_tested=not_tested)
@@ -73,7 +76,7 @@ def plan(nodes: int, has_pods: bool, is_new: bool) -> tuple[list[Phase], list[st
 
 
 def run_phases(lab: Driver, phases: Sequence[Phase]) -> None:
-    """Stop once a violation is known, because whatever follows may only be its consequence.
+    """Run the phases in order. Stop once a violation is known, because whatever follows may only be its consequence.
 
     Each reading of the logs checks all that they hold. The phases read them for their proofs, so they are not read
     between the phases as well.
@@ -106,7 +109,10 @@ def _attempt(lab: Driver, phase: Phase) -> None:
 
 
 def _run_once(lab: Driver, phase: Phase) -> MissedError | None:
-    """Returns the miss if a situation did not occur. Raises BrokenError."""
+    """Run a phase, clear its faults, and wait until the cluster has settled.
+
+    Returns the miss if a situation did not occur. Raises BrokenError.
+    """
     miss = None
     try:
         phase.run(lab)

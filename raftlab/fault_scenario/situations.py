@@ -7,7 +7,9 @@ from raftlab.rules import Rule
 
 
 class Situation(NamedTuple):
-    """`action` is what the lab does, and `duty` what Raft must do in response.
+    """A situation that the fault scenario causes in order to test some of Raft's rules.
+
+    `action` is what the lab does, and `duty` what Raft must do in response.
 
     `tests` are the checks that can fail here. For each of them, tests/simulation/mistakes.py has a bug that does.
     """

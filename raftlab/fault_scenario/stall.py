@@ -28,7 +28,10 @@ SYNCS_PER_ELECTION = 2  # the candidate's and then the voter's; both must fit in
 def find_stall(
     samples: Sequence[Statuses], before: Logs, after: Logs, faults: Sequence[Fault], election_timeout_s: float
 ) -> Violation | None:
-    """None unless there is proof. The logs were read with the first and the last sample, and `faults` were active."""
+    """Return a violation if a healthy, connected majority provably committed nothing during the samples; else None.
+
+    The logs `before` and `after` were read with the first and the last sample, and `faults` were active.
+    """
     if _commit_index(samples[-1]) > _commit_index(samples[0]):
         return None
 
@@ -64,7 +67,7 @@ def _slowest_sync_s(node: str, before: Logs, after: Logs) -> float:
 
 
 def _was_healthy(node: str, samples: Sequence[Statuses]) -> bool:
-    """One process responded every time, as a voter with a good disk and enough memory."""
+    """Whether the node responded in every sample without restarting, as a voter with a good disk and enough memory."""
     if not all(node in statuses for statuses in samples):
         return False
 
@@ -75,7 +78,7 @@ def _was_healthy(node: str, samples: Sequence[Statuses]) -> bool:
 
 
 def _has_fault(node: str, faults: Sequence[Fault]) -> bool:
-    """A partition affects only its links."""
+    """Whether a fault affects the node itself. A partition affects only its links."""
     return any(node in fault.nodes and not fault.links for fault in faults)
 
 
@@ -86,17 +89,23 @@ def _stopped(samples: Sequence[Statuses], faults: Sequence[Fault]) -> set[str]:
 
 
 def _were_undisturbed(group: Sequence[str], running: set[str], cut: set[tuple[str, str]]) -> bool:
-    """No other node could reach them. It might be a leader that cannot commit, or a candidate that deposes theirs."""
+    """Whether no running node outside the group could reach it.
+
+    Such a node might be a leader that cannot commit, or a candidate that deposes the group's leader.
+    """
     return cut.issuperset(product(running.difference(group), group))
 
 
 def _is_idle_leader(status: NodeStatus) -> bool:
-    """Nothing proves that it was sent a command that it had to accept."""
+    """Whether the node is a leader that has committed its whole log.
+
+    In that case, nothing proves that it was sent a command that it had to accept.
+    """
     return status.role == "leader" and status.commit_index == status.last_log_index
 
 
 def _were_connected(group: Sequence[str], before: Logs, after: Logs, cut: set[tuple[str, str]]) -> bool:
-    """Each node had connected to each other one before the wait, and has not lost that connection since."""
+    """Whether all nodes of the group had connected to each other before the wait, and have stayed connected."""
     for node, peer in permutations(group, 2):
         kinds = (PeerConnected, PeerLost)
         earlier, all_changes = (

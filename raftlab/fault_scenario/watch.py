@@ -23,7 +23,9 @@ class BrokenError(Exception):
 
 
 class Watch:
-    """Tells the scenario's lines from earlier ones by their position, because the nodes' clocks may step.
+    """Reads the nodes' logs during the scenario, and checks them for violations and crashes.
+
+    It tells the scenario's lines from earlier ones by their position, because the nodes' clocks may step.
 
     `positions` are those of the latest reading. They may lag behind the nodes, but are never ahead of them.
     """
@@ -43,7 +45,10 @@ class Watch:
         self._scenario.seen_in_logs += self._new_violations(logs)
 
     def unchecked_logs(self) -> Logs:
-        """For the lines of a proof. A violation must not end the phase yet, because its consequences are to come."""
+        """Read the events of all nodes without checking them, to get the lines of a proof.
+
+        A violation must not end the phase yet, because its consequences are to come.
+        """
         logs, _ = self._read()
         return {log.node: log.events for log in logs}
 
@@ -81,7 +86,10 @@ class Watch:
             raise BrokenError(crash.what)
 
     def _new_violations(self, logs: list[NodeLog]) -> list[SeenViolation]:
-        """Copy their lines too, so that the verdict does not depend on which lines are collected."""
+        """Check the logs, and return the violations that have not been seen before.
+
+        Each has a copy of its lines, so that the verdict does not depend on which lines are collected.
+        """
         run = Run(logs=logs, fault_scenario=self._scenario)
         new = []
         for rule, check in CHECKS_OF_LOGS.items():
@@ -112,7 +120,7 @@ def crash_in(node: str, text: str) -> str:
 
 
 def _told(node: str, error: str) -> list[str]:
-    """A sentence, and the lines of the traceback if there is one."""
+    """Describe a node's crash in a sentence, followed by the lines of the traceback if there is one."""
     lines = error.splitlines()
     return [f"{node} crashed: {lines[-1]}", *(lines if len(lines) > 1 else ())]
 
