@@ -144,7 +144,10 @@ class Program:
                     running.kill()
 
     def disconnect(self) -> None:
-        """Only a new process is certain to connect again. Young ones stay, so that restarts take little CPU time."""
+        """Kill the idle client processes, because only a new process is certain to connect again.
+
+        Young ones stay, so that restarts take little CPU time.
+        """
         for running in [*self._idle]:
             if time.monotonic() > running.started_s + self._start_s:
                 self._idle.remove(running)

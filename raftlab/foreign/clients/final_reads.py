@@ -60,7 +60,10 @@ def read_everything(
 
 
 def _read_anywhere(client: Client, keys: Sequence[str], expected: Mapping[str, str]) -> list[str]:
-    """Returns the keys that lack their expected value."""
+    """Read each key from any node that serves it, and return the keys that lack their expected value.
+
+    Gives up and returns no keys if a read keeps failing for `STALLED_S`.
+    """
     missing = []
     for key in keys:
         until_s = time.monotonic() + STALLED_S
@@ -73,7 +76,10 @@ def _read_anywhere(client: Client, keys: Sequence[str], expected: Mapping[str, s
 
 
 def _wait_for_agreement(client: Client, missing: Sequence[str], timeout_s: float) -> None:
-    """Only later reads show whether a node was lagging, or the write is lost."""
+    """Reread the `missing` keys until the nodes agree on their values, or until the timeout.
+
+    Only later reads show whether a node was lagging, or the write is lost.
+    """
     until_s = time.monotonic() + timeout_s
     while missing and time.monotonic() < until_s:
         time.sleep(SETTLED_S)

@@ -47,7 +47,9 @@ class Request(_Fields, frozen=True, kw_only=True):
 
 
 class Read(Request, frozen=True, kw_only=True):
-    """`read` is the JSON path of the value (default: the whole response). It can contain `{key}`.
+    """The HTTP request that reads a key.
+
+    `read` is the JSON path of the value (default: the whole response). It can contain `{key}`.
 
     `missing` lists the responses for a key that does not exist.
     """
@@ -57,7 +59,7 @@ class Read(Request, frozen=True, kw_only=True):
 
 
 class Write(Request, frozen=True, kw_only=True):
-    """Version 0.2.0 also accepted these two fields here, although they have no effect."""
+    """The HTTP request that writes a key. `read` and `missing` have no effect, but version 0.2.0 accepted them."""
 
     read: str = ""
     missing: Answers = ()

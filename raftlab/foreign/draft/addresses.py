@@ -34,13 +34,16 @@ class Port:
 
     @property
     def likelihood(self) -> tuple[int, ...]:
-        """Nothing depends on containerPort, so it is often outdated and counts least."""
+        """A sort key that is higher for a port that is more likely to accept clients.
+
+        Nothing depends on containerPort, so it is often outdated and counts least.
+        """
         is_used = self.is_in_service or self.is_configured
         return min(self.name_score, 0), self.has_cluster_ip, is_used, self.name_score, self.is_configured
 
 
 def add_addresses(draft: Draft, nodes: Nodes, objects: Sequence[Object]) -> Port | None:
-    """Returns the port of the first node."""
+    """Add `port` and `service` to the draft. Returns the first node's port, or None if a node's port is unknown."""
     services = [found for found in objects if found["kind"] == "Service" and _is_for_nodes(found, nodes, objects)]
     candidates = {name_of(found): _likely_ports(Nodes([found]), nodes, services) for found in nodes.workloads}
 
@@ -87,7 +90,7 @@ def _declared(node: Nodes) -> set[str]:
 
 
 def _add_service(draft: Draft, nodes: Nodes, services: Sequence[Object], ports: Mapping[str, int]) -> None:
-    """`ports` are by the name of the workload."""
+    """Add the Service that best leads to the nodes' client ports to the draft. `ports` is keyed by workload name."""
     common = next(iter(ports.values())) if len(set(ports.values())) == 1 else None
 
     def leads_to_all(entry: Object) -> bool:
@@ -155,7 +158,10 @@ def selects_nodes(service: Object, nodes: Nodes) -> bool:
 
 
 def _is_for_nodes(service: Object, nodes: Nodes, objects: Sequence[Object]) -> bool:
-    """Also true if the selector matches nothing, so that the run reports this mistake."""
+    """Whether the Service selects the nodes' pods.
+
+    Also true if the selector matches nothing, so that the run reports this mistake.
+    """
     with_pods = [found for found in objects if containers_of(found)]
     selected = [found for found in with_pods if _selects(service, pod_labels(found) or _labels(found))]
     has_selector = bool(mapping_at(service, "spec", "selector"))

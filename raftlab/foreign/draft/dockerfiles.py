@@ -24,7 +24,7 @@ def is_dockerfile(file: Path) -> bool:
 
 
 class Dockerfile:
-    """What the draft needs to know about one. Variables are not expanded."""
+    """A parsed Dockerfile, with what the draft needs to know about it. Variables are not expanded."""
 
     def __init__(self, path: Path) -> None:
         self.path = path

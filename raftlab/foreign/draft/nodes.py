@@ -43,14 +43,17 @@ class Nodes(NamedTuple):
 
     @property
     def rank(self) -> tuple[bool, ...]:
-        """Lower for a more likely choice. A database that the nodes depend on has a published image."""
+        """A sort key that is lower for workloads that are more likely to be the nodes.
+
+        A database that the nodes depend on has a published image.
+        """
         is_local = self.main_container.get("imagePullPolicy") == "Never" or self.image.startswith("localhost")
         tag = self.image.rpartition("/")[2].partition(":")[2]
         return bool(self.problem), not is_local, tag not in UNPUBLISHED_TAGS
 
 
 def possible_nodes(objects: Sequence[Object]) -> list[Nodes]:
-    """The most likely first."""
+    """Return the StatefulSets and groups of Deployments that may be the nodes, the most likely first."""
     sets = [Nodes([found]) for found in objects if found["kind"] == "StatefulSet"]
 
     by_image: dict[str, list[Object]] = {}

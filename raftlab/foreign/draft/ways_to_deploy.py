@@ -83,7 +83,10 @@ class Manifests:
             self._plain[file] = objects_of(render(self._name(file), self._root))
 
     def choose(self) -> Choice:
-        """Raises NoManifestsError, or SettingsError if the manifests have no nodes that the lab can find."""
+        """Choose the manifests that most likely deploy the nodes, and note the alternatives as doubts.
+
+        Raises NoManifestsError, or SettingsError if the manifests have no nodes that the lab can find.
+        """
         choices = sorted(self._choices(), key=lambda choice: bool(choice.nodes.problem))
         errors = [error for file, error in self._errors.items() if _may_have_nodes(file)]
         if not choices:
@@ -101,7 +104,7 @@ class Manifests:
         return chosen
 
     def _choices(self) -> Iterator[Choice]:
-        """In the order of preference."""
+        """Yield the ways to deploy the nodes, in order of preference."""
         yield from self._from_scripts()
         yield from self._from_directories()
 
@@ -159,7 +162,10 @@ class Manifests:
         return Choice([self._name(file) for file in ordered], self._objects(ordered), main.parent, origin, doubts)
 
     def _without_nodes(self, errors: Sequence[str]) -> Exception:
-        """A folder with manifests is refused, because a template for local processes would not test them."""
+        """Return the error for a folder in which no nodes were found.
+
+        A folder with manifests is refused, because a template for local processes would not test them.
+        """
         if problem := "\n".join(errors) or printable(self._why_unfit()):
             return SettingsError(
                 f"{problem}\nNothing was written. Correct this, and run the command again. To test the nodes as local "
@@ -171,7 +177,7 @@ class Manifests:
         return NoManifestsError("Found no Kubernetes workload.")
 
     def _why_unfit(self) -> str:
-        """Empty if the folder has no workloads."""
+        """Explain why the folder's workloads or templates cannot be the nodes; "" if it has neither."""
         sources = {**self._plain, **{file.parent: objects for file, (_, objects) in self._rendered.items()}}
         workloads = [
             f"{_workload(found)} in {self._name(path)}"

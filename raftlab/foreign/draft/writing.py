@@ -32,7 +32,10 @@ client:
 
 
 def describe_folder(folder: Path) -> Draft:
-    """Raises NoManifestsError, and SettingsError for manifests that the lab cannot read or test."""
+    """Draft a server.yaml from the folder's manifests, Dockerfiles and scripts.
+
+    Raises NoManifestsError, and SettingsError for manifests that the lab cannot read or test.
+    """
     root = folder.resolve()
     if root == Path.home().resolve() or (root / "raftlab" / "foreign").is_dir():
         raise NoManifestsError("Your home directory and the lab's own directory are not searched for manifests.")

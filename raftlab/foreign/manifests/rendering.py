@@ -34,7 +34,7 @@ class Manifest(NamedTuple):
 
 
 def render_all(server: RunningServer, home: Path) -> list[Manifest]:
-    """Raises SettingsError."""
+    """Render every entry of the server's `manifests` as plain Kubernetes objects. Raises SettingsError."""
     rendered = {entry: render(entry, home) for entry in server.manifests if not isinstance(entry, Chart)}
     # The lab applies those before any chart, so each chart sees their kinds, and those of the charts before it.
     custom_kinds = [kind for plain in rendered.values() for kind in kinds_defined_by(objects_of(plain))]
@@ -81,7 +81,10 @@ def installed_by_helm(release: Release, name: str) -> list[Object]:
 
 
 def _preview(chart: Chart, home: Path, namespace: str, custom_kinds: Iterable[Kind]) -> Manifest:
-    """This needs no cluster, and is enough to find the nodes, their images and their namespace."""
+    """Render a chart with `helm template`.
+
+    This needs no cluster, and is enough to find the nodes, their images and their namespace.
+    """
     arguments = (
         *(f"--values={home.absolute() / name}" for name in chart.values),
         *(f"--set-json={name}={json.dumps(value, default=str)}" for name, value in chart.set.items()),

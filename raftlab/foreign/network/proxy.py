@@ -198,7 +198,7 @@ class Endpoint(asyncio.Protocol):
             self.other.pause()
 
     def resume_writing(self) -> None:
-        """This end has caught up."""
+        """Resume reading from the other end, because this end has caught up."""
         if self.other:
             self.other.resume()
 

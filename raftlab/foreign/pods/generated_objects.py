@@ -49,7 +49,10 @@ class Pod(NamedTuple):
         )
 
     def with_cpu_request(self) -> "Pod":
-        """Without a CPU request, a server starves on a busy machine, and cannot keep a leader."""
+        """Return the pod with a default CPU request, unless it has its own request or limit.
+
+        Without a CPU request, a server starves on a busy machine, and cannot keep a leader.
+        """
         resources = self.container.get("resources") or {}
         if "cpu" in (resources.get("limits") or {}):  # Kubernetes uses the limit as the default request
             return self

@@ -101,7 +101,10 @@ def _build_arguments(image: Image, home: Path) -> list[str]:
 
 
 def _pull(reference: Reference, cluster: str) -> None:
-    """With the policy Never, the kubelet would not pull the image. With IfNotPresent, it would keep an older one."""
+    """Pull the image from the lab's registry onto each machine of the kind cluster.
+
+    With the policy Never, the kubelet would not pull the image. With IfNotPresent, it would keep an older one.
+    """
     mirror = ["sh", "-c", ADD_MIRROR, "sh", f"{HOSTS}/{reference.registry}", MIRROR.format(cluster)]
     # Unlike ctr, crictl uses the kubelet's snapshotter, which kind changes on ZFS and for rootless Docker.
     pull = ["crictl", "pull", str(reference)]

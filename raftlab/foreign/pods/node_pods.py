@@ -73,7 +73,10 @@ def uids_of(pods: Iterable[Object]) -> set[str]:
 
 
 def _is_leftover(pod: Object) -> bool:
-    """A Deployment keeps an evicted pod beside its replacement."""
+    """Whether this is a Deployment's pod that has terminated.
+
+    A Deployment keeps an evicted pod beside its replacement.
+    """
     return bool(deployment_of(pod)) and pod["status"].get("phase") in ("Failed", "Succeeded")
 
 

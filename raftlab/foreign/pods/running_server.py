@@ -213,7 +213,7 @@ class RunningCluster(Cluster):
         }
 
     def shortcuts(self) -> list[Shortcut]:
-        """There is no proxy to bypass."""
+        """Return no connections, because there is no proxy to bypass."""
         return []
 
     def _write_to(self, folder: Path, tag: str) -> None:

@@ -292,7 +292,7 @@ class Trial:
         return f"check.{self._number}.{writer}"
 
     def _check_proxy(self) -> None:
-        """Network faults work only if the nodes communicate through the proxy."""
+        """Record whether the nodes communicate through the proxy, because network faults work only if they do."""
         self.uses_proxy = True
         if not self._cluster.proxy or self._cluster.has_namespaces:
             return

@@ -60,7 +60,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         )
 
     def steps(self) -> list[str]:
-        """What worked."""
+        """Describe the parts of the smoke test that worked, in one sentence each."""
         reads = {node: self._read(node) for node in self.reads}
         left = {
             node: answer
@@ -145,7 +145,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         )
 
     def _all_answer(self) -> Problem | None:
-        """Every node must serve reads or defer to another node."""
+        """Report the first node that neither serves reads nor defers to another node."""
         for node in self.reads:
             answer = self._read(node)
             if answer.text == REFUSED or (answer.result == "unknown" and not answer.is_of_node):
@@ -163,7 +163,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return None
 
     def _writes_fit(self) -> Problem | None:
-        """Acknowledged writes must be visible, and definitely failed writes must not be."""
+        """Report the first write that was acknowledged but is not visible, or definitely failed but is visible."""
         there = [self.writes[node] for node in self._done if node in self._shown]
         for node, answer in self.writes.items():
             said = f"{node} responded to a write with `{_said(answer)}`. According to server.yaml, this means"
@@ -182,7 +182,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return None
 
     def _reads_fit(self) -> Problem | None:
-        """Every node that serves reads must return the same values."""
+        """Report the first node that serves reads, but lacks a value that other nodes return."""
         complete = [node for node in self._readers if all(self.reads[node][writer].value for writer in self._shown)]
         known = [*self._shown.values(), *(self.absent[node] for node in complete)]
         for node in self._readers:
@@ -202,7 +202,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return None
 
     def _no_key(self) -> Problem | None:
-        """A missing key must be recognizable, or lost writes could not be detected."""
+        """Report a response for a missing key that the lab does not recognize, as it could not detect lost writes."""
         for node in self._readers:
             answer = self.absent[node]
             if answer.result == "unknown" or answer.value:

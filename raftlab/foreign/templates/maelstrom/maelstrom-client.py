@@ -51,7 +51,10 @@ def to_body(request: Body) -> Body:
 
 
 def to_result(request: Body, response: Body) -> Body:
-    """A result without "ok" means that the operation may have happened."""
+    """Convert a Maelstrom response to a result for the lab.
+
+    A result without "ok" means that the operation may have happened.
+    """
     kind = request["type"]
     is_ok = response.get("type") == f"{kind}_ok"
     code = response.get("code") if response.get("type") == "error" else None
