@@ -23,7 +23,10 @@ from raftlab.remote.kubernetes.release import Release, release_name_option, rele
 
 @dataclass
 class Saver:
-    """Has one method for each platform. Each raises RaftLabError if data that may be needed was not saved."""
+    """Saves the nodes' data before it is deleted, with one method for each platform.
+
+    Each method raises RaftLabError if data that may be needed was not saved.
+    """
 
     prefix: Path  # of the new files
     restore_command: str
@@ -97,7 +100,7 @@ class Saver:
         return Path(f"{stem}.{name_of(statefulset)}.backup") if file.exists() else file
 
     def _copy(self, states: dict[str, str], is_needed: Callable[[str], bool]) -> set[str]:
-        """Returns the volumes that it has copied."""
+        """Copy the needed volumes of a kind cluster, print where the copies are, and return the volumes' names."""
         copies = volumes.copy_volumes(states, is_needed, self.prefix)
         for copy in copies:
             saved = f"Saved a copy of {', '.join(sorted(copy.claims.values()))} in {os.path.relpath(copy.file)}."

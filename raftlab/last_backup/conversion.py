@@ -62,7 +62,10 @@ def convert(copy: Path, backup: Path) -> str:
 
 
 def _current_members(folder: Path, copy: Path) -> list[NodeData]:
-    """Without the nodes that were left behind by a recovery. Raises SettingsError unless they are of one cluster."""
+    """Read the members' data directories below `folder`, except those that a recovery has left behind.
+
+    Raises SettingsError unless they belong to exactly one cluster.
+    """
     nodes = [node for file in folder.rglob(identities.IDENTITY_FILE) if (node := _read_member(file.parent))]
     superseded = {cluster for node in nodes for cluster in node.membership.predecessors}
     nodes = [node for node in nodes if node.membership.bootstrap_id not in superseded]
@@ -75,7 +78,7 @@ def _current_members(folder: Path, copy: Path) -> list[NodeData]:
 
 
 def _read_member(directory: Path) -> NodeData | None:
-    """None if the data is corrupt, or if the node is not a member of a cluster."""
+    """Read a node's data directory; None if the data is corrupt, or if the node is not a member of a cluster."""
     try:
         check_data(directory)
         identity = identities.read(directory)

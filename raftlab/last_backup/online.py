@@ -59,7 +59,10 @@ def back_up(nodes: Nodes, file: Path, wait_s: float = 0) -> str:
 
 
 def back_up_any_node(nodes: Nodes, file: Path) -> str:
-    """For volumes that cannot be copied: try the cluster, and then the nodes in the order of their logs (§5.4.1)."""
+    """Save a backup from the cluster, or else from the most up-to-date node that can provide one (§5.4.1).
+
+    This is for volumes that cannot be copied. Returns a message for the user, or raises RaftLabError.
+    """
     try:
         return back_up(nodes, file, nodes.timeout_s)
     except RaftLabError as error:

@@ -33,7 +33,7 @@ def disposable_volumes(objects: list[Object]) -> set[str]:
 
 
 def claims_by_volume(objects: list[Object]) -> dict[str, Object]:
-    """A claim that was never bound has no data."""
+    """Map each volume's name to its claim. A claim that was never bound has no data, and is left out."""
     return {volume: claim for claim in objects if (volume := field_of(claim, "spec", "volumeName"))}
 
 
@@ -53,5 +53,8 @@ def statefulset_of(claim: str) -> str | None:
 
 
 def may_be_of_a_node(claim: Object) -> bool:
-    """After `helm uninstall`, only a claim's name and labels say what used it."""
+    """Whether the volume claim looks like that of one of the chart's nodes.
+
+    After `helm uninstall`, only a claim's name and labels say what used it.
+    """
     return bool(statefulset_of(name_of(claim))) and labels_of(claim).get("app.kubernetes.io/component") == "server"

@@ -68,14 +68,17 @@ def copy_volumes(states: dict[str, str], is_needed: Callable[[str], bool], prefi
 
 
 def _has_nothing_needed(node: str, is_needed: Callable[[str], bool]) -> bool:
-    """Whether a list of the running node's volumes proves it."""
+    """Whether the volumes of this running kind node can be listed, and none of them is needed."""
     listed, problem = programs.capture(["docker", "exec", node, "sh", "-c", f"[ ! -e {VOLUMES} ] || ls {VOLUMES}"])
     return not problem and not any(is_needed(name.partition("_")[0]) for name in listed.splitlines())
 
 
 @contextmanager
 def new_archive(file: Path) -> Iterator[tarfile.TarFile]:
-    """The file gets its name once it is complete. Compression removes the preallocated space of the logs."""
+    """Open a new gzipped tar archive for the body to fill.
+
+    The file gets its name once it is complete. Compression removes the preallocated space of the logs.
+    """
     with replacing(file, MODE) as new, new.open("wb") as output:
         with tarfile.open(fileobj=output, mode="w:gz", compresslevel=1) as archive:
             yield archive
