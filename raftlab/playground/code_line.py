@@ -25,7 +25,10 @@ QUESTIONS = {  # by class attribute: the question, and the rule behind its answe
 
 
 class CodeLine(QuizQuestion):
-    """A new leader has been elected and has committed a command. The servers run the class in `file`."""
+    """Asks which line of the code made a decision.
+
+    A new leader has been elected and has committed a command. The servers run the class in `file`.
+    """
 
     def __init__(self, run: Run, file: Path) -> None:
         super().__init__(run)

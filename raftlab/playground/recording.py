@@ -242,7 +242,7 @@ class Playground:
                 assert_never(name)
 
     def _effect_of(self, name: str, servers: Sequence[str]) -> str:
-        """Some actions are toggles."""
+        """Return the name of the action, or that of its opposite if it toggles a fault that is already active."""
         if name == "slow_disk" and self.world.servers[servers[0]].sync_s[1]:
             return "fast_disk"
         if name == "lose_messages" and self.world.network.conditions.loss:

@@ -24,7 +24,7 @@ class QuizQuestion:
     servers = 5
 
     def __init__(self, run: Run) -> None:
-        """`run` has just started."""
+        """Prepare the question in `run`, which has just started."""
         self.run = run
         self.parts: dict[str, str] = {}
         self.prepare()
@@ -58,7 +58,7 @@ class QuizQuestion:
 
 
 class FirstLeader(QuizQuestion):
-    """Nobody has voted yet."""
+    """Asks which server becomes the leader when nobody has voted yet."""
 
     know = (
         "A single copy of the data is lost with its server, and two copies can disagree with no way to tell which is "
@@ -80,7 +80,7 @@ class FirstLeader(QuizQuestion):
 
 
 class Votes(QuizQuestion):
-    """The leader fails."""
+    """Asks how many votes the next leader needs after the leader fails."""
 
     know = (
         "Each election starts a new term, a number that only increases. Each server votes for at most one candidate "
@@ -104,7 +104,7 @@ class Votes(QuizQuestion):
 
 
 class FourthServer(Votes):
-    """The leader fails in a cluster that has grown."""
+    """Asks how many votes the next leader needs in a cluster that has grown to four servers."""
 
     know = (
         "The membership can change while the cluster is running. A new server receives the log before it gets a vote."
@@ -131,7 +131,10 @@ class FourthServer(Votes):
 
 
 class ShorterLogs(QuizQuestion):
-    """Some servers were partitioned while the leader received commands. Then it fails, and the partition heals."""
+    """Base class for questions about an election in which some servers have shorter logs.
+
+    Some servers were partitioned while the leader received commands. Then it fails, and the partition heals.
+    """
 
     def prepare(self) -> None:
         run = self.run
@@ -151,7 +154,7 @@ class ShorterLogs(QuizQuestion):
 
 
 class WhoCanWin(ShorterLogs):
-    """Only servers that have all committed entries can win."""
+    """Asks which servers can win the election. Only those that have all committed entries can."""
 
     know = (
         "A server rejects a candidate whose log is less up-to-date than its own. The log whose last entry has the "
@@ -170,7 +173,7 @@ class WhoCanWin(ShorterLogs):
 
 
 class WhoVotes(ShorterLogs):
-    """The same situation, from one candidate's point of view."""
+    """Asks which servers vote for a given candidate when some have shorter logs."""
 
     ask = "{failed} has failed, and {candidate} is the first to time out. Which servers vote for it in this election?"
     why = (
@@ -195,7 +198,7 @@ class WhoVotes(ShorterLogs):
 
 
 class IsCommitted(QuizQuestion):
-    """A leader that can reach only some servers receives a command."""
+    """Asks whether a leader that can reach only some servers will commit a command."""
 
     ask = "{leader} has just added {command} to its log. Will {leader} commit it if the network stays as it is?"
     why = "An entry is committed when a majority of all servers, including the leader, has stored it (§5.3)."
@@ -214,7 +217,10 @@ class IsCommitted(QuizQuestion):
         return YES, NO
 
     def find(self, copy: Run) -> list[str]:
-        """Only a commit as the leader counts. Its successor may commit the entry later, or replace it."""
+        """Run the copy forward, and answer whether the leader commits its last entry.
+
+        Only a commit as the leader counts. Its successor may commit the entry later, or replace it.
+        """
         name = self.parts["leader"]
         leader = copy.server(name).core
         index = leader.log.last_index
@@ -228,7 +234,7 @@ class IsCommitted(QuizQuestion):
 
 
 class TwoDown(IsCommitted):
-    """A minority has failed."""
+    """Asks whether a command is committed while a minority is down."""
 
     know = (
         "The leader appends each command to its log as an entry and replicates it. An entry is committed when a "
@@ -245,7 +251,7 @@ class TwoDown(IsCommitted):
 
 
 class LeaderAlone(IsCommitted):
-    """The leader is isolated."""
+    """Asks whether an isolated leader commits a command."""
 
     know = "A server cannot tell whether the others have failed or the network is partitioned."
     ask = (
@@ -263,7 +269,7 @@ class LeaderAlone(IsCommitted):
 
 
 class MayBeLost(QuizQuestion):
-    """A leader fails after replicating its commands to only some servers."""
+    """Asks which commands may be lost if a leader fails after replicating them to only some servers."""
 
     ask = (
         "{failed} has failed permanently. Which of the commands in its log could be lost, depending on who wins the "
@@ -298,7 +304,7 @@ class MayBeLost(QuizQuestion):
 
 
 class TwoLeaders(QuizQuestion):
-    """The leader is on the smaller side of a partition."""
+    """Asks how many servers believe that they lead when the leader is on the smaller side of a partition."""
 
     know = "A leader learns of a newer term only from a message."
     ask = (
@@ -325,7 +331,7 @@ class TwoLeaders(QuizQuestion):
 
 
 class ThreeDown(TwoLeaders):
-    """A majority has failed."""
+    """Asks how many leaders there are after a majority has failed."""
 
     know = "A server that fails keeps its log on disk and still counts as a member."
     ask = "Three of five servers are down. How many leaders are there two seconds later?"
@@ -346,7 +352,7 @@ class ThreeDown(TwoLeaders):
 
 
 class TwoLogs(QuizQuestion):
-    """An old leader has unreplicated commands, and the new leader has different ones."""
+    """Asks which commands an old leader ends up with, when its unreplicated ones conflict with the new leader's."""
 
     know = (
         "{old} was the leader of term 1, was isolated, and received {lost}. The others elected a new leader, which "
@@ -384,7 +390,7 @@ class TwoLogs(QuizQuestion):
 
 
 class OldRead(TwoLogs):
-    """A client reads from the old leader."""
+    """Asks what an isolated old leader responds to a read."""
 
     know = "{old} is isolated. The others have elected a new leader, and clients write to it."
     ask = "{old} still believes it is the leader. A client asks it for the value of x. What does it return?"
@@ -454,7 +460,7 @@ class Figure8(QuizQuestion):
         run.end_timer(name)
 
     def let_n5_win(self, run: Run) -> None:
-        """n1 fails, and n5 times out first."""
+        """Kill n1, heal the network, and restart n5 so that it times out first."""
         run.cluster.act("kill", "n1")
         run.cluster.act("heal")
         run.cluster.act("start", "n5")

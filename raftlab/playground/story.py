@@ -87,7 +87,7 @@ def tell(world: World, cut: Links) -> Story:
 
 
 def _without_majority(world: World, cut: Links, old: Server, leader: Server | None) -> Story:
-    """A leader that cannot commit anything."""
+    """Describe the leader `old`, which cannot reach a majority and so cannot commit anything."""
     parts: dict[str, Any] = {
         "leader": old.node_id,
         "term": old.core.status().term,
@@ -113,7 +113,7 @@ def _conflicting(old: Server, leader: Server) -> int:
 
 
 def _without_leader(world: World, cut: Links, servers: list[Server]) -> Story:
-    """An election, or why there is none."""
+    """Describe a cluster without a leader: its election, or why there is none."""
     names = voters(world)
     members = [server for server in servers if server.node_id in names]
     majority = len(names) // 2 + 1
@@ -138,7 +138,7 @@ def _is_behind(server: Server, members: list[Server]) -> bool:
 
 
 def _with_leader(world: World, leader: Server, count: int) -> Story:
-    """A leader that reaches a majority."""
+    """Describe what a leader that reaches a majority is doing."""
     status, log = leader.core.status(), leader.core.log
     parts: dict[str, Any] = {"leader": leader.node_id, "term": status.term}
     index = status.commit_index + 1
