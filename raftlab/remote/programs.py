@@ -39,7 +39,10 @@ def capture(command: Sequence[str], timeout_s: float = _CAPTURE_S) -> tuple[str,
 
 
 def end_of_build_log(lines: Sequence[str]) -> str:
-    """A failed build's error follows its progress, which can be thousands of lines long."""
+    """Return the last lines of a build's output, with a note if some were left out.
+
+    A failed build's error follows its progress, which can be thousands of lines long.
+    """
     if len(lines) > BUILD_LINES_MAX:
         lines = [f"(the last {BUILD_LINES_MAX} of {len(lines)} lines)", *lines[-BUILD_LINES_MAX:]]
     return "\n".join(lines)

@@ -21,12 +21,18 @@ def labels_of(found: Object) -> dict[str, str]:
 
 
 def is_chart_statefulset(found: Object) -> bool:
-    """Whether our chart has created it. Other charts may use the same labels and names, and an alias changes ours."""
+    """Whether our chart has created this StatefulSet.
+
+    Other charts may use the same labels and names, and an alias changes ours.
+    """
     return field_of(found, "metadata", "annotations", "raft-zmq/replicas") is not None or _is_of_first_build(found)
 
 
 def _is_of_first_build(found: Object) -> bool:
-    """It has no annotation. `helm create raft` gives a chart the same name and version, but not the other labels."""
+    """Whether the object has the labels of our chart's first build, which set no annotation.
+
+    `helm create raft` gives a chart the same name and version, but not the other labels.
+    """
     labels = {
         "helm.sh/chart": "raft-0.1.0",
         "app.kubernetes.io/part-of": "raft",
@@ -41,7 +47,7 @@ def containers_of(pod: Object) -> list[Object]:
 
 
 def all_containers_of(pod: Object) -> list[Object]:
-    """Including the init containers, which may be sidecars."""
+    """Return all containers of a pod, including the init containers, which may be sidecars."""
     return [*pod.get("spec", {}).get("initContainers", ()), *containers_of(pod)]
 
 

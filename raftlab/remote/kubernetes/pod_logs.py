@@ -33,7 +33,7 @@ def read_log(release: Release, pod: str, container: str = "", *options: str) -> 
 
 
 def log_text(release: Release, pod: str, container: str = "", *options: str) -> str:
-    """Raises RaftLabError unless the log can be read to its end."""
+    """Return a container's log. Raises RaftLabError unless the log can be read to its end."""
     text, error = read_log(release, pod, container, *options)
     if error:
         raise RaftLabError(f"Cannot read the log of {pod}: {error}")
@@ -49,7 +49,10 @@ def read_runs(release: Release, pod: str, container: str, *options: str, has_pre
 
 
 def _distinct(previous: Log, current: Log) -> list[Log]:
-    """From a container's exit until its restart, both logs are those of its last run."""
+    """Return both logs, or only the longer one if they are of the same run.
+
+    From a container's exit until its restart, both logs are those of its last run.
+    """
     shorter, longer = sorted((current, previous), key=lambda log: len(log.text))
     return [longer] if shorter.text and longer.text.startswith(shorter.text) else [previous, current]
 

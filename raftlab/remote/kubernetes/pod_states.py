@@ -34,7 +34,10 @@ def wait_until_ready(release: Release, selection: str, count: int = 1) -> list[P
 
 
 def wait_until_exited(release: Release, name: str, containers: Collection[str], timeout_s: float) -> int:
-    """The highest exit code of these containers. An injected one may never exit. Raises PodsError."""
+    """Wait until these containers of the pod `name` have exited, and return their highest exit code.
+
+    Other containers are ignored, because an injected one may never exit. Raises PodsError.
+    """
     codes: list[int] = []
 
     def has_exited() -> bool:

@@ -50,7 +50,10 @@ def find_nodes(release: Release, selector: str = NODES) -> Object:
 
 
 def list_nodes(release: Release, selector: str = NODES) -> list[Object]:
-    """Other charts also have the component `server`, even in the same release."""
+    """Return the release's StatefulSets that match the selector and were created by our chart.
+
+    Other charts also have the component `server`, even in the same release.
+    """
     found = json.loads(release.kubectl("get", "statefulsets", of_release(release, selector), "--output=json"))["items"]
     return list(filter(is_chart_statefulset, found))
 
@@ -132,7 +135,7 @@ def pick_fields(source: Object, *fields: str) -> Object:
 
 
 def create_pod(release: Release, pod: Object) -> None:
-    """Raises DeploymentError if a quota or a policy rejects the pod."""
+    """Create a pod from its manifest. Raises DeploymentError if a quota or a policy rejects the pod."""
     try:
         release.kubectl("create", "--filename=-", text=json.dumps(pod))
     except RaftLabError as error:

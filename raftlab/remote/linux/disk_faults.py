@@ -133,7 +133,10 @@ class Disk:
             return Loss({name: count for name, count in lost.items() if count}, max(self._synced_s, *written_s, 0.0))
 
     def _unknown_durability(self, paths: list[Path]) -> str:
-        """The lab sees no writes, so it cannot tell which of a file's descriptors they used."""
+        """Explain why the lab cannot tell which writes to these files are durable; "" if it can.
+
+        The lab sees no writes, so it cannot tell which of a file's descriptors they used.
+        """
         for path in paths:
             file = self._file(path)
             if file.has_plain_writer and not file.is_synced_by_server:

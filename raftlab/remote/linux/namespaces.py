@@ -84,7 +84,10 @@ def create(hosts: Mapping[str, str]) -> dict[str, list[str]]:
 
 
 def _new_user_namespace() -> None:
-    """Nobody is root in it: databases refuse to run as root, and other users lose their capabilities with `exec`."""
+    """Move this process into a new user namespace in which it is not root.
+
+    Databases refuse to run as root, and other users lose their capabilities with `exec`.
+    """
     user, group = os.geteuid(), os.getegid()
     _call("unshare", NEW_USER)
     files = {"setgroups": "deny", "uid_map": f"{user or NOBODY} {user} 1", "gid_map": f"{group or NOBODY} {group} 1"}
@@ -118,7 +121,10 @@ def _configure(device: str, local: str, remote: str, prefix_bits: int) -> None:
 
 
 def _call(name: str, *arguments: int) -> None:
-    """`os` has these system calls only since Python 3.12."""
+    """Make a system call through the C library, and raise OSError if it fails.
+
+    `os` has these system calls only since Python 3.12.
+    """
     if getattr(ctypes.CDLL(None, use_errno=True), name)(*arguments):
         raise OSError(ctypes.get_errno(), f"{name}: {os.strerror(ctypes.get_errno())}")
 

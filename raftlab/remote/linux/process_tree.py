@@ -36,7 +36,7 @@ def running() -> list[ProcessInfo]:
 
 
 def _from_ps() -> Iterator[ProcessInfo]:
-    """On macOS, `ps` does not show sessions, so use the process group instead."""
+    """List all processes with `ps`. On macOS, it does not show sessions, so the process group is used instead."""
     command = ["ps", "-axo", "pid=,ppid=,pgid=,lstart="]
     for line in subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines():
         pid, parent, group, started = line.split(maxsplit=3)

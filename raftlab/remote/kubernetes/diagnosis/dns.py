@@ -121,7 +121,10 @@ def _wrong_service(objects: Objects, nodes: Object) -> Cause | None:
 
 
 def _deadlock(objects: Objects, nodes: Object) -> Cause | None:
-    """A node that is ready only with a quorum needs its peers to exist and to have names before that."""
+    """Find a setting that makes running pods wait for each other, so that none becomes ready.
+
+    A node that is ready only with a quorum needs its peers to exist and to have names before that.
+    """
     pods = objects.pods_of(nodes)
     if not _all_run(pods) or any(map(is_ready, pods)):
         return None
@@ -141,7 +144,10 @@ def _deadlock(objects: Objects, nodes: Object) -> Cause | None:
 
 
 def _first_probe_s(pod: Object) -> float:
-    """Until its readiness probe has run, even a pod that needs no peers is not ready."""
+    """Return how long it may take until each of the pod's readiness probes has run once.
+
+    Until its readiness probe has run, even a pod that needs no peers is not ready.
+    """
     probes = [container.get("readinessProbe", {}) for container in containers_of(pod)]
     return float(max(probe.get("initialDelaySeconds", 0) + probe.get("periodSeconds", 0) for probe in probes))
 

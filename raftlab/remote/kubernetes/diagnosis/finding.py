@@ -20,7 +20,10 @@ PROBLEMS_MAX = 3
 
 
 class Finding(msgspec.Struct, frozen=True, kw_only=True):
-    """`target` is the object, as in pod/raft-0. `field` and `fix` are empty unless the evidence points to them."""
+    """A problem with a Kubernetes object, and its evidence.
+
+    `target` is the object, as in pod/raft-0. `field` and `fix` are empty unless the evidence points to them.
+    """
 
     problem: str
     target: str

@@ -33,7 +33,7 @@ def _lacks_pods(objects: Objects, owner: Object) -> bool:
 
 
 def rejected(target: str, message: str) -> Finding:
-    """The API server has rejected a pod or its claim with this message."""
+    """Build the finding for a pod or its claim that the API server has rejected with this message."""
     warning = Event("FailedCreate", message.rpartition(" is forbidden: ")[2])
     if not warning.message.startswith(("exceeded quota", "failed quota")):
         look = ("events", "--types=Warning")

@@ -19,7 +19,10 @@ class Event(NamedTuple):
 
 
 class Objects(msgspec.Struct, frozen=True, kw_only=True):
-    """The functions are called only if there is a suspicion, because each call runs kubectl."""
+    """A deployment's Kubernetes objects, and functions that fetch more evidence.
+
+    The functions are called only if there is a suspicion, because each call runs kubectl.
+    """
 
     namespace: str
     pods: list[Object]
@@ -53,7 +56,10 @@ class Objects(msgspec.Struct, frozen=True, kw_only=True):
         return has_labels and owner["spec"].get("replicas") != 0
 
     def is_node(self, pod: Object) -> bool:
-        """If there is no owner of nodes, the wait is for the selected pods themselves."""
+        """Whether the pod is one of the nodes, judging by its owner or else by its labels.
+
+        If there is no owner of nodes, the wait is for the selected pods themselves.
+        """
         owners = self.node_owners()
         return self.owner_of(pod) in owners if owners else self.node_labels.items() <= labels_of(pod).items()
 

@@ -22,7 +22,10 @@ NO_LOADER = re.compile(r"^exec \S+: no such file|exec user process caused.*no su
 
 
 def unready_pods(objects: Objects) -> Iterator[Finding]:
-    """The nodes come first, because the other pods usually wait for them."""
+    """Yield a finding for each pod that is neither ready nor finished.
+
+    The nodes come first, because the other pods usually wait for them.
+    """
     for pod in sorted(objects.live_pods(), key=objects.is_node, reverse=True):
         if is_ready(pod) or _is_done(objects, pod):
             continue
@@ -34,7 +37,10 @@ def unready_pods(objects: Objects) -> Iterator[Finding]:
 
 
 def _is_done(objects: Objects, pod: Object) -> bool:
-    """The phase follows the containers' exits by some seconds."""
+    """Whether the pod or its Job has finished successfully.
+
+    The exit codes count too, because the pod's phase follows them by some seconds.
+    """
     exit_codes = {status["state"].get("terminated", {}).get("exitCode") for status in statuses_of(pod)}
     has_succeeded = exit_codes == {0} and pod.get("spec", {}).get("restartPolicy") != "Always"
 
@@ -43,13 +49,19 @@ def _is_done(objects: Objects, pod: Object) -> bool:
 
 
 def _is_outdated(objects: Objects, pod: Object) -> bool:
-    """After a correcting upgrade, the StatefulSet still has to replace the broken pods."""
+    """Whether the pod is not of its StatefulSet's latest revision.
+
+    After a correcting upgrade, the StatefulSet still has to replace the broken pods.
+    """
     wanted = (objects.owner_of(pod) or {}).get("status", {}).get("updateRevision")
     return bool(wanted) and labels_of(pod).get("controller-revision-hash") != wanted
 
 
 def _awaited_container(pod: Object) -> Object | None:
-    """Init containers run in order. Of the others, one that does not run says more than one that is not ready."""
+    """Return the status of the container that keeps the pod from being ready, if there is one.
+
+    Init containers run in order. Of the others, one that does not run says more than one that is not ready.
+    """
     for status in pod.get("status", {}).get("initContainerStatuses", ()):
         is_sidecar = _spec_of(pod, status).get("restartPolicy") == "Always"
         has_ended = status["state"].get("terminated", {}).get("exitCode") == 0
@@ -65,7 +77,7 @@ def _spec_of(pod: Object, status: Object) -> Object:
 
 
 def _about_pod(objects: Objects, pod: Object) -> Finding:
-    """The pod waits for something other than a container, such as a machine or a readiness gate."""
+    """Build the finding for a pod that waits for something besides a container, such as a machine or readiness gate."""
     status = pod.get("status", {})
     unmet = [condition for condition in status.get("conditions", ()) if condition.get("status") != "True"]
     cause: Object = next((found for found in (status, *unmet) if found.get("message")), {})
@@ -102,7 +114,10 @@ def _latest_warning(objects: Objects, pod: Object) -> Event | None:
 
 
 def _is_informative(objects: Objects, pod: Object, event: Event) -> bool:
-    """Some warnings only repeat the state. All remain for an hour, even if their cause went away a moment later."""
+    """Whether a warning helps to explain the pod's current state.
+
+    Some warnings only repeat the state. All remain for an hour, even if their cause went away a moment later.
+    """
     if event.reason in ("BackOff", "FailedScheduling") or re.fullmatch(r"Error: \w+", event.message):
         return False
     if event.message.startswith("Startup probe"):
@@ -186,7 +201,10 @@ def _without_image(finding: Finding, pod: Object, status: Object) -> Finding:
 
 
 def _with_cause_of_exit(finding: Finding, pod: Object, status: Object, end: Object) -> Finding:
-    """An exit alone proves nothing, because a program may exit until its peers, a database or a key is there."""
+    """Add the faulty field and its fix to the finding, if the container's exit has a recognizable cause.
+
+    An exit alone proves nothing, because a program may exit until its peers, a database or a key is there.
+    """
     message = end.get("message", "")
     last_line = finding.log[-1] if finding.log else ""
     limit = _spec_of(pod, status).get("resources", {}).get("limits", {}).get("memory")

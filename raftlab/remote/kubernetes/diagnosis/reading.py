@@ -20,7 +20,9 @@ EQUALITY = re.compile(r"(?:^|,)([\w./-]+)==?([\w.-]+)")  # in a label selector
 def read_objects(
     release: Release, selection: str, data_dir: str = "", *, nodes: str = "", service: str = ""
 ) -> Objects:
-    """`selection` is an option of kubectl. What the user may not read leads to no finding.
+    """Read the objects that the kubectl option `selection` selects, for a diagnosis.
+
+    What the user may not read leads to no finding.
 
     `nodes` is the label selector of the nodes, and `service` is the name of the clients' Service.
     """
@@ -47,13 +49,19 @@ def _list(release: Release, kinds: str, selection: str) -> list[Object]:
 
 
 def _log(release: Release, pod: str, container: str) -> str:
-    """A container that has just restarted has printed nothing yet, but its previous run says why it exited."""
+    """Return the last lines of a container's log, or those of its previous run if the log is empty.
+
+    A container that has just restarted has printed nothing yet, but its previous run says why it exited.
+    """
     read = partial(read_log, release, pod, container, f"--tail={LOG_LINES}")
     return read().text or read("--previous").text
 
 
 def _service(release: Release, selected: list[Object], name: str) -> Object | None:
-    """A StatefulSet may name a Service that has other labels."""
+    """Return the Service with this name; {} if it does not exist, and None if it cannot be read.
+
+    It need not be among the `selected` objects, because a StatefulSet may name a Service that has other labels.
+    """
     for found in selected:
         if found.get("kind") == "Service" and name_of(found) == name:
             return found
@@ -70,7 +78,10 @@ def _lacks(release: Release, kind: str, name: str) -> bool:
 
 
 def _refuses(release: Release, pod: str, port: int) -> bool | None:
-    """The API server connects to the pod's address, as a Service does. Port forwarding would use its loopback."""
+    """Whether the pod refuses connections on this port; None if that is unknown.
+
+    The API server connects to the pod's address, as a Service does. Port forwarding would use its loopback.
+    """
     path = f"/api/v1/namespaces/{release.namespace}/pods/{pod}:{port}/proxy/"
     try:
         release.kubectl("get", f"--raw={path}", f"--request-timeout={CONNECT_S}s")

@@ -26,7 +26,10 @@ def selects(service: Object, pod: Object) -> bool:
 
 
 def selectors_without_pods(objects: Objects) -> Iterator[Finding]:
-    """A Service may also be meant for a pod that starts later, so only one that the nodes need is a mistake."""
+    """Yield a finding for each Service that the nodes or their clients may need, but that selects no pod.
+
+    A Service may also be meant for a pod that starts later, so only one that the nodes need is a mistake.
+    """
     owners = objects.node_owners()
     governing = {owner["spec"].get("serviceName") for owner in owners}
 
@@ -73,7 +76,10 @@ def _wrong_selector(objects: Objects, service: Object, labels: dict[str, str], i
 
 
 def wrong_ports(objects: Objects) -> Iterator[Finding]:
-    """Nobody may need a port, so it is a mistake only if the clients' Service has no other."""
+    """Yield a finding for each Service port that forwards to the wrong port or protocol of the nodes.
+
+    A port may be unused, so it is a mistake only if the clients' Service has no other.
+    """
     for service in objects.of_kind("Service"):
         pods = [pod for pod in objects.node_pods() if selects(service, pod)]
         if not pods or is_headless(service):  # clients of a headless Service connect to the pods directly
@@ -86,7 +92,10 @@ def wrong_ports(objects: Objects) -> Iterator[Finding]:
 
 
 def _wrong_port(objects: Objects, service: Object, port: Object, pods: list[Object]) -> Finding | None:
-    """A program may listen on a port that its container does not declare, so a number needs a refused connection."""
+    """Return a finding if this port of the Service leads to no port on which the pods listen.
+
+    A program may listen on a port that its container does not declare, so a number needs a refused connection.
+    """
     target = port["targetPort"]
     declared = [found for pod in pods for each in all_containers_of(pod) for found in each.get("ports", ())]
     if matching := [found for found in declared if target in (found["containerPort"], found.get("name"))]:
@@ -113,7 +122,10 @@ def _wrong_port(objects: Objects, service: Object, port: Object, pods: list[Obje
 
 
 def _wrong_protocol(service: Object, port: Object, declared: list[Object]) -> Finding | None:
-    """Kubernetes resolves a port's name only for its declared protocol, but forwards to a number with any."""
+    """Return a finding if the Service forwards none of the protocols that the pods declare for the target port.
+
+    Kubernetes resolves a port's name only for its declared protocol, but forwards to a number with any.
+    """
     target = port["targetPort"]
     forwarded = {_protocol_of(each) for each in service["spec"]["ports"] if each["targetPort"] == target}
     if not forwarded.isdisjoint(map(_protocol_of, declared)):
