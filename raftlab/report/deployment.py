@@ -36,7 +36,10 @@ def _starts(log: NodeLog) -> list[NodeStarted]:
 
 
 def _platform(cluster: Path) -> str:
-    """The role `logs` writes a different list of versions on each platform."""
+    """Return a phrase such as " on Kubernetes" that says where the nodes ran; "" if that is unknown.
+
+    The role `logs` writes a different list of versions on each platform.
+    """
     if (cluster / "versions.txt").exists():
         return " as local processes"
 

@@ -8,7 +8,7 @@ FILE = "experiment.json"
 
 
 class Tried(msgspec.Struct, frozen=True):
-    """`reached` lists the situations required for a pass."""
+    """The experiment that a run was testing. `reached` lists the situations required for a pass."""
 
     name: str = ""
     lesson: str = ""

@@ -95,7 +95,10 @@ def _cause(faults: Sequence[Fault], leader: Line[BecameLeader], deposed: Line[Ev
 
 
 def _unless_hindered(row: Row, faults: Sequence[Fault], run: Run) -> Row:
-    """While no election is possible, the time measures the faults instead of Raft."""
+    """Replace the row's failover time with the reason, if faults prevented an election in the meantime.
+
+    While no election is possible, the time measures the faults instead of Raft.
+    """
     if row.elected is None:
         return row
 
@@ -133,7 +136,10 @@ def _lasts_beyond(fault: Fault, ts: str) -> bool:
 
 
 def _unless_hidden(row: Row, gaps: Sequence[Gap]) -> Row:
-    """A node whose log has a gap may have won an earlier election."""
+    """Remove the row's failover time if a log has a gap during the failover.
+
+    A node whose log has a gap may have won an earlier election.
+    """
     for gap in gaps:
         if row.elected and gap.begin < row.elected.ts and (not gap.end or row.ts < gap.end):
             return msgspec.structs.replace(row, failover_s=None)

@@ -41,7 +41,10 @@ def leads(run: Run) -> str:
 
 
 def states_of(run: Run, node: str, begin_s: float) -> list[NodeState]:
-    """A node is running, down or acknowledging writes. If all nodes acknowledge writes, the leader is unknown."""
+    """Return a node's states over time: running, down or acknowledging writes.
+
+    If all nodes acknowledge writes, the leader is unknown.
+    """
     roles = [(0.0, "running")]
     ends = (fault for fault in run.faults if node in fault.nodes and action_named(fault.action).ends_process)
     spans = [

@@ -19,7 +19,7 @@ MARKS_APART = 6  # in percent; closer log lines of a node share a mark
 
 
 class Bar(NamedTuple):
-    """`kind` is a role, or the action of a fault."""
+    """A time span in the picture. `kind` is a role, or the action of a fault."""
 
     left: float
     width: float
@@ -44,7 +44,10 @@ class Row(NamedTuple):
 
 
 class Picture(NamedTuple):
-    """`served` has a bar for each percent of the time in which a request succeeded; None if no client ran then."""
+    """A still picture of a period: the nodes' roles, the faults, and when clients were served.
+
+    `served` has a bar for each percent of the time in which a request succeeded; None if no client ran then.
+    """
 
     ticks: list[Mark]
     rows: list[Row]
@@ -121,7 +124,10 @@ def _marks(node: str, quotes: Sequence[Quote], scale: _Scale) -> list[Mark]:
 
 
 def _has_clients(timeline: Timeline, scale: _Scale) -> bool:
-    """An empty lane means an outage only between the first request and the last."""
+    """Whether clients were running during the period that is shown.
+
+    An empty lane means an outage only between the first request and the last.
+    """
     calls = [called for called, *_ in timeline.operations]
     return bool(calls) and min(calls) < scale.end and scale.begin <= max(calls)
 

@@ -20,7 +20,10 @@ class Quote(NamedTuple):
 
 
 def quotes_of(claims: Iterable[Claim], axis_begin_s: float) -> list[Quote]:
-    """Each once, in chronological order. Lines with the same time keep the order in which they are first cited."""
+    """Quote each log line and note that the claims cite, once and in chronological order.
+
+    Lines with the same time keep the order in which they are first cited.
+    """
     cited = []
     for claim in claims:
         cited += [(line.ts, line.node, _in_words(line)) for line in claim.lines]
@@ -31,7 +34,7 @@ def quotes_of(claims: Iterable[Claim], axis_begin_s: float) -> list[Quote]:
 
 
 def _in_words(line: Line[Event]) -> str:
-    """With the fields that claims rely on, where the usual sentence omits them."""
+    """Describe a log line, adding the fields that claims rely on where the usual sentence omits them."""
     text = sentence(line.raw)
     match line.event:
         case Applied(entry_term=term):

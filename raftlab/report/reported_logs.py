@@ -57,14 +57,20 @@ class _Reported:
         self._elections = elections
 
     def prepare_deletion(self, deletion: events.LogTruncated) -> None:
-        """A deletion shows how the log ended just before it, but not since when. Older versions omit the terms."""
+        """Add the entries that the node is about to delete, and mark them as deleted.
+
+        A deletion shows how the log ended just before it, but not since when. Older versions omit the terms.
+        """
         self.deleted = range(deletion.first_index, deletion.last_index + 1)
         self.last_index = deletion.last_index
         self._deleted_terms = dict(deletion.terms)
         self.entries |= {index: (term, "") for index, term in deletion.terms}
 
     def find_end(self, later: Iterable[Line[events.Event]], term: int) -> None:
-        """A log only grows until the node reports a deletion or restarts, and has no entry newer than its `term`."""
+        """Set `last_index` to the highest index at which the log can have ended, judging by the `later` lines.
+
+        A log only grows until the node reports a deletion or restarts, and has no entry newer than its `term`.
+        """
         ends = [] if self.last_index is None else [self.last_index]
         for line in later:
             match line.event:
@@ -100,7 +106,10 @@ class _Reported:
             yield from (elected.last_log_index, elected.last_log_index + 1)
 
     def _inferred_term(self, index: int) -> int:
-        """Up to an entry, a log equals that of the leader that created the entry (§5.3). Returns 0 if unknown."""
+        """Infer the term of the entry at this index from other entries and from the elections.
+
+        Up to an entry, a log equals that of the leader that created the entry (§5.3). Returns 0 if unknown.
+        """
         if index in self.deleted and (starts := [start for start in self._deleted_terms if start <= index]):
             return self._deleted_terms[max(starts)]
 
@@ -221,7 +230,10 @@ class _Viewer:
 
 
 def _without_distant_digests(log: NodeLog, ts: str) -> NodeLog:
-    """A simulated node logs a digest for each entry, and replaying them for each table of a long run takes a minute."""
+    """Return the log without the `applied` events that are many lines away from `ts`.
+
+    A simulated node logs a digest for each entry, and replaying them for each table of a long run takes a minute.
+    """
     now = bisect_right(log.events, ts, key=lambda line: line.ts)
     near = range(now - _NEAR_LINES, now + _NEAR_LINES)
     kept = [line for number, line in enumerate(log.events) if number in near or not has(line, events.Applied)]
@@ -261,7 +273,10 @@ def before_and_after(run: Run, verdict: Verdict, begin: str, end: str) -> tuple[
 
 
 def _end_to_show(run: Run, log: NodeLog, end: str) -> str:
-    """A leader that has been replaced in its isolation reports the length of its log only when it steps down."""
+    """Return the time at which to show the node's log: `end`, or its later step-down if it was already deposed.
+
+    A leader that has been replaced in its isolation reports the length of its log only when it steps down.
+    """
     line = next((line for line in log.events if line.ts > end and has(line, events.SteppedDown)), None)
     if line is None:
         return end
@@ -275,7 +290,7 @@ def _first_deletion(log: NodeLog, begin: str, end: str) -> Line[events.LogTrunca
 
 
 def _committed_by_all(reports: Iterable[_Reported]) -> int:
-    """Ignores the nodes whose commit index is unknown, as after a gap."""
+    """Return the lowest commit index, ignoring the nodes for which it is unknown, as after a gap."""
     return min((reported.commit_index for reported in reports if reported.commit_index), default=0)
 
 

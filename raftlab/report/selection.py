@@ -17,7 +17,10 @@ Message = tuple[float, float | None, int, int, str, str]  # sent, received, from
 
 
 def choose_messages(messages: list[Message], violated: float | None) -> list[Message]:
-    """Those around the violation, or else the first ones. A sample would show requests without their replies."""
+    """Choose the messages to draw: those around the violation, or else the first ones.
+
+    A sample would show requests without their replies.
+    """
     middle = bisect_right(messages, violated or 0.0, key=lambda message: message[0])
     first = max(0, min(middle - MESSAGES_MAX // 2, len(messages) - MESSAGES_MAX))
     return messages[first : first + MESSAGES_MAX]

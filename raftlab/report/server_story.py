@@ -29,7 +29,10 @@ class Account(NamedTuple):
 
 
 class _Write(NamedTuple):
-    """Times are on the timeline's axis. `acknowledged` is infinite unless the write succeeded."""
+    """A client's write to a node.
+
+    Times are on the timeline's axis. `acknowledged` is infinite unless the write succeeded.
+    """
 
     sent: float
     acknowledged: float
@@ -37,7 +40,10 @@ class _Write(NamedTuple):
 
 
 def tell(run: Run, verdict: Verdict, timeline: Timeline, period: tuple[float, float]) -> Account:
-    """`period` is on the timeline's axis."""
+    """Describe how the server responded to writes during a period, and quote its output.
+
+    `period` is on the timeline's axis.
+    """
     responses = _Responses(run, begin_s(verdict), timeline.zero)
     sentences = [*responses.outage(*period), *responses.while_partitioned(*period), *responses.acknowledgments(*period)]
     return Account(sentences, _printed(timeline, *period))
@@ -116,7 +122,10 @@ class _Responses:
 
 
 def _printed(timeline: Timeline, begin: float, end: float) -> list[Quote]:
-    """The lines are chosen by their words alone, so no sentence relies on them."""
+    """Quote some of the lines that the nodes printed in this period, preferably about elections.
+
+    The lines are chosen by their words alone, so no sentence relies on them.
+    """
     printed = [event for event in timeline.events if begin <= event.at <= end and event.text.startswith("printed: ")]
     chosen = _about_elections(printed) or _in_turns(printed)
     shown = [event for event in printed if any(event is each for each in chosen[:QUOTES_MAX])]

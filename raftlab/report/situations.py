@@ -132,7 +132,10 @@ class _Narrator:
         return tell(story, chapter, failure)
 
     def _unscripted(self, story: Story, chapter: Chapter, failure: list[Claim]) -> Story:
-        """People remember what they did by the time of day, not by the seconds since the first log line."""
+        """Complete the story of a chapter that the lab did not cause, using times of day.
+
+        People remember what they did by the time of day, not by the seconds since the first log line.
+        """
         outcome, quotes = self._told([*failure, *chapter.claims], without_milliseconds)
         quotes = [quote._replace(clock=clock(self._ts(quote.at))) for quote in quotes]
         return story._replace(
@@ -167,7 +170,7 @@ class _Narrator:
         )
 
     def violation_story(self, violation: Violation, found: list[Chapter]) -> Story:
-        """The text, the picture and the lines are all about this one violation."""
+        """Build the story of the first violation. Its text, picture and lines are all about that violation."""
         what = self._in_run_time(violation.what)
         story = Story(f"First violation: {violation.rule}", "failed", "", violation.claim, what)
         story = story._replace(violation=violation, relevance=1.0)
@@ -196,7 +199,7 @@ class _Narrator:
         )
 
     def outage_story(self, ending: Ending) -> Story:
-        """The seconds in which the nodes lost their last leader."""
+        """Build the story of the final outage, which shows the seconds in which the nodes lost their last leader."""
         story = Story("The cluster does not work", "inconclusive", "", _OUTAGE_DUTY, ending.summary)
         story = story._replace(relevance=1.0)
         signs = (word.last_sign for word in last_words(self._run).values())
@@ -211,7 +214,7 @@ class _Narrator:
         return self._unscripted(story._replace(period=self._period(chapter)), chapter, [])
 
     def _quotes_of_violation(self, violation: Violation, chapter: Chapter) -> list[Quote]:
-        """Its own evidence. If no node has logged it, also that of the situation in which it occurred."""
+        """Quote a violation's evidence. If no node has logged it, also that of the situation in which it occurred."""
         own = outcomes.of_violation(self._record, violation)
         context = [] if own.lines else [*chapter.claims, *self._answer(Scene(self._record, chapter))]
         _, quotes = self._told([own, *context], self._in_run_time)

@@ -46,7 +46,7 @@ class NodeState(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
 
 
 def gaps_of(verdict: Verdict, log: NodeLog) -> list[Gap]:
-    """Those that the checker found, and those that the node reported itself."""
+    """Return the gaps in a node's log: those that the checker found, and those that the node reported itself."""
     found = [gap for covered in verdict.coverage.nodes if covered.node == log.node for gap in covered.gaps]
     dropped = [(before, line) for before, line in pairwise(log.events) if has(line, LogLinesDropped)]
     return found + [Gap(before.ts, line.ts, "the node dropped lines") for before, line in dropped]

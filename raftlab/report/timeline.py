@@ -206,7 +206,7 @@ def _messages(folder: Path, nodes: list[str]) -> Iterator[Message]:
 
 
 def _period(fault: Fault, begin: float, zero: float, run_end: float) -> Period:
-    """A fault without an end lasts until the end of the run."""
+    """Place a fault on the time axis, with its description. A fault without an end lasts until the end of the run."""
     at = to_unix_s(fault.ts) - begin
     end = to_unix_s(fault.end_ts) - begin if fault.end_ts else run_end
     effect = f" Effect: {fault.effect}." if fault.effect else ""
