@@ -64,12 +64,18 @@ def check_node_settings(manifests: str, values: Values) -> None:
 
 
 def _is_literal(variable: Values) -> bool:
-    """The kubelet resolves `valueFrom` and $(NAME) when the pod starts."""
+    """Whether the manifest has the final value of an environment variable.
+
+    The kubelet resolves `valueFrom` and $(NAME) when the pod starts.
+    """
     return "value" in variable and "$(" not in str(variable["value"])
 
 
 def _independent_settings(file_text: str, environment: Values) -> set[str]:
-    """All known names but `members`, without which the node's parser does not compare settings with each other."""
+    """Return the names of the settings in the file and the environment, except `members`.
+
+    Without `members`, the node's parser does not compare settings with each other.
+    """
     in_environment = {name.removeprefix(settings.ENVIRONMENT_PREFIX).lower() for name in environment}
     return {*yaml.safe_load(file_text), *in_environment} - {"members"}
 

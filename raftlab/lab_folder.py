@@ -42,7 +42,10 @@ def init(directory: Path) -> None:
 
 
 def _check_unused(directory: Path, files: dict[Path, Path]) -> None:
-    """Unrelated files, such as a virtual environment, may exist already."""
+    """Raise SettingsError if the directory already has one of the lab's top-level files or directories.
+
+    Unrelated files, such as a virtual environment, may exist already.
+    """
     top_names = {name.parts[0] for name in files}
     for path in sorted(directory.glob("*")):
         if path.name in top_names:
@@ -50,7 +53,10 @@ def _check_unused(directory: Path, files: dict[Path, Path]) -> None:
 
 
 def _run_command() -> str:
-    """The playbooks need an Ansible in the same environment as this package."""
+    """Return the shell command with which the user can run the new lab.
+
+    The playbooks need an Ansible in the same environment as this package.
+    """
     program = Path(sys.executable).with_name("ansible-playbook")
     if not program.exists() or not all(find_spec(module) for module in _LAB_MODULES):
         return "make lab    # first installs Ansible into .venv"

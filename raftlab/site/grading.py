@@ -61,7 +61,7 @@ def _course() -> Course:
 
 
 def _unless_looping(examine: Examine, stopped_before: int, lesson: Lesson, scenario: Scenario) -> Result:
-    """Give up after as many infinite loops as `raftlab grade` does."""
+    """Run a scenario, or fail it at once if the class has had as many infinite loops as `raftlab grade` tolerates."""
     if endless.Limit.stopped_calls - stopped_before < FAILURES_MAX:
         return examine(lesson, scenario)
     problem = Text(

@@ -75,7 +75,7 @@ def said(error: BaseException) -> Text:
 
 
 def changed(text: str, change: Callable[[str], str]) -> str:
-    """The text with other parts."""
+    """Apply `change` to each part of a text, keeping its template, or to the whole text if it has no parts."""
     if not isinstance(text, Text) or not text.parts:
         return change(text)
     return Text(text.template, **{name: changed(part, change) for name, part in text.parts.items()})
