@@ -19,6 +19,9 @@ from raftlab.remote.kubernetes.release import lab_context
 
 # pytest-xdist sets a terminal width of 80 columns for its workers, but tests check tables without a limit.
 os.environ.pop("COLUMNS", None)
+# Many CI configurations force or forbid colors for all steps, but tests compare what a command prints by default.
+for variable in ("FORCE_COLOR", "NO_COLOR", "TTY_COMPATIBLE", "ANSIBLE_FORCE_COLOR"):
+    os.environ.pop(variable, None)
 # Commands speak the language of the user, and tests read English.
 os.environ["LANGUAGE"] = "en"
 # A proxy for the internet does not reach the servers that tests start on this machine.

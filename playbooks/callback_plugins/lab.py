@@ -172,6 +172,7 @@ class Screen:
     def __init__(self, is_check: bool) -> None:
         self._mark = ("~", "yellow") if is_check else ("✓", "green")
         self._console = Console(file=unlocked_stdout(), highlight=False)
+        self._is_terminal = self._console.file.isatty()  # with FORCE_COLOR, rich takes a pipe for a terminal
         self._progress: Progress | None = None
         self._follower: Follower | None = None
         self._name = ""
@@ -195,9 +196,7 @@ class Screen:
             TimeElapsedColumn(),
             TextColumn("{task.fields[now]}"),
         )
-        self._progress = Progress(
-            *columns, console=self._console, transient=True, disable=not self._console.is_terminal
-        )
+        self._progress = Progress(*columns, console=self._console, transient=True, disable=not self._is_terminal)
         self._progress.add_task(f"{name:<32}", total=None, now="")
         self._progress.start()
         self._follower = Follower(self.print)
@@ -235,7 +234,7 @@ class Screen:
 
     def print(self, text: str, style: str = "", indent: str = "  ") -> None:
         """Print text within the width of the terminal."""
-        width = self._console.width if self._console.is_terminal or "COLUMNS" in os.environ else COLUMNS
+        width = self._console.width if self._is_terminal or "COLUMNS" in os.environ else COLUMNS
         for line in text.splitlines() or [""]:
             self._console.print(Text(wrap(indent + line, width), style), soft_wrap=True)
 

@@ -34,6 +34,16 @@ def test_step_is_one_line_on_screen(tmp_path: Path) -> None:
     assert "lab_platform : Check the name of the platform]" in (tmp_path / "build" / "ansible.log").read_text()
 
 
+def test_forced_color_in_a_pipe_has_no_spinner(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("FORCE_COLOR", "1")
+    monkeypatch.setenv("TERM", "xterm")
+
+    shown = run(playbook=write_playbook(tmp_path, [{"ansible.builtin.debug": {"msg": "Hello."}}]))
+
+    assert "\x1b[32m✓" in shown
+    assert "0:00:00" not in shown, "the spinner's elapsed time"
+
+
 @pytest.mark.parametrize("verbose", [[], ["-v"]])
 def test_run_without_a_task_says_so(verbose: list[str]) -> None:
     command = [PLAYBOOK_COMMAND, str(ROOT / "playbooks" / "deploy.yml"), "--tags=build", *verbose]
