@@ -17,14 +17,14 @@ from raftlab.remote.kubernetes.release import Release, lab_context
 TIMEOUT_S = 10.0
 # Until the lab has a cluster, this is the version that its kind creates (inventory/group_vars/lab/tools.yml).
 KUBE_VERSION = "v1.37.0"
-STABLE_KINDS = {  # as of Kubernetes 1.34
+STABLE_KINDS = {  # what `kubectl api-resources` lists in that version, and autoscaling/v1
     "v1": (
         "Binding ComponentStatus ConfigMap Endpoints Event LimitRange Namespace Node PersistentVolume "
         "PersistentVolumeClaim Pod PodTemplate ReplicationController ResourceQuota Secret Service ServiceAccount"
     ),
     "admissionregistration.k8s.io/v1": (
-        "MutatingWebhookConfiguration ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding "
-        "ValidatingWebhookConfiguration"
+        "MutatingAdmissionPolicy MutatingAdmissionPolicyBinding MutatingWebhookConfiguration "
+        "ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding ValidatingWebhookConfiguration"
     ),
     "apiextensions.k8s.io/v1": "CustomResourceDefinition",
     "apiregistration.k8s.io/v1": "APIService",
@@ -36,7 +36,7 @@ STABLE_KINDS = {  # as of Kubernetes 1.34
     "autoscaling/v1": "HorizontalPodAutoscaler",
     "autoscaling/v2": "HorizontalPodAutoscaler",
     "batch/v1": "CronJob Job",
-    "certificates.k8s.io/v1": "CertificateSigningRequest",
+    "certificates.k8s.io/v1": "CertificateSigningRequest ClusterTrustBundle PodCertificateRequest",
     "coordination.k8s.io/v1": "Lease",
     "discovery.k8s.io/v1": "EndpointSlice",
     "events.k8s.io/v1": "Event",
@@ -45,9 +45,10 @@ STABLE_KINDS = {  # as of Kubernetes 1.34
     "node.k8s.io/v1": "RuntimeClass",
     "policy/v1": "PodDisruptionBudget",
     "rbac.authorization.k8s.io/v1": "ClusterRole ClusterRoleBinding Role RoleBinding",
-    "resource.k8s.io/v1": "DeviceClass ResourceClaim ResourceClaimTemplate ResourceSlice",
+    "resource.k8s.io/v1": "DeviceClass DeviceTaintRule ResourceClaim ResourceClaimTemplate ResourceSlice",
     "scheduling.k8s.io/v1": "PriorityClass",
     "storage.k8s.io/v1": "CSIDriver CSINode CSIStorageCapacity StorageClass VolumeAttachment VolumeAttributesClass",
+    "storagemigration.k8s.io/v1": "StorageVersionMigration",
 }
 
 
@@ -75,7 +76,7 @@ def kinds_defined_by(objects: Iterable[Object]) -> Iterator[Kind]:
 
 
 def kinds_in_crds(chart: Path) -> Iterator[Kind]:
-    """Helm installs the `crds` directories of a chart and its subcharts before it renders the templates."""
+    """The kinds in the `crds` directories of a chart and its subcharts, which Helm installs before it renders."""
     text, _ = programs.capture(helm.command(Release(), "show", "crds", str(chart.absolute())))
 
     with suppress(yaml.YAMLError):  # `helm install` reports it

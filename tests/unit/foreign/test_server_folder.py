@@ -474,5 +474,14 @@ def test_chart_is_rendered_for_the_version_of_the_labs_cluster(tmp_path, monkeyp
     assert f"--kube-version={version}" in Path("arguments").read_text(encoding="utf-8").split()
 
 
+def test_chart_sees_the_newest_kinds_before_the_cluster_exists(monkeypatch):
+    monkeypatch.setattr(capabilities, "lab_context", lambda: "")
+
+    version, kinds = capabilities.template_options([])
+
+    assert version.startswith("--kube-version=v1.37."), "update STABLE_KINDS together with the version"
+    assert "storagemigration.k8s.io/v1/StorageVersionMigration" in kinds.split(",")
+
+
 def test_top_directory_is_named_in_words():
     assert "manifests: the top directory." in drafted({"nodes.json": nodes()})[1]
