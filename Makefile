@@ -101,7 +101,7 @@ test-kind: $(DEV) ## run and test the lab on kind; only CI insists on Docker
 	@if [ "$${CI-}" = true ] || docker version >/dev/null; then $(MAKE) test-on-kind; \
 	  else echo 'test-kind: skipped, because Docker fails.'; fi
 
-# The afternoon starts in an empty cluster. Its `make lab` creates the lab that the other tests share.
+# test_afternoon.py needs an empty cluster, and leaves the lab that the other tests share.
 test-on-kind:
 	ansible-playbook site.yml --tags preflight,cluster,build -e lab_platform=kind
 	pytest -q -s -m kind tests/infra/test_afternoon.py

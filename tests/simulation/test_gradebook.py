@@ -46,6 +46,9 @@ def copied(folder, marks, file, column):
     return (folder / "Grades-filled.csv").read_text(encoding="utf-16").splitlines(), " ".join(done.output.split())
 
 
+# `marks` has the columns of MARKS: "Ana,80,83,x,55" gives 80 of 83 points to the student with the ID 55.
+# `rows` has the end of each row of the filled file. To provoke a wrong match, the ID 213 is also the end of 48213, and
+# the IDs 55 and 56 also occur as points.
 @pytest.mark.parametrize(
     ("marks", "file", "column", "rows"),
     [

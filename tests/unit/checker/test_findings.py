@@ -157,11 +157,16 @@ def test_first_wrong_value_is_reported():
 
 
 def test_times_count_from_the_first_step_of_the_experiment(tmp_path):
-    write_lines(tmp_path / "history.jsonl", [A, *everywhere(2, None)])
-    write_lines(tmp_path / "experiment.json", [{"zero_ts": utc(BEGIN_S + 1.5)}])
+    first_step_s = 1.5  # after BEGIN_S, which is 17:46:40 UTC
+    write = put("n1", "k", first_step_s - 0.5, took=0.01, value="a")
+    reads = everywhere(first_step_s + 0.5, None)
+    write_lines(tmp_path / "history.jsonl", [write, *reads])
+    write_lines(tmp_path / "experiment.json", [{"zero_ts": utc(BEGIN_S + first_step_s)}])
+
     output = CliRunner().invoke(verify, [str(tmp_path)]).output
-    assert "0.500 s (17:46:42.000 UTC)" in output
-    assert "(-0.500 s to -0.490 s)" in output
+
+    assert "0.500 s (17:46:42.000 UTC)" in output, "the first read"
+    assert "(-0.500 s to -0.490 s)" in output, "the write"
 
 
 def test_increments_need_no_output():

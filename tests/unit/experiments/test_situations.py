@@ -12,7 +12,7 @@ from raftlab.experiments.judging.judge import check
 from raftlab.experiments.judging.situations import SITUATIONS, Election, Install, Limits, Seen, find_installs, proof
 from raftlab.experiments.plan.experiment_format import SITUATION_NAMES, Expectations, Experiment, Step
 from raftlab.experiments.plan.targets import Effect, Fault
-from raftlab.experiments.steps import play
+from raftlab.experiments.steps import LINGER_S, play
 from tests.unit.experiments.operations import NODES, get, operation, put
 
 
@@ -290,11 +290,20 @@ class SlowCluster:
 
 
 @pytest.mark.parametrize(
-    ("failover_s", "times_s"), [(1, [0, 2, 2, 4]), (8, [0, 9, 9, 18]), (99, [0, 12, 12, 14])], ids=str
+    ("failover_s", "durations_s"),
+    [
+        pytest.param(1, [2, 2], id="within the default duration of 2 s"),
+        pytest.param(8, [8 + LINGER_S, 8 + LINGER_S], id="late"),
+        pytest.param(99, [2 + 10, 2], id="never, so only the first step waits for the timeout of 10 s"),
+    ],
 )
-def test_step_is_held_until_its_situation_or_one_timeout(failover_s, times_s):
+def test_step_is_held_until_its_situation_or_one_timeout(failover_s, durations_s):
     step = Step(action="kill", until="failover")
-    assert [at_s for at_s, _ in SlowCluster(failover_s).play(step, step)] == times_s
+    first_s, second_s = durations_s
+
+    events = SlowCluster(failover_s).play(step, step)
+
+    assert events == [(0, "kill n1"), (first_s, "end"), (first_s, "kill n1"), (first_s + second_s, "end")]
 
 
 def test_step_that_cannot_cause_a_failover_is_not_held():
