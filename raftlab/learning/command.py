@@ -111,7 +111,7 @@ def grade(
 
 
 def _for_file(course: Course, file: Path, *, is_chosen: bool) -> Course:
-    """A single file is either a Raft or a service, so only the matching lessons apply."""
+    """Reduce the course to the lessons that apply to this file, which is either a Raft or a service."""
     if is_service(file):
         if is_chosen and SERVICE_LESSON not in course.lessons:
             raise SettingsError(f"{file} is a service, which only lesson {SERVICE_LESSON.number} tests.")

@@ -41,7 +41,10 @@ class Space:
 
 
 def is_archive(path: Path) -> bool:
-    """Decide by file extension, because documents and Java programs are zip files too."""
+    """Whether the file has an archive's extension.
+
+    Its content does not tell, because documents and Java programs are zip files too.
+    """
     return path.suffix.lower() in SUFFIXES and path.is_file()
 
 

@@ -41,7 +41,7 @@ def unsaved_of(table: Path) -> Path:
 
 
 def digest_of(submission: Submission, rules: str) -> str:
-    """STUDENT-FILES.RULES, where `rules` identifies the grader, the course and the secret.
+    """The key of a submission's row: STUDENT-FILES.RULES, where `rules` identifies the grader, course and secret.
 
     It starts with a letter so that spreadsheets do not parse it as a number.
     """
@@ -156,7 +156,10 @@ def _regraded(before: Row, new: Row) -> Row:
 
 
 def _has_other_scale(before: Row, new: Row) -> bool:
-    """Tables from before version 0.3.0 have no computed points, and were scored differently."""
+    """Whether the earlier row was graded on a different scale than the new one.
+
+    Tables from before version 0.3.0 have no computed points, and were scored differently.
+    """
     return bool(before[POSSIBLE]) and (not before[COMPUTED] or number(before[POSSIBLE]) != number(new[POSSIBLE]))
 
 

@@ -27,7 +27,10 @@ class CourseFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         self.course()
 
     def course(self) -> Course:
-        """Raises ValueError with a message that starts with the invalid field's name."""
+        """Validate the fields, and build the course from them.
+
+        Raises ValueError with a message that starts with the invalid field's name.
+        """
         try:
             lessons = select(self.lessons if isinstance(self.lessons, list) else [self.lessons])
         except ValueError as error:

@@ -66,7 +66,10 @@ def grade(submission: Submission, lessons: Sequence[Lesson], secret: str, *, onl
 
 
 def _sources(file: Path) -> list[Path]:
-    """The main file of an MIT solution can be little more than the course's skeleton, which all students share."""
+    """The files for the similarity check: this one, or its whole package for an MIT solution.
+
+    The main file of an MIT solution can be little more than the course's skeleton, which all students share.
+    """
     return source_files(file.parent) if defines_make(file) else [file]
 
 

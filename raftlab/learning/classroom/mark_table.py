@@ -40,7 +40,10 @@ def number(cell: str) -> float | None:
 
 
 class MarkTable:
-    """Our columns, the teacher's columns and any rows above the header. Row and column order is preserved."""
+    """The grade table: our columns, the teacher's columns and any rows above the header.
+
+    Row and column order is preserved.
+    """
 
     def __init__(
         self, file: Path, columns: Sequence[str], names: Iterable[str] = (), *, calculated: bool = False

@@ -63,7 +63,10 @@ def _gradescope(outcome: StudentReport) -> dict[str, Any]:
 
 
 def _classroom50(outcome: StudentReport) -> dict[str, Any]:
-    """The runner sets these variables. The schema allows only integer scores, so tests report unweighted points."""
+    """The result for Classroom 50, with details from the environment variables that its runner sets.
+
+    The schema allows only integer scores, so tests report unweighted points.
+    """
     points, possible = (int(each + 0.5) for each in outcome.course.mark(outcome.marks))
     graded_at = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
     commit = _variable("COMMIT_URL")

@@ -21,10 +21,13 @@ CANVAS_TOTAL = "(read only)"  # only in the row of maxima, which it identifies i
 
 
 class Worksheet:
-    """`people` are the rows below the header; `target` and `feedback` are positions in them."""
+    """A gradebook to fill in. `people` are the rows below the header; `target` and `feedback` are positions in them."""
 
     def __init__(self, file: Path, column: str, feedback: str, names: Iterable[str]) -> None:
-        """`names` are strings that the file probably contains. Raises SettingsError."""
+        """Read the gradebook, and find its grade and feedback columns.
+
+        `names` are strings that the file probably contains. Raises SettingsError.
+        """
         self._file = file
         self._sheet = read_sheet(file, [column.casefold()], [*names, column])
         width = max(map(len, self._sheet.cells), default=0)
@@ -49,7 +52,7 @@ class Worksheet:
         return any(SUBMITTED.match(plain(cell)) for cell in person)
 
     def name_of(self, person: Sequence[str], identifier: str) -> str:
-        """Moodle's identifier means nothing to a teacher."""
+        """The full name in this row, or else the identifier. Moodle's identifier means nothing to a teacher."""
         names = (cell for title, cell in zip(self.header, person, strict=True) if FULL_NAME.fullmatch(plain(title)))
         return next(names, "") or identifier
 

@@ -81,6 +81,9 @@ def _agree(lab: Lab) -> None:
 
 
 def _tolerate(run: Callable[[Lab], None], lab: Lab) -> None:
-    """Tolerate a class that violates a rule on purpose, so that the checks on a real cluster can catch it."""
+    """Run a scenario, ignoring a violated invariant.
+
+    A class may violate a rule on purpose, so that the checks on a real cluster can catch it.
+    """
     with contextlib.suppress(InvariantError):
         run(lab)

@@ -240,7 +240,10 @@ class Cluster(BaseCluster):
         return sum(server.replica.last_applied >= index for server in self.world.servers.values() if server.up)
 
     def one(self, servers: int, command: bytes | None = None) -> int:
-        """Propose again and again, because a leader may be deposed. Raises StalledError if the servers are stuck."""
+        """Propose a command until this many servers have applied it, and return its index.
+
+        One proposal may not be enough, because a leader may be deposed. Raises StalledError if the servers are stuck.
+        """
         command = command or self.command()
         first_line = len(self.world.trace)
         fewest_missing = self._missing()
@@ -271,7 +274,7 @@ class Cluster(BaseCluster):
         return False
 
     def _start_at_leader(self, command: bytes) -> int:
-        """The command's index; 0 if no leader accepts it."""
+        """Propose the command at a connected leader. Returns its index; 0 if no leader accepts it."""
         for leader in self.leaders():
             if index := self.start(leader.node_id, command):
                 return index

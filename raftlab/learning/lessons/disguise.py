@@ -146,13 +146,16 @@ class _Translation:
 
 class _ToServer(_Translation):
     def last(self, index: int, term: int) -> tuple[int, int]:
-        """The sentinel maps to the last extra entry."""
+        """Translate an entry's index and term for the server. The sentinel maps to the last extra entry."""
         return self.index(index), self.term(term) if index else FIRST_TERM
 
 
 class _FromServer(_Translation):
     def last(self, index: int, term: int) -> tuple[int, int]:
-        """Map extra entries to the sentinel only if their term is correct, so that a wrong term stays wrong."""
+        """Translate an entry's index and term for the scenario.
+
+        Map extra entries to the sentinel only if their term is correct, so that a wrong term stays wrong.
+        """
         if not self.index(index) and term == (FIRST_TERM if index else 0):
             return 0, 0
         return self.index(index), self.term(term)

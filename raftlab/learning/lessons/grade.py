@@ -236,7 +236,7 @@ class _Grading:
         self._failures[lesson.number] = failures
 
     def _is_attempted(self, lesson: Lesson) -> bool:
-        """A program that raises an exception counts as having attempted the lesson."""
+        """Whether the program has code for this lesson. Raising an exception counts as an attempt."""
         failure = self._examine(lesson, lesson.probe()).failure
         return failure is None or failure.problem != NOT_ATTEMPTED
 

@@ -75,7 +75,10 @@ class Random(msgspec.Struct, frozen=True):
             cluster.leader()
 
     def _continue_with_bare_majority(self, cluster: Cluster, seed: int) -> None:
-        """Running servers come first, because a restart would reset whatever state is stuck."""
+        """Connect only a bare majority, and check that it makes progress.
+
+        Running servers are preferred, because a restart would reset whatever state is stuck.
+        """
         shuffled = random.Random(seed).sample(cluster.names, len(cluster.names))
         by_preference = sorted(shuffled, key=cluster.is_up, reverse=True)
         size = len(by_preference) // 2 + 1

@@ -59,7 +59,7 @@ class Follower:
         self.terms = [0, *terms]  # by index
 
     def copy(self, request: AppendEntries) -> AppendReply:
-        """Follow Figure 2, AppendEntries RPC."""
+        """Handle an AppendEntries request as Figure 2 specifies, and return the reply."""
         previous = request.prev_log_index
         if self.terms[previous : previous + 1] != [request.prev_log_term]:
             may_match = max(0, min(previous, len(self.terms)) - 1)
@@ -285,7 +285,10 @@ class Solo:
             )
 
     def _check_possible(self, sender: str, message: Message) -> None:
-        """In the current term, a peer acknowledges only what it was sent, and votes only once it is asked."""
+        """Check that a real peer could send this message.
+
+        In the current term, a peer acknowledges only what it was sent, and votes only once it is asked.
+        """
         if message.term != self.raft.current_term:
             return
 
@@ -458,7 +461,10 @@ class Solo:
         return partial(self.receive, peer, self._acknowledgment(peer, index))
 
     def _acknowledgment(self, peer: str, index: int) -> AppendReply:
-        """Echo the round of the latest request that this index covers, because a leader may look its request up."""
+        """Build the peer's successful reply for the entries through this index.
+
+        Echo the round of the latest request that this index covers, because a leader may look its request up.
+        """
         rounds = (round_ for last, round_ in reversed(self._requests[peer, self.raft.current_term]) if last <= index)
         return AppendReply(self.raft.current_term, True, index, next(rounds, 0))
 
@@ -570,7 +576,10 @@ class Solo:
 
 
 def _error(problem: str, decided: str, *, unsafe: bool, may_lag: bool = True) -> RuleBrokenError:
-    """A server that has granted, acknowledged or committed too little may only be cautious."""
+    """Build the error for a failed check: SlowServerError if a lag could explain it, or else RuleBrokenError.
+
+    A server that has granted, acknowledged or committed too little may only be cautious.
+    """
     kind = SlowServerError if may_lag and not unsafe else RuleBrokenError
     return kind(problem, decided, unsafe=unsafe)
 

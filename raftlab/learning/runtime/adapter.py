@@ -192,7 +192,7 @@ class Adapter:
         return ready
 
     def advance(self, sync_s: float = 0.0) -> None:  # noqa: ARG002 - part of the interface
-        """The work is done, so the class can handle the next event."""
+        """Record that the node has finished the round's work, and let the class handle the queued events."""
         self._in_round = self._writing = False
         self.log.end_write()
         self._handle_events()
@@ -232,25 +232,35 @@ class Adapter:
         return self._has_to_write() and self.log.stable_index < index <= self.log.last_index
 
     def _leaders_commit_waits(self) -> bool:
-        """A leader may save, commit and step down in one call. It leads until that commit takes effect."""
+        """Whether the class has led in this term, and has a commit that still waits for its sync.
+
+        A leader may save, commit and step down in one call. It leads until that commit takes effect.
+        """
         return self._led_term == self.learner.current_term and self._commit_index() < self.learner.commit_index
 
     def _save_committed_entries(self) -> None:
-        """A node applies only entries that are on its disk, but a class may commit on the others' copies alone.
+        """Save on behalf of the class if it has committed entries that it has not saved.
 
-        The commit does not wait for this write, so the simulator notices if it has counted an unsaved copy.
+        A node applies only entries that are on its disk, but a class may commit on the others' copies alone. The commit
+        does not wait for this write, so the simulator notices if it has counted an unsaved copy.
         """
         if self.learner.commit_index > self.log.saved_index and not self._acts_in_unsaved_term():
             self._settled_commit_index = self.learner.commit_index
             self.save()
 
     def _save_term(self) -> None:
-        """A class may leave a new term unsaved until it replies, so the node saves before replying in its place."""
+        """Save on behalf of the class if its term is newer than the saved one.
+
+        A class may leave a new term unsaved until it replies, so the node saves before replying in its place.
+        """
         if self.learner.current_term > self._saved.current_term and not self._acts_in_unsaved_term():
             self.save()
 
     def _acts_in_unsaved_term(self) -> bool:
-        """No correct class leads or acknowledges then. Saving for such a class would hide its mistake from a crash."""
+        """Whether the class leads, or has acknowledged entries, in a term that it has not saved.
+
+        No correct class does that. Saving for such a class would hide its mistake from a crash.
+        """
         led_term = self.learner.current_term if role_name(self.learner.role) == "leader" else 0
         return max(led_term, self._acknowledged_term) > self._saved.current_term
 
@@ -471,7 +481,7 @@ class Adapter:
             self._reply(sender, self._incoming.reply(chunk.term, chunk, installed=known))
 
     def _snapshot_received(self, item: inputs.SnapshotInstalled | inputs.SnapshotFailed) -> None:
-        """The node has installed the snapshot, or found it corrupt."""
+        """End a snapshot transfer. If the node has installed the snapshot, tell the class and the leader."""
         chunk = self._incoming.end()
         if isinstance(item, inputs.SnapshotFailed):
             return

@@ -20,7 +20,10 @@ NAMES = Attributes.__struct_fields__
 
 
 def has_all_attributes(raft: object) -> bool:
-    """A constructor may call the node before it has set them. Until then, the stored state applies."""
+    """Whether the instance has set all the attributes that the node reads.
+
+    A constructor may call the node before it has set them. Until then, the stored state applies.
+    """
     return all(hasattr(raft, name) for name in (*NAMES, "log"))
 
 

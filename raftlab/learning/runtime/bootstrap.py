@@ -13,7 +13,10 @@ from raftlab.learning.runtime.adapter import Adapter, NewRaft
 
 
 def factory(new_raft: NewRaft, *, save_always: bool = False) -> RaftFactory:
-    """Use this class instead of the built-in Raft. `save_always` saves after each call, as in lessons 1 and 2."""
+    """A factory for servers that run this class instead of the built-in Raft.
+
+    `save_always` saves after each call, as in lessons 1 and 2.
+    """
     return partial(_start, partial(Adapter, new_raft, save_always))
 
 
@@ -42,7 +45,7 @@ class NewServer:
         return getattr(self._core, name)
 
     def step(self, now_s: float, item: Any) -> None:
-        """Track the time, which is needed to start the student's class."""
+        """Pass an event to the current core, and record the time, which is needed to start the student's class."""
         self._now_s = max(self._now_s, now_s)
         self._core.step(now_s, item)
 

@@ -204,7 +204,10 @@ class Guest:
     # -- Node ----------------------------------------------------------------------------------------------------------
 
     def send(self, to: str, message: Message) -> None:
-        """Check the message here, so that the traceback points to the student's line."""
+        """Record a message for the node to send.
+
+        It is validated here, so that the traceback points to the student's line.
+        """
         if not isinstance(to, str):
             raise TypeError(Text("node.send: expected a server name, found {0}.", repr(to)))
         self._add(Send(to=to, message=translate.checked(message), lines=self._callers()))
@@ -225,7 +228,7 @@ class Guest:
         self._add(SendSnapshot(to=to))
 
     def _add(self, action: Any) -> None:
-        """Record the state before the action, so that a message sent before its save can be detected."""
+        """Record an action, preceded by any state change, so that a message sent before its save can be detected."""
         if threading.get_ident() != self._thread:
             lines = lines_of(sys._getframe(2), self._file)
             problem = "Your class calls the node from another thread. Use node.set_timer instead of threads and sleep."

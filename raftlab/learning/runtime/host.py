@@ -69,7 +69,10 @@ def main(file: str, method: str = "", *, is_free: bool = False) -> None:
 
 @contextlib.contextmanager
 def _ending_with_the_grader(control: socket.socket) -> Iterator[None]:
-    """An import that sleeps uses no CPU time, so it would outlive a grader that has been killed."""
+    """Kill this process group if the grader exits during the block.
+
+    An import that sleeps uses no CPU time, so it would outlive a grader that has been killed.
+    """
 
     def end_if_closed(*_: object) -> None:
         if select.select([control], [], [], 0)[0]:  # the grader sends nothing until the import has ended

@@ -39,7 +39,11 @@ def load_factory(file: Path) -> RaftFactory:
     unused = [_load_copy(file)]  # an unusable file is reported before any server starts
 
     def start(*arguments: Any) -> CoreWithModules:
-        """A real node needs no second copy, which would unload a state machine from the same folder."""
+        """Start a server with its own copy of the student's modules.
+
+        The first server uses the copy that is already loaded. A real node thus needs no second copy, which would unload
+        a state machine from the same folder.
+        """
         new_raft, modules = unused.pop() if unused else _load_copy(file)
         IMPORTS.switch_to(modules)
         return CoreWithModules(factory(new_raft)(*arguments))

@@ -45,7 +45,10 @@ class _Imports:
         self._module_count = len(sys.modules)
 
     def _is_students(self, module: str) -> bool:
-        """Libraries stay imported, because some of them cannot be imported twice."""
+        """Whether this module is the student's, so that each server needs its own copy.
+
+        Libraries stay imported, because some of them cannot be imported twice.
+        """
         package = module.partition(".")[0]
         if package in self._shared:
             return False

@@ -96,7 +96,10 @@ class Observer:
         return self._vote[1]
 
     def _became(self) -> events.CoreEvent:
-        """A leader is described by the log with which it was elected, because the same call may append a no-op."""
+        """The event that reports the server's new role.
+
+        A leader is described by the log with which it was elected, because the same call may append a no-op.
+        """
         term = self.term
         index = self._last_entry.index
         last_term = self._last_entry.term

@@ -64,7 +64,10 @@ class Host:
     def __init__(
         self, file: Path, kind: Kind = RAFT, *, is_class: bool = True, scratch: Path | None = None, free: bool = False
     ) -> None:
-        """With `free`, the program runs without limits and inherits this process's output, as on a real node."""
+        """Start the host process, and load the program.
+
+        With `free`, the program runs without limits and inherits this process's output, as on a real node.
+        """
         self._file, self._scratch, self._is_free = file.resolve(), scratch, free
         self.is_class, self._method = is_class, kind.method
         self.name = Text("Your class") if is_class else Text("Your program")
@@ -176,7 +179,10 @@ class Host:
         return ProgramError(problem, lines)
 
     def _exceeded_limit_s(self) -> float:
-        """An import has other limits than a call. Only a limit in real time interrupts the host."""
+        """The time limit that the program has exceeded.
+
+        An import has other limits than a call. Only a limit in real time interrupts the host.
+        """
         if self._loaded.died:
             return LOAD_S_MAX if self._is_interrupted else IMPORT_S_MAX
         return RESPONSE_S_MAX if self._is_interrupted else CALL_S_MAX

@@ -213,7 +213,10 @@ class Program(Remote):
         return self._node.random(0.0, 1.0)
 
     def _follow(self, response: Response, event: str, received: object) -> None:
-        """The final state applies to all actions, unless the response also has the states between them."""
+        """Adopt the state in the response, and perform its actions.
+
+        The final state applies to all actions, unless the response also has the states between them.
+        """
         has_changes = Change in map(type, response.actions)
         if not response.raised and not has_changes:
             self._use(response)
@@ -260,7 +263,10 @@ class Program(Remote):
                 assert_never(action)
 
     def _send(self, action: Send) -> None:
-        """Refuse a malformed message. Only a Python class has had it checked in its own call."""
+        """Send a message, or raise ProgramError if its entries are malformed.
+
+        Only a Python class has had the message checked in its own call.
+        """
         try:
             translate.check_entries(action.message)
         except ValueError as error:

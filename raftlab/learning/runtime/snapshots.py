@@ -20,7 +20,7 @@ class Outgoing:
         )
 
     def acknowledged(self, sender: str, reply: SnapshotReply) -> bool:
-        """Whether the follower expects another chunk."""
+        """Record a follower's progress, and return whether it expects another chunk."""
         started, offset = self._offsets.get(sender, (None, 0))
         if started is None or started.index != reply.last_index or offset == reply.next_offset:
             return False  # this includes duplicate replies, which would otherwise multiply the chunks
@@ -41,7 +41,7 @@ class Incoming:
         self.complete: InstallSnapshot | None = None  # the last chunk, while the node installs the snapshot
 
     def receive(self, sender: str, chunk: InstallSnapshot) -> bool:
-        """Whether this is the next expected chunk."""
+        """Accept the chunk if it is the next expected one, and return whether it was."""
         source = (sender, chunk.last_index, chunk.last_term)
         if source != self._source:
             self._source, self._next_offset = source, 0

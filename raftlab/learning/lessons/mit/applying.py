@@ -15,7 +15,10 @@ class InvariantBrokenError(RuleBrokenError):
 
 
 def check_order(name: str, last_applied: int, event: Applied | Restored) -> None:
-    """Commands must be applied in order without gaps. As in the course's tester, any valid snapshot may intervene."""
+    """Raise InvariantBrokenError for a command that is applied out of order, or a snapshot with the wrong index.
+
+    Commands must be applied in order without gaps. As in the course's tester, any valid snapshot may intervene.
+    """
     if isinstance(event, Applied) and event.index != last_applied + 1:
         problem = Text("{0} applies index {1} after index {2}.", name, event.index, last_applied)
         raise InvariantBrokenError(STATE_MACHINE_SAFETY, problem)

@@ -85,7 +85,10 @@ class Rpc:
         return self._args | {field: values[name] for name, field in self.fields.items()}
 
     def number(self, args: Body, name: str) -> int:
-        """A missing field counts as zero, unless an unknown one may hold its value."""
+        """The value of this Figure 2 field in the arguments.
+
+        A missing field counts as zero, unless an unknown one may hold its value.
+        """
         if name not in self.fields and self._unknown(args):
             raise _missing(self.method, name)
         return int(args[self.fields[name]]) if name in self.fields else 0
@@ -101,7 +104,10 @@ class Rpc:
 
 
 class Dialect:
-    """Raises UnreadableError unless the solution's first election and first command look like Figure 2."""
+    """Translates between Figure 2's messages and a solution's RPCs, whose format it infers from an observed run.
+
+    Raises UnreadableError unless the solution's first election and first command look like Figure 2.
+    """
 
     def __init__(self, exchanges: Sequence[Exchange], leader: int, *, has_applied: bool = False) -> None:
         methods = list(dict.fromkeys(each.call.method for each in exchanges))
@@ -188,7 +194,10 @@ class Dialect:
         return encoded
 
     def decode(self, call: Called) -> RequestVote | AppendEntries | None:
-        """None for any other RPC, which is assumed to be InstallSnapshot."""
+        """Translate a call to RequestVote or AppendEntries.
+
+        Returns None for any other RPC, which is assumed to be InstallSnapshot.
+        """
         if call.method != self.vote.method:
             return self._decode_append(call.args) if call.method == self.append.method else None
 
@@ -214,7 +223,7 @@ class Dialect:
         return index - self._start.index, self._decode_term(term)
 
     def _decode_term(self, term: int) -> int:
-        """A field that the solution has not set remains 0."""
+        """Convert a solution's term to the scenarios' numbering. A field that the solution has not set remains 0."""
         return term - self.first_term if term else 0
 
     def outcome(self, method: str, reply: Body) -> tuple[int, bool]:

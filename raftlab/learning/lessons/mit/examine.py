@@ -52,7 +52,7 @@ RESTARTS = ("UseStoredState",)  # scenarios whose single server must get its ini
 
 @contextlib.contextmanager
 def examining(solution: Solution) -> Iterator[Examine]:
-    """Build the solution once. Raises SettingsError."""
+    """Build the solution, and yield a function that runs a scenario on it. Raises SettingsError."""
     with tempfile.TemporaryDirectory(prefix="raftlab-") as folder:
         program = Path(folder, "lessons")
         build(solution, "lessons", program, environment())
@@ -69,7 +69,10 @@ class Examiner:
         self._stops: list[ClockStoppedError] = []
 
     def dialect(self) -> Dialect:
-        """Raises UnreadableError, or CrashError if the solution cannot even run three servers."""
+        """The solution's RPC format, which is inferred from a run on first use.
+
+        Raises UnreadableError, or CrashError if the solution cannot even run three servers.
+        """
         if not self._dialect:
             with contextlib.closing(Simulation(self.program, 0)) as simulation:
                 try:
@@ -81,7 +84,10 @@ class Examiner:
         return self._dialect
 
     def examine(self, lesson: Lesson, scenario: Scenario) -> Result:
-        """Each scenario runs once: Go's scheduler is random, so a second run could hide the first one's failure."""
+        """Run a scenario, or return its cached result.
+
+        Each scenario runs once: Go's scheduler is random, so a second run could hide the first one's failure.
+        """
         key = (lesson.number, scenario.name)
         if key not in self._results:
             self._results[key] = self._run(lesson, scenario)

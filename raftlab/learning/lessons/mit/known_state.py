@@ -73,7 +73,7 @@ class KnownState:
                 self.log[position:] = [entry]
 
     def compact(self, last: Entry) -> None:
-        """Follow steps 6 and 7 of Figure 13."""
+        """Replace the log through this entry with a snapshot, as in steps 6 and 7 of Figure 13."""
         terms = self.terms()
         position = last.index - self.log[0].index
         if self.has(last):

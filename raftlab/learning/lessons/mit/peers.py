@@ -39,7 +39,10 @@ class Answer(msgspec.Struct):
 
 
 class Peers:
-    """A peer is silent unless it is one of the scenario's `followers`, or already has all the entries in a request."""
+    """Tracks the server's pending calls, and decides which of them its simulated peers reply to.
+
+    A peer is silent unless it is one of the scenario's `followers`, or already has all the entries in a request.
+    """
 
     def __init__(self, followers: dict[str, Follower]) -> None:
         self._followers = followers

@@ -77,7 +77,10 @@ class Probes:
             self._is_granted(instance, RequestVote(request.term, FAR, request.term), 0, peer)
 
     def _check(self, answer: Answer, body: Body) -> None:
-        """A wrong reply is a bug in the follower code, and must not be blamed on the leader code."""
+        """Raise NotRunError if the instance's reply differs from the one that Figure 2 requires.
+
+        A wrong reply is a bug in the follower code, and must not be blamed on the leader code.
+        """
         if answer.reply is None or answer.call.request is None:
             return
 

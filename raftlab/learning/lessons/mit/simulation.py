@@ -148,7 +148,10 @@ class Simulation:
         self._open = contextlib.ExitStack()
 
     def _start_process(self) -> None:
-        """Requests and responses use dedicated pipes, because a solution may print to stdout."""
+        """Start the Go process in a temporary folder.
+
+        Requests and responses use dedicated pipes, because a solution may print to stdout.
+        """
         self._folder = Path(self._open.enter_context(tempfile.TemporaryDirectory(prefix="raftlab-")))
         requests_in, requests_out = os.pipe()
         responses_in, responses_out = os.pipe()
@@ -225,7 +228,7 @@ class Simulation:
         self._ask("snapshot", instance=instance, index=index)
 
     def set_conditions(self, **conditions: object) -> None:
-        """Describe the network, as `conditions` in network.go does."""
+        """Set the network's conditions. The names are those of `conditions` in network.go."""
         self._ask("conditions", conditions={name.replace("_", ""): value for name, value in conditions.items()})
 
     def run(self, seconds: float, *, until_event: bool = True) -> None:
@@ -281,7 +284,7 @@ class Simulation:
         return CrashError(Text("{0} {1}", problem, PROCESS_LIMITS) if code < 0 else problem, [])
 
     def _end_of_output(self) -> str:
-        """Includes the crash report, if there is one."""
+        """The end of the process's output, including the crash report if there is one."""
         length = TAIL_BYTES + (self._folder / "crash").stat().st_size
         with (self._folder / "output").open("rb") as output:
             output.seek(max(0, output.seek(0, os.SEEK_END) - length))

@@ -76,7 +76,10 @@ class MitSolo(Solo):
     def start(
         self, *terms: int, term: int = 0, voted_for: str | None = None, servers: int = 3, snapshot: int = 0
     ) -> None:
-        """A solution's disk format is private, so the server gets into this state through RPCs."""
+        """Start the server with one entry per given term, and with this term, vote and snapshot.
+
+        A solution's disk format is private, so the server gets into this state through RPCs.
+        """
         super().start(*terms, term=term, voted_for=voted_for, servers=servers, snapshot=snapshot)
         described = list(self.events)
         checks_disk = self._checks_disk
@@ -294,7 +297,10 @@ class MitSolo(Solo):
     # -- replies to the server's calls ---------------------------------------------------------------------------------
 
     def _deliver_reply(self, sender: str, reply: VoteReply | AppendReply) -> None:
-        """A call gets at most one reply, so a second one is dropped, as is one to a call that has already failed."""
+        """Deliver a scripted reply by completing the server's matching call.
+
+        A call gets at most one reply, so a second one is dropped, as is one to a call that has already failed.
+        """
         kind = RequestVote if isinstance(reply, VoteReply) else AppendEntries
         first_call_s = HEARTBEAT_S if self.raft.role == "leader" else 0.0
         if reply.term > self.raft.current_term:
@@ -378,7 +384,10 @@ class MitSolo(Solo):
             self.raft.compact(last)
 
     def install(self, last: Entry) -> None:
-        """Only the solution can build its InstallSnapshot request, so a second instance acts as the leader."""
+        """Send the server a snapshot that ends with this entry, and check how it handles it.
+
+        Only the solution can build its InstallSnapshot request, so a second instance acts as the leader.
+        """
         leader = MitSolo(self._new_simulation, self._dialect, checks_disk=False)
         leader.start(*[last.term] * last.index, snapshot=last.index)
         leader.elect()
@@ -406,7 +415,10 @@ class MitSolo(Solo):
     # -- checks --------------------------------------------------------------------------------------------------------
 
     def replies(self, because: str, **fields: object) -> None:
-        """Figure 2 has no match_index in a reply, and lets a server reject a request that begins before its log."""
+        """Check the reply to the last message, ignoring the fields that a solution need not set.
+
+        Figure 2 has no match_index in a reply, and lets a server reject a request that begins before its log.
+        """
         fields.pop("match_index", None)
         if self._is_before_log:
             fields.pop("success", None)
@@ -436,7 +448,7 @@ def _never_called() -> ImpossibleCaseError:
 
 
 def _show(message: Message, *, names_entries: bool = False) -> str:
-    """A reply has no match_index here. `names_entries` adds the last entry of its request."""
+    """Format a message, without a reply's match_index. `names_entries` adds the last entry that it acknowledges."""
     if not isinstance(message, AppendReply):
         return show(message)
     reply = f"AppendReply(term={message.term}, success={message.success})"

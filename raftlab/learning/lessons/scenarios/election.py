@@ -107,7 +107,10 @@ def one_vote(lab: Lab) -> None:
 
 
 def _defeated_candidate_keeps_vote(lab: Lab) -> None:
-    """A second vote does harm only if it goes to a rival of the winner, which takes five servers."""
+    """Check that a candidate that has lost an election does not vote again in that term.
+
+    A second vote does harm only if it goes to a rival of the winner, which takes five servers.
+    """
     server = lab.server(servers=5)
     server.time_out()
     if server.raft.role != "candidate":
@@ -152,7 +155,10 @@ def election_timer(lab: Lab) -> None:
 
 
 def _times_out(server: Solo, case: Case) -> None:
-    """Repeat the request for longer than any election timeout. A candidate with a newer term keeps raising it."""
+    """Check that the case's request resets the election timer if, and only if, it should.
+
+    Repeat the request for longer than any election timeout. A candidate with a newer term keeps raising it.
+    """
     request = case.message
     for _ in range(round(ELECTION_S / REACTION_S)):
         if isinstance(request, RequestVote):
@@ -305,7 +311,10 @@ def step_down(lab: Lab) -> None:
 
 
 def _isolated_leader_keeps_vote(lab: Lab) -> None:
-    """A leader without a quorum may step down within its term (thesis 6.2), in which it has voted for itself."""
+    """Check that an isolated leader keeps its vote if it steps down.
+
+    A leader without a quorum may step down within its term (thesis 6.2), in which it has voted for itself.
+    """
     server = lab.server(1, term=TERM - 1)
     with contextlib.suppress(RuleBrokenError, ExcusedError):  # other scenarios check how it leads
         server.elect()

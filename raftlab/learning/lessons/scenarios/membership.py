@@ -121,7 +121,10 @@ def remove_leader(lab: Lab) -> None:
 
 
 def _restart_before_removal_commits(lab: Lab) -> None:
-    """Only n1 has the entry that removes it. While n4 is down, n2 and n3 cannot win without n1's vote."""
+    """Check that a leader that restarts before its removal commits still campaigns, without counting its own vote.
+
+    Only n1 has the entry that removes it. While n4 is down, n2 and n3 cannot win without n1's vote.
+    """
     server = lab.server(servers=4).lead()
     shared = server.raft.log[-1]
     server.command(_configuration(2, 3, 4))

@@ -67,7 +67,7 @@ def reply_before_the_read(lab: Lab) -> None:
 
 
 def _repeat_replies_after_second_read(server: Solo) -> None:
-    """n2 confirms the pending read, and copies of its replies arrive after the next read."""
+    """Check that copies of the replies that confirmed the pending read do not confirm the next read."""
     server.follow("n2")
     if not server.wait(COPY_S, lambda: server.completed_reads):
         return  # ConfirmLeadership reports why

@@ -58,7 +58,10 @@ def save_entries(lab: Lab) -> None:
 
 
 def _check_saves(lab: Lab, selected: Iterable[Case]) -> None:
-    """`Solo` compares every reply with the disk, so the cases need no check of their own."""
+    """Check that n1 saves before it replies, in the selected cases in which it has not voted yet.
+
+    `Solo` compares every reply with the disk, so the cases need no check of their own.
+    """
     followers = (case for case in selected if not case.vote)
     check_all(lab, followers, lambda _server, _case: None, needs_log=True)
 
