@@ -36,7 +36,7 @@ def safety(file: Path | None, only: str, as_json: bool) -> None:
 
 
 def _show_with_replay(tests: SafetyTests, file: Path, only: str) -> None:
-    """Also show the printed lines and the report of the selected scenario or the root cause, as `grade` does."""
+    """Print the results, and replay the selected scenario or the root cause to show its output and report."""
     # The engine's tests start sooner without these imports.
     from raftlab.learning.lessons import run_page
     from raftlab.learning.output import show_page, show_printed
@@ -56,7 +56,7 @@ def _show_with_replay(tests: SafetyTests, file: Path, only: str) -> None:
 
 
 def _show(tests: SafetyTests) -> None:
-    """Print the root cause last, where it cannot scroll off the screen."""
+    """Print the results, with the root cause last, where it cannot scroll off the screen."""
     console = new_console()
     for not_tested in tests.not_tested:
         print_wrapped(console, not_tested, "Not tested: ")

@@ -107,7 +107,7 @@ def _play(script: Callable[[figure_2.Stage], None]) -> None:
 
 
 def _run_core(plan: Plan) -> None:
-    """The faults of `raftlab simulate --core`, without its checks of efficiency."""
+    """Run a plan as `raftlab simulate --core` does, without its checks of efficiency. Raises ViolationError."""
     world = World(plan.seed, plan.options)
     world.checker.ignored = NOT_SAFETY
     faults = Faults(world, plan.faults)

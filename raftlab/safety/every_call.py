@@ -96,7 +96,10 @@ class Checked(Program):
 
 
 def broken_by_start(stored: State, after: State) -> Iterator[tuple[Rule, str]]:
-    """A server may start an election at once, but it forgets nothing."""
+    """Yield the rule and a description for each part of the stored state that a server has lost at startup.
+
+    A server may start an election at once, but it forgets nothing.
+    """
     rule = rules.STATE_SURVIVES_RESTARTS
     if after.term < stored.term:
         yield rule, f"started in term {after.term}, but its disk has term {stored.term}"

@@ -22,7 +22,10 @@ class PendingRead:
             self.confirmed_by.add(peer)
 
     def is_confirmed(self) -> bool:
-        """Half of the members are enough, because the other half cannot elect a leader."""
+        """Whether enough members have confirmed the leader since the read arrived.
+
+        Half of the members are enough, because the other half cannot elect a leader.
+        """
         return any(2 * len(members & self.confirmed_by) >= len(members) for members in self._configurations)
 
 

@@ -186,7 +186,7 @@ def _servers_with_the_log(stage: Stage) -> Iterator[Peers]:
 
 
 def _after_an_overwrite(stage: Stage, snapshot_index: int) -> Peers:
-    """A leader has replaced n1's longer log with LOG, and n1 has compacted it through this index."""
+    """Start an n1 whose longer log a leader has replaced with LOG, and compact it through this index."""
     longer_log = (1, 1, 2, 2, 2)
     peers = stage.start(longer_log, term=2, trailing_entries=0)
     peers.append("n2", LOG[-1], LOG, after=2, through=len(LOG), commit=snapshot_index)

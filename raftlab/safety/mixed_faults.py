@@ -104,7 +104,7 @@ class MixedFaults:
     # -- clients and the network ---------------------------------------------------------------------------------------
 
     def _send_requests(self) -> None:
-        """Deposed leaders get them too."""
+        """Send a read and a random number of commands to every leader, including deposed ones."""
         for server in self._running():
             if server.core.status().role is Role.LEADER:
                 server.service.ask_for_client(QUERY, is_read=True, respond=lambda _response: None)
@@ -117,14 +117,20 @@ class MixedFaults:
         self._sent[to].append(Received(name, sender.disk.incarnation, message, ""))
 
     def _on_round(self, server: Server) -> None:
-        """A server in a new role is the most likely to mistake an old message for a current one."""
+        """Deliver old messages to the server again if its role has changed.
+
+        A server in a new role is the most likely to mistake an old message for a current one.
+        """
         role = server.core.status().role
         if self._roles.get(server.node_id) is not role and not self._is_recovering:
             self._repeat_old_messages(server.node_id)
         self._roles[server.node_id] = role
 
     def _repeat_old_messages(self, name: str) -> None:
-        """Draw the kind of message first, because most messages are heartbeats."""
+        """Deliver copies of random earlier messages to this server.
+
+        Draw the kind of message first, because most messages are heartbeats.
+        """
         term = self._term_of(name)
         connected = {sender for sender in self.world.servers if not self.world.network.is_cut(sender, name)}
         by_kind = defaultdict(list)
@@ -139,7 +145,7 @@ class MixedFaults:
     # -- faults --------------------------------------------------------------------------------------------------------
 
     def _replace_leader(self, *, proposes_change: bool = False) -> None:
-        """The leader gets commands that only a minority can store, until the others have elected its successor."""
+        """Isolate the leader, give it commands that only a minority can store, and wait for its successor."""
         if leader := self._await_leader():
             self._isolate(leader.node_id)
             if proposes_change:
@@ -160,7 +166,10 @@ class MixedFaults:
         self._cluster.wait(HEARTBEATS_S)
 
     def _crash_in_a_call(self) -> None:
-        """For example, between a write and its sync, or after sending only some of its messages."""
+        """Crash a random server while it handles an event, and restart it.
+
+        For example, it crashes between a write and its sync, or after sending only some of its messages.
+        """
         self._await_leader()
         victim = self._rng.choice(self._running())
         victim.crash_at = self._rng.choice(STAGES)
@@ -173,7 +182,7 @@ class MixedFaults:
         self._restart(self._rng.sample(names, self._rng.choice((1, 2, len(names), len(names)))))
 
     def _restart(self, names: list[str]) -> None:
-        """Any partition remains."""
+        """Crash and restart these servers. Any partition remains."""
         self._cluster.note(f"crash and restart {', '.join(sorted(names))}")
         for name in names:
             if self._cluster.is_up(name):
@@ -195,7 +204,10 @@ class MixedFaults:
         self._cluster.wait(2 * SNAPSHOT_S)
 
     def _change_members(self) -> None:
-        """The change may be premature, may never reach a majority, and may be interrupted."""
+        """Propose adding or removing a member, and follow that with another change or a fault.
+
+        The change may be premature, may never reach a majority, and may be interrupted.
+        """
         leader = self._await_leader()
         if leader is None:
             return
@@ -219,7 +231,7 @@ class MixedFaults:
             self._cluster.propose_members(*names)
 
     def _miss_a_replacement(self, members: list[str]) -> None:
-        """A follower is down while a member is replaced. It then forms a majority with a server unknown to it."""
+        """Replace a member while a follower is down, and make the follower form a majority with the new member."""
         cluster = self._cluster
         absent, replaced, leader = sorted(members, key=lambda name: name == cluster.current_leader())
         new = cluster.names[-1]
@@ -236,7 +248,10 @@ class MixedFaults:
         cluster.connect()
 
     def _miss_a_snapshot(self, members: list[str]) -> None:
-        """The first transfers are lost, and no later snapshot or election resets the leader's view of the follower."""
+        """Keep a follower down while the others compact their logs, so that it needs a snapshot.
+
+        The first transfers are lost, and no later snapshot or election resets the leader's view of the follower.
+        """
         victim = self._crash_a_follower(members)
         self._cluster.some(2, len(members) - 1)
         self._compact([name for name in members if name != victim])
@@ -249,12 +264,12 @@ class MixedFaults:
         return victim
 
     def _restart_from_snapshots(self, members: list[str]) -> None:
-        """All entries are applied, so none is left in any log."""
+        """Compact the members' logs, and restart them. All entries are applied, so none is left in any log."""
         self._compact(members)
         self._restart(members)
 
     def _replace_disk(self, members: list[str]) -> None:
-        """A follower is removed, and returns with an empty disk."""
+        """Remove a follower, and add it back with an empty disk."""
         if len(members) == MEMBERS_MIN:
             return
 
@@ -286,7 +301,10 @@ class MixedFaults:
         return members
 
     def _demand_known_members(self, members: list[str]) -> None:
-        """They have all applied the latest configuration. A class may also keep former members as peers."""
+        """Raise ViolationError unless each member has all the others as peers.
+
+        They have all applied the latest configuration. A class may also keep former members as peers.
+        """
         for name in members:
             core: Any = self.world.servers[name].core
             if unknown := sorted(set(members) - {name, *core.learner.peers}):
@@ -294,7 +312,7 @@ class MixedFaults:
                 raise violated(rules.LATEST_MEMBERSHIP_COUNTS, what)
 
     def _demand_read(self) -> None:
-        """A client retries a read, and nobody writes."""
+        """Check that an idle cluster serves a read. The client retries, and nobody writes."""
         responses: list[Response] = []
         limit_s = self._cluster.agree_s
         deadline_s = self.world.now_s + limit_s
@@ -307,7 +325,10 @@ class MixedFaults:
             self._cluster.wait(HEARTBEATS_S)
 
     def _disconnect_removed_servers(self, until: Callable[[], object]) -> Steps:
-        """They may disrupt a correct leader (thesis 4.2.3). But without a leader, their votes may still be needed."""
+        """Keep removed servers disconnected while there is a leader, until the condition holds.
+
+        They may disrupt a correct leader (thesis 4.2.3). But without a leader, their votes may still be needed.
+        """
         led_at_s = self.world.now_s
         while not until():
             for leader in self._cluster.leaders():

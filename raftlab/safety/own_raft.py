@@ -88,7 +88,10 @@ class OwnRaft:
             yield msgspec.structs.replace(scenario, run=partial(guarded, scenario.run))
 
     def _unguarded(self) -> Iterator[Scenario]:
-        """Single servers come first, because they show a cause, and a cluster shows its consequence."""
+        """Yield all scenarios in order, not yet wrapped in `guarded`.
+
+        Single servers come first, because they show a cause, and a cluster shows its consequence.
+        """
         for script in figure_2.SCRIPTS:
             yield self._script(name_of(script), partial(_play, script))
 
@@ -222,7 +225,10 @@ class OwnRaft:
         raise found
 
     def _crashed(self, error: ProgramError | RuleBrokenError, *, is_cluster: bool) -> Exception:
-        """Only a cluster proves that a crash can happen. A script may send what this design's peers never would."""
+        """Convert a program's crash or timeout into the error that the scenario reports.
+
+        Only a cluster proves that a crash can happen. A script may send what this design's peers never would.
+        """
         problem = str(error)
         function = function_at(self._file, error.lines[0] if error.lines else 0)
         if self._host.failures:

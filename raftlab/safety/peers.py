@@ -209,7 +209,10 @@ class Peers(World):
         _check(self.log[:shared] == before[:shared], rules.TRUNCATES_ONLY_A_CONFLICT, what)
 
     def _check_stored(self, before: Terms, leaders: Terms, term: int, positions: range) -> None:
-        """Name this cause of a wrong log before the acknowledgment shows its effect."""
+        """Check that n1 has not stored entries with the request's term instead of their own.
+
+        This names the cause of a wrong log before the acknowledgment shows its effect.
+        """
         for position, stored in enumerate(self.log):
             if position in positions and stored == term and before[position : position + 1] != (term,):
                 sent = leaders[position]

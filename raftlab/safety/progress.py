@@ -36,12 +36,18 @@ OnStart = Callable[[World], None]  # receives the cluster before its servers sta
 
 
 def servers_for(seed: int) -> int:
-    """Many sound designs cannot run as a single server, so the smallest cluster has three."""
+    """The cluster size for this seed.
+
+    Many sound designs cannot run as a single server, so the smallest cluster has three.
+    """
     return 5 if seed % 4 == 0 else 3
 
 
 def options_for(seed: int, *, has_snapshots: bool) -> Options:
-    """Every third seed takes snapshots. With one after each entry, a log is often empty."""
+    """The simulator's options for this seed.
+
+    Every third seed takes snapshots. With one after each entry, a log is often empty.
+    """
     snapshot_entries = (1 if seed % 2 else 4) if has_snapshots and seed % 3 == 0 else 0
     return Options(servers=servers_for(seed), snapshot_entries=snapshot_entries, snapshot_s=0.005, trailing_entries=0)
 
@@ -107,7 +113,10 @@ def _commit(world: World, situation: str) -> None:
 
 
 def _draw_majority(world: World, victim: str, rng: Random) -> list[str]:
-    """It needs the last fault's victim. Often it keeps the leader, because an election also resets what is stuck."""
+    """Choose a random bare majority that includes the last fault's victim.
+
+    It often includes the leader, because an election also resets what is stuck.
+    """
     leader = world.leader()
     kept = [leader.node_id] if leader and rng.random() < 0.5 else []
     by_preference = dict.fromkeys([victim, *kept, *rng.sample(list(world.servers), len(world.servers))])
@@ -115,7 +124,10 @@ def _draw_majority(world: World, victim: str, rng: Random) -> list[str]:
 
 
 def _inject_fault(world: World, rng: Random) -> str:
-    """Returns its victim. The old leader gets commands that it may never commit, and so does any new one."""
+    """Inject a random fault, let the cluster run, and return the fault's victim.
+
+    The old leader gets commands that it may never commit, and so does any new one.
+    """
     fault, leader_share = rng.choice(_FAULTS)
     leader = world.leader()
     followers = [name for name, server in world.servers.items() if server is not leader]
@@ -149,7 +161,7 @@ def _cut_one_way(world: World, victim: str, rng: Random) -> None:
 
 
 def _split_votes(world: World, victim: str, _rng: Random) -> None:
-    """The others start their elections before they hear of each other's."""
+    """Isolate the victim and slow the network, so that the others start elections before they hear of each other's."""
     world.network.cut(network.isolate(victim, list(world.servers)))
     world.network.conditions = SLOW
 
@@ -160,7 +172,10 @@ def _restart(world: World, victim: str, _rng: Random) -> None:
 
 
 def _miss_entries(world: World, victim: str, rng: Random) -> None:
-    """A follower is down for long. Unlike an isolated one, it returns without a new term, so the leader stays."""
+    """Keep the victim down while the leader gets commands, and then restart it.
+
+    Unlike an isolated follower, it returns without a new term, so the leader stays.
+    """
     world.heal()
     world.network.conditions = NORMAL
     world.crash(victim)
@@ -180,7 +195,10 @@ def _recover(world: World) -> str:
 
 
 def _restart_idle_leader(world: World) -> str:
-    """The next election finds everything committed, so a snapshot can cover each whole log. Returns the victim."""
+    """End all faults, restart the leader, and return its name.
+
+    The next election finds everything committed, so a snapshot can cover each whole log.
+    """
     leader = _recover(world)
     world.crash(leader)
     world.restart(leader)
@@ -188,7 +206,7 @@ def _restart_idle_leader(world: World) -> str:
 
 
 def _fall_far_behind(world: World, rng: Random) -> str:
-    """A follower misses hundreds of entries. Returns its name."""
+    """Keep a random follower down for hundreds of entries, and then restart it. Returns its name."""
     leader = _recover(world)
     victim = rng.choice([name for name in world.servers if name != leader])
 

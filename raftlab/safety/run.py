@@ -29,7 +29,7 @@ FORMER_NAMES = {"SnapshotKeepsLaterEntries": "Compact", "SnapshotReplacesAConfli
 
 
 class _OutOfTimeError(BaseException):
-    """`except Exception` cannot catch this."""
+    """A scenario has exceeded its CPU time limit. `except Exception` cannot catch this."""
 
 
 def run_tests(file: Path | None, only: str = "") -> SafetyTests:

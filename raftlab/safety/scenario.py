@@ -56,7 +56,10 @@ class Recording(msgspec.Struct, frozen=True):
 
 
 class Scenario(msgspec.Struct, frozen=True):
-    """`run` returns if the code passes, and otherwise raises ViolationError, NotReachedError or StuckError."""
+    """One named safety test.
+
+    `run` returns if the code passes, and otherwise raises ViolationError, NotReachedError or StuckError.
+    """
 
     name: str
     run: Callable[[], object]
@@ -74,7 +77,10 @@ class Outcome(msgspec.Struct, frozen=True):
 
 
 def guarded(run: Callable[[], object]) -> None:
-    """Whatever a simulator finds is a violation, unless it is one of the EXCUSES or NOT_SAFETY switches it off."""
+    """Run a scenario, and convert the simulators' errors into ViolationError or NotReachedError.
+
+    Whatever a simulator finds is a violation, unless it is one of the EXCUSES or NOT_SAFETY switches it off.
+    """
     try:
         run()
     except (ViolationError, StuckError):
