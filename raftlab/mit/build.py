@@ -83,7 +83,10 @@ class _Module:
         self._write_go_mod()
 
     def _write_go_mod(self) -> None:
-        """Keep the solution's language version, which determines the scope of loop variables."""
+        """Write the module's go.mod.
+
+        Keep the solution's language version, which determines the scope of loop variables.
+        """
         go_mod = self._solution.go_mod
         original = read_go(go_mod) if go_mod else ""
         found = GO_VERSION.search(original)
@@ -148,7 +151,10 @@ class _Module:
         return f"lab/{self._names[folder]}"
 
     def _provide_course_package(self, name: str, folder: Path) -> None:
-        """Prefer the student's files, which may have additions. The network and the tester are always ours."""
+        """Copy one of the course's packages into the module.
+
+        Prefer the student's files, which may have additions. The network and the tester are always ours.
+        """
         if name == "labrpc" or name in self._names.values():
             return
         if name != "tester1":

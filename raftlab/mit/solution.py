@@ -30,7 +30,10 @@ class Solution(msgspec.Struct, frozen=True):
 
     @property
     def go_mod(self) -> Path | None:
-        """None for the labs before 2021, and for a package that was submitted on its own."""
+        """The nearest go.mod in the solution's folder or above it.
+
+        None for the labs before 2021, and for a package that was submitted on its own.
+        """
         return next(filter(Path.is_file, (above / "go.mod" for above in (self.folder, *self.folder.parents))), None)
 
     @property
