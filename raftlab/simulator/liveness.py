@@ -112,7 +112,10 @@ def _rejected(trace: Sequence[Line]) -> Counter[tuple[str, int]]:
 
 
 def _rejections(trace: Sequence[Line]) -> Iterator[Text]:
-    """Real nodes log no messages, so only the simulator has this evidence."""
+    """Describe the request that was rejected most often, if the rejection keeps repeating.
+
+    Real nodes log no messages, so only the simulator has this evidence.
+    """
     for (link, index), count in _rejected(trace).most_common(1):
         follower, _, leader = link.partition(">")
         if count >= REPEATS_MIN:

@@ -43,7 +43,10 @@ class Stall(NamedTuple):
 
 
 def explain_stall(majority: Sequence[Position], elections: Elections, rejections: int | None = None) -> Stall:
-    """`rejections` counts those of the most rejected request. Real nodes log no messages, so they have no count."""
+    """Explain why this majority commits nothing, based on its servers' states and its elections.
+
+    `rejections` is how often the most rejected request was rejected. Real nodes log no messages, so they have no count.
+    """
     leader = max((each for each in majority if each.is_leader), key=lambda each: each.term, default=None)
     positions = tuple(map(_describe, majority))
 
@@ -162,7 +165,7 @@ def _candidacies(elections: Elections) -> Iterator[Text]:
 
 
 def _failed_pre_votes(elections: Elections, positions: tuple[Text, ...]) -> Stall:
-    """A voter logs no pre-votes, so either side may be at fault."""
+    """Describe a stall in which pre-votes keep failing. A voter logs no pre-votes, so either side may be at fault."""
     summary = Text("Pre-votes keep failing: {0} rounds were started.", elections.pre_votes.total())
     causes = (
         Text("The candidate does not count a reply to its pre-vote, such as one from a server with a lower term."),
