@@ -132,33 +132,51 @@ class _Reader:
     def _classes(self, paths: list[Path]) -> list[Path]:
         """The LMS exports among these paths, or the wrapper folders that contain the submissions."""
         try:
-            exports = [path for path in paths if self._is_export(path)]
-            return exports or (paths if all(self._is_class(path, len(paths)) for path in paths) else [])
+            if exports := [path for path in paths if self._is_export(path)]:
+                return exports
+            are_classes = all(self._is_class(path, has_siblings=len(paths) > 1) for path in paths)
+            return paths if are_classes else []
         except OSError:
             return []  # the error is reported in that submission's row
 
     def _is_export(self, path: Path) -> bool:
+        """Whether this folder or archive is an export from a known LMS. An archive is not extracted to find out."""
         if path.is_dir():
             return bool(_students(self._entries(path)))
-        names = archives.first_names(path) if is_archive(path) else []
-        return GRADESCOPE_NAMES in names or any(
-            names and 2 * sum(pattern.fullmatch(name) is not None for name in names) >= len(names)
-            for pattern in (MOODLE, BLACKBOARD, CANVAS)
-        )
+        if not is_archive(path):
+            return False
+        names = archives.first_names(path)
+        if GRADESCOPE_NAMES in names:
+            return True
+        return any(_matches_at_least_half(pattern, names) for pattern in (MOODLE, BLACKBOARD, CANVAS))
 
-    def _is_class(self, path: Path, of: int = 1) -> bool:
-        """Whether this path contains several submissions. `of` is the number of candidate paths at its level."""
+    def _is_class(self, path: Path, *, has_siblings: bool = False) -> bool:
+        """Whether this folder or archive holds the submissions of several students, rather than one student's files.
+
+        `has_siblings` means that other possible submissions are next to it. Then it is more likely to be one student's,
+        so several Raft files or archives in it are not enough.
+        """
         if not path.is_dir() and not is_archive(path):
             return False
         try:
             entries = self._entries(self.inside(path))
         except SettingsError:
             return False  # the error is reported in its row
-        if len(entries) == 1 and (self._is_export(entries[0]) or self._is_class(entries[0])):
+
+        is_wrapper = len(entries) == 1
+        if is_wrapper and (self._is_export(entries[0]) or self._is_class(entries[0])):
             return True
-        if rafts := [each for each in entries if each.is_file() and has_raft(each)]:
-            return of == 1 and len(rafts) > 1 and not any(map(has_expected_name, rafts))
-        return sum(has_raft(each) if each.is_dir() else of == 1 and is_archive(each) for each in entries) > 1
+
+        raft_files = [entry for entry in entries if entry.is_file() and has_raft(entry)]
+        if raft_files:
+            # ana.py and ben.py are a class, but my_raft.py and old.py are one student's versions.
+            has_template_name = any(map(has_expected_name, raft_files))
+            return len(raft_files) > 1 and not has_template_name and not has_siblings
+
+        submissions = [entry for entry in entries if entry.is_dir() and has_raft(entry)]
+        if not has_siblings:
+            submissions += [entry for entry in entries if is_archive(entry)]
+        return len(submissions) > 1
 
     def _add(self, students: "dict[Path, _Part]") -> None:
         """Group the files by student, keeping only the latest attempt."""
@@ -199,6 +217,11 @@ def _students(entries: Sequence[Path]) -> dict[Path, _Part]:
         if 2 * len(parts) >= max(len(entries), 1):  # a single name could match by accident
             return parts
     return {}
+
+
+def _matches_at_least_half(pattern: re.Pattern[str], names: Sequence[str]) -> bool:
+    matching = [name for name in names if pattern.fullmatch(name)]
+    return bool(matching) and 2 * len(matching) >= len(names)
 
 
 def _text(path: Path) -> str:
