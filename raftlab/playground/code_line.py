@@ -56,4 +56,4 @@ class CodeLine(QuizQuestion):
         """The line, followed by its callers."""
         core: Any = self.run.server(self.parts["server"]).core
         source = self.file.read_text(encoding="utf-8", errors="replace").splitlines()
-        return [f"{number}: {source[number - 1].strip()}" for number in core.learner.lines[self.attribute]]
+        return [f"{number}: {source[number - 1].strip()}" for number in core.raft.lines[self.attribute]]

@@ -307,7 +307,7 @@ class MixedFaults:
         """
         for name in members:
             core: Any = self.world.servers[name].core
-            if unknown := sorted(set(members) - {name, *core.learner.peers}):
+            if unknown := sorted(set(members) - {name, *core.raft.peers}):
                 what = f"{name}'s peers lack {', '.join(unknown)}, unlike the latest configuration in its log."
                 raise violated(rules.LATEST_MEMBERSHIP_COUNTS, what)
 

@@ -1,4 +1,4 @@
-"""A learner's Raft runs in real nodes."""
+"""A student's Raft runs in real nodes."""
 
 import re
 from pathlib import Path

@@ -6,7 +6,7 @@ from pathlib import Path
 from raftlab.learning.runtime.languages import TEMPLATES
 
 SOLUTIONS = Path(__file__).with_name("languages")
-# The first and the last line of the part that a learner writes.
+# The first and the last line of the part that a student writes.
 BEGIN = re.compile(r"^ *(/\*\*|///) Called once at startup, after the persisted state has been loaded\.", re.MULTILINE)
 END = re.compile(r"^ *(// -- What the node does|// -- Messages|/// Add an entry to the log)", re.MULTILINE)
 RUST_FIELDS = {

@@ -1,4 +1,4 @@
-"""Each form in which platforms and learners save a submission leads to the learner and to the file with the Raft."""
+"""Each form in which platforms and students save a submission leads to the student and to the file with the Raft."""
 
 import io
 import tarfile
@@ -61,7 +61,7 @@ def chosen(submission, folder):
 
 
 def read(files, tmp_path):
-    """The learners with their IDs, and the file of each."""
+    """The students with their IDs, and the file of each."""
     write(tmp_path / "export", files)
     export = read_export(tmp_path / "export", tmp_path / "scratch")
     return {
@@ -140,9 +140,9 @@ GRADESCOPE_WITHOUT_IDS = {  # Ruby has a tag of its own for output that is no te
     ],
     ids=["Moodle", "Canvas", "Blackboard", "Gradescope", "GitHub Classroom", "groups", "the same ID"],
 )
-def test_platform_names_the_learners(files, expected, tmp_path):
+def test_platform_names_the_students(files, expected, tmp_path):
     found, _ = read(files, tmp_path)
-    assert {learner: int(file.endswith("my_raft.py")) for learner, file in found.items()} == expected
+    assert {student: int(file.endswith("my_raft.py")) for student, file in found.items()} == expected
 
 
 @pytest.mark.parametrize(
@@ -158,7 +158,7 @@ def test_roster_that_a_spreadsheet_has_saved_names_the_students(delimiter, encod
     assert found.keys() == {("Ewa Peña", "00123"), ("00124", "00124")}
 
 
-def test_files_of_a_learner_stay_together(tmp_path):
+def test_files_of_a_student_stay_together(tmp_path):
     write(tmp_path / "export", CANVAS)
     (jane,) = [each for each in read_export(tmp_path / "export", tmp_path).submissions if each.name == "doejane"]
     assert [name for name, _ in jane.files] == ["my_raft.py", "helper.py"]
@@ -166,8 +166,8 @@ def test_files_of_a_learner_stay_together(tmp_path):
 
 def test_numbered_files_of_canvas_stay_apart(tmp_path):
     write(tmp_path / "export", {"li_57_994_part-1.py": RAFT, "li_57_995_part-2.py": HELPER})
-    (learner,) = read_export(tmp_path / "export", tmp_path).submissions
-    assert [name for name, _ in learner.files] == ["part-1.py", "part-2.py"]
+    (submission,) = read_export(tmp_path / "export", tmp_path).submissions
+    assert [name for name, _ in submission.files] == ["part-1.py", "part-2.py"]
 
 
 def test_numbers_in_names_are_no_export(tmp_path):
@@ -182,8 +182,8 @@ def test_copy_of_one_file_keeps_the_export(tmp_path):
     assert (len(found), found["doejane", "55"], found["nowakewa", "56"]) == (5, "my_raft.py", "my_raft.py")
 
 
-def test_learner_outside_the_roster_is_nobody_else(tmp_path):
-    """Learners can skip the roster, and their account can end like that of another one."""
+def test_student_outside_the_roster_is_nobody_else(tmp_path):
+    """Students can skip the roster, and their account can end like that of another one."""
     found, _ = read({**GITHUB, "task-maria-e/my_raft.py": RAFT}, tmp_path)
     assert set(found) == {("Ewa Nowak", "00123"), ("00124", "00124"), ("task-maria-e", "")}
 
@@ -208,7 +208,7 @@ def test_downloaded_archive_is_a_class(tmp_path, tmp_path_factory):
 
 
 def test_exports_beside_each_other(tmp_path):
-    """A teacher has several courses, and one learner sent an email."""
+    """A teacher has several courses, and one student sent an email."""
     found, _ = read({"a.zip": zipped(MOODLE), "b.zip": zipped(CANVAS), "late/my_raft.py": RAFT}, tmp_path)
     assert {"Nowak Ewa", "doejane", "late"} < {name for name, _ in found}
 
@@ -225,7 +225,7 @@ def test_single_file_is_a_submission(tmp_path):
     assert [each.name for each in read_export(tmp_path / "late.py", tmp_path).submissions] == ["late.py"]
 
 
-def test_any_folder_has_all_learners(tmp_path):
+def test_any_folder_has_all_students(tmp_path):
     mac = unicodedata.normalize("NFD", "José Núñez")
     files = {"test/my_raft.py": RAFT, "env/tests/my_raft.py": RAFT, f"{mac}/a.py": RAFT, "b.py": RAFT, "notes.pdf": ""}
     found, left_out = read(files, tmp_path)

@@ -230,7 +230,7 @@ def test_remarks_follow_a_changed_submission(school):
 
 
 def test_released_table_keeps_its_corrections_and_remarks(school):
-    """Its digests have no part for the learner."""
+    """Its digests have no part for the student."""
     header = ",".join(["submission", "points", "possible", "1. Leader election", "first problem", "broken rules"])
     school.table.write_text(
         f"{header},digest,remark\n123456,2,16,2,,,c0c2f4b4b08b5007,kind\nJosé Núñez,12,16,16,,,1234567890123456,good\n"
@@ -357,7 +357,7 @@ def test_other_table_is_kept(text, school):
 
 
 @pytest.mark.slow
-def test_two_submissions_of_a_learner_have_two_rows(school):
+def test_two_submissions_of_a_student_have_two_rows(school):
     """The folder has the exports of two courses."""
     for course in "ab":
         name = f"{course}/Ana García_101_assignsubmission_file_"

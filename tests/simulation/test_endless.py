@@ -1,4 +1,4 @@
-"""The limit for a call of a learner's class in a browser, which has no clock for processor time."""
+"""The limit for a call of a student's class in a browser, which has no clock for processor time."""
 
 from types import SimpleNamespace
 

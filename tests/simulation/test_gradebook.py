@@ -91,7 +91,7 @@ def copied(folder, marks, file, column):
         "such points, and no IDs",
         "IDs that look like participants",
         "such IDs, and one name twice",
-        "group with the name of a learner",
+        "group with the name of a student",
         "few of the groups",
     ],
 )
@@ -100,7 +100,7 @@ def test_points_get_into_the_file_of_a_platform(marks, file, column, rows, tmp_p
     assert [line.endswith(row) for line, row in zip(lines[1:], rows, strict=True)] == [True] * len(rows), lines
 
 
-def test_learners_without_one_result_are_named(tmp_path):
+def test_students_without_one_result_are_named(tmp_path):
     marks = "Ana,80,83,x,0042\nAna,7,83,x,0042\nBen,7,83,x,li_b\nEva,7,83,x,eva\n"
     lines, output = copied(tmp_path, marks, BLACKBOARD, "Raft")
     assert [line.rpartition(",")[2] for line in lines[1:]] == ["Needs Grading", "7"]
@@ -147,7 +147,7 @@ def test_corrections_in_another_format_are_named(tmp_path):
     assert "marks.ods is newer than" in copied(tmp_path, "Ben,7,83,x,li_b\n", BLACKBOARD, "Raft")[1]
 
 
-def test_first_name_of_two_learners_gets_no_points(tmp_path):
+def test_first_name_of_two_students_gets_no_points(tmp_path):
     lines, output = copied(tmp_path, "Ana,80,83,x,\nBen,7,83,x,\n", f"{BLACKBOARD}Ruiz,Ana,ruiz,\n", "Raft")
     assert [line.rpartition(",")[2] for line in lines[1:]] == ["Needs Grading", "7", ""]
     assert "Ana appears in several rows of" in output

@@ -1,4 +1,4 @@
-"""The templates in other languages build, and can hold a whole Raft. `languages` has the code that a learner adds."""
+"""The templates in other languages build, and can hold a whole Raft. `languages` has the code that a student adds."""
 
 import os
 import shutil

@@ -1,4 +1,4 @@
-"""A learner's class runs in the simulator, alone with its kind and among built-in nodes."""
+"""A student's class runs in the simulator, alone with its kind and among built-in nodes."""
 
 import pytest
 
@@ -15,13 +15,13 @@ from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.observer import Observer
 from raftlab.simulator.world import World
 
-learner = factory(MyRaft)
+student_raft = factory(MyRaft)
 SCENARIO = scenario_of(newer_term)
 
 
 def only(*names):
-    """Run the learner's class on these servers, and the built-in Raft on the others."""
-    return lambda config, *rest: (learner if config.node_id in names else Raft)(config, *rest)
+    """Run the student's class on these servers, and the built-in Raft on the others."""
+    return lambda config, *rest: (student_raft if config.node_id in names else Raft)(config, *rest)
 
 
 def test_vote_for_the_same_candidate_is_reported_again():
@@ -102,7 +102,7 @@ def test_cluster_is_created_during_the_run(names, seed):
 
 
 def test_server_that_lost_its_disk_returns_as_a_new_member():
-    world = World.cluster(3, make_raft=learner)
+    world = World.cluster(3, make_raft=student_raft)
     world.run(until=world.agreed)
     lost = next(name for name in world.servers if name != world.leader().node_id)
     world.crash(lost)

@@ -1,4 +1,4 @@
-"""The scenarios of the MIT 6.5840 labs, with the Raft of this project. For learners, they are lessons."""
+"""The scenarios of the MIT 6.5840 labs, with the Raft of this project. For students, they are lessons."""
 
 from types import SimpleNamespace
 

@@ -126,7 +126,7 @@ def test_platform_grades_a_notebook(runner):
     assert msgspec.json.decode((runner / "results.json").read_bytes(), type=GradescopeResult).tests[0].score == 1
 
 
-def test_platform_names_the_file_of_the_learner(runner):
+def test_platform_names_the_file_of_the_student(runner):
     (runner / "my_raft.py").write_text(SOLUTION.read_text().replace("self.voted_for = candidate", "pass"))
     output = CliRunner().invoke(grade, [".", "--only", "OneVote", "--platform", "gradescope"]).output
     assert "raftlab grade my_raft.py --lesson 1" in output

@@ -241,7 +241,7 @@ def _interrupted_event(cluster: Cluster, name: str) -> str:
         return ""
 
     method, arguments = core.calling
-    raft = core.learner
+    raft = core.raft
     event = Text("runs {0}", method)
     if len(arguments) == 2:
         event = Text("receives {0} from {1}", show(arguments[1]), arguments[0])

@@ -19,7 +19,7 @@ from raftlab.learning import Configuration, Entry, LearnerRaft, Message
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.attributes import has_all_attributes, role_name
 from raftlab.learning.runtime.failure import expect
-from raftlab.learning.runtime.log import Log, to_core, to_learner
+from raftlab.learning.runtime.log import Log, to_core, to_student
 from raftlab.learning.runtime.observer import Observer
 from raftlab.learning.runtime.snapshots import Incoming, Outgoing
 from raftlab.learning.runtime.voting import Voting
@@ -70,8 +70,8 @@ class Adapter:
 
         log = _stored_log(stored, self._snapshot, from_snapshot=hasattr(new_raft, "on_snapshot"))
         members = next(each.command.members for each in reversed(log) if isinstance(each.command, Configuration))
-        self.learner = new_raft.__new__(new_raft)
-        self.log = Log(self.learner, log, stored.snapshot_index)
+        self.raft = new_raft.__new__(new_raft)
+        self.log = Log(self.raft, log, stored.snapshot_index)
         self._commit_index_before = 0  # before the current call
         self._acknowledged_term = 0  # of the latest successful AppendReply
         self._deleted_in_term: int | None = None  # when the class deleted entries, if it has not saved since
@@ -79,7 +79,7 @@ class Adapter:
         self._settled_commit_index = 0  # it does not depend on a pending write
         self.calling: tuple[str, tuple[Any, ...]] | None = None  # the current call and its arguments
         self._has_started = False
-        self.learner.__init__(  # type: ignore[misc]  # it may already call this node
+        self.raft.__init__(  # type: ignore[misc]  # it may already call this node
             config.node_id,
             [name for name in members if name != config.node_id],
             self,
@@ -88,7 +88,7 @@ class Adapter:
             log=list(log),
         )
         self._has_started = True
-        self._observer = Observer(config.node_id, self.learner)
+        self._observer = Observer(config.node_id, self.raft)
         self._voting = Voting(self._observer)
         self._report_membership()
 
@@ -108,7 +108,7 @@ class Adapter:
         if isinstance(translated, core.AppendEntries):
             outbox[:] = [each for each in outbox if each[0] != to or not translate.repeats(translated, each[1])]
             if not waits:  # the follower may act on it at once
-                announced = min(translated.leader_commit, self.learner.commit_index)
+                announced = min(translated.leader_commit, self.raft.commit_index)
                 self._settled_commit_index = max(self._settled_commit_index, announced)
         elif isinstance(translated, core.AppendReply) and translated.ok:
             self._acknowledged_term = translated.term
@@ -133,7 +133,7 @@ class Adapter:
 
     def save(self) -> None:
         """Add the changed state to the next write."""
-        raft = self.learner
+        raft = self.raft
         if not (self._has_started or has_all_attributes(raft)):
             return
 
@@ -149,11 +149,11 @@ class Adapter:
     def answer_read(self, read: int) -> None:
         """Grant a read at the current commit index."""
         if self._reads.pop(read, None) is not None:
-            self._ready.reads.append(ReadGranted(read, max(self.learner.commit_index, self._restored_index)))
+            self._ready.reads.append(ReadGranted(read, max(self.raft.commit_index, self._restored_index)))
 
     def snapshot(self, to: str) -> None:
         """Send the next snapshot chunk, or resend the last one."""
-        chunk = self._outgoing.send(to, self.learner.current_term, self._snapshot)
+        chunk = self._outgoing.send(to, self.raft.current_term, self._snapshot)
         self._ready.snapshot_sends.append((to, chunk))
 
     # -- for the caller: RaftCore --------------------------------------------------------------------------------------
@@ -204,7 +204,7 @@ class Adapter:
         return next(membership for at, membership in reversed(self.log.memberships) if at <= index)
 
     def status(self) -> Status:
-        raft, membership = self.learner, self.log.memberships[-1][1]
+        raft, membership = self.raft, self.log.memberships[-1][1]
         return Status(
             role=Role.LEADER if self._leaders_commit_waits() else self._observer.role,
             term=raft.current_term,
@@ -223,7 +223,7 @@ class Adapter:
 
     def _commit_index(self) -> int:
         """The class's commit index. For the class, `save` is done when it returns, so a commit may await its sync."""
-        index = self.learner.commit_index
+        index = self.raft.commit_index
         if index != self._settled_commit_index and self._is_being_written(index):
             index = self._settled_commit_index
         return max(index, self._restored_index)
@@ -236,7 +236,7 @@ class Adapter:
 
         A leader may save, commit and step down in one call. It leads until that commit takes effect.
         """
-        return self._led_term == self.learner.current_term and self._commit_index() < self.learner.commit_index
+        return self._led_term == self.raft.current_term and self._commit_index() < self.raft.commit_index
 
     def _save_committed_entries(self) -> None:
         """Save on behalf of the class if it has committed entries that it has not saved.
@@ -244,8 +244,8 @@ class Adapter:
         A node applies only entries that are on its disk, but a class may commit on the others' copies alone. The commit
         does not wait for this write, so the simulator notices if it has counted an unsaved copy.
         """
-        if self.learner.commit_index > self.log.saved_index and not self._acts_in_unsaved_term():
-            self._settled_commit_index = self.learner.commit_index
+        if self.raft.commit_index > self.log.saved_index and not self._acts_in_unsaved_term():
+            self._settled_commit_index = self.raft.commit_index
             self.save()
 
     def _save_term(self) -> None:
@@ -253,7 +253,7 @@ class Adapter:
 
         A class may leave a new term unsaved until it replies, so the node saves before replying in its place.
         """
-        if self.learner.current_term > self._saved.current_term and not self._acts_in_unsaved_term():
+        if self.raft.current_term > self._saved.current_term and not self._acts_in_unsaved_term():
             self.save()
 
     def _acts_in_unsaved_term(self) -> bool:
@@ -261,7 +261,7 @@ class Adapter:
 
         No correct class does that. Saving for such a class would hide its mistake from a crash.
         """
-        led_term = self.learner.current_term if role_name(self.learner.role) == "leader" else 0
+        led_term = self.raft.current_term if role_name(self.raft.role) == "leader" else 0
         return max(led_term, self._acknowledged_term) > self._saved.current_term
 
     def _handle_events(self) -> None:
@@ -313,10 +313,10 @@ class Adapter:
 
     def _call(self, method: str, *arguments: Any) -> Any:
         """Call the class and report what it has changed."""
-        self._commit_index_before = self.learner.commit_index
+        self._commit_index_before = self.raft.commit_index
         self._settled_commit_index = self._commit_index()
         self.calling = (method, arguments)
-        result = getattr(self.learner, method)(*arguments)
+        result = getattr(self.raft, method)(*arguments)
         self.calling = None
         if self._save_always:
             self.save()
@@ -325,7 +325,7 @@ class Adapter:
         self._ready.events += self._observer.changes(*arguments[-1:])
         self._ready.events += self._voting.refusals(self.log)
         if self._observer.role is Role.LEADER:
-            self._led_term = self.learner.current_term
+            self._led_term = self.raft.current_term
         if self._reads and self._observer.role is not Role.LEADER:
             for ticket in self._reads:
                 self._reject(ticket, "not_leader")
@@ -340,13 +340,13 @@ class Adapter:
                 self._receive_chunk(sender, message)
             case core.SnapshotReply():
                 self._receive_snapshot_reply(sender, message)
-            case core.TimeoutNow() if message.term == self.learner.current_term:
+            case core.TimeoutNow() if message.term == self.raft.current_term:
                 self._transfer = True
                 self._call("on_timer")
                 self._transfer = False
             case core.Hello() if not message.has_data:
                 self._save_term()
-                self._reply(sender, core.Hello(term=self.learner.current_term, has_data=True))
+                self._reply(sender, core.Hello(term=self.raft.current_term, has_data=True))
             case core.AppendEntries() | core.AppendReply() | core.VoteRequest() | core.VoteReply():
                 self._pass_on(sender, message)
             case core.TimeoutNow() | core.Hello() | core.JoinRequest() | core.MatchCheck():
@@ -370,7 +370,7 @@ class Adapter:
             self._heard_leader(sender, message.term)
 
     def _heard_leader(self, sender: str, term: int) -> None:
-        if term == self.learner.current_term:
+        if term == self.raft.current_term:
             self._heard_leader_s = self._now_s
             self._ready.events += self._observer.heard_leader(sender)
 
@@ -379,7 +379,7 @@ class Adapter:
 
     def _report_deletion(self, removed: list[Entry]) -> None:
         first_index = removed[0].index
-        term = self.learner.current_term
+        term = self.raft.current_term
         # A class may save a deletion in a later term, whose leader has the entries. Their terms would then accuse it.
         is_of_this_term = self._deleted_in_term in (None, term)
         self._deleted_in_term = None
@@ -397,7 +397,7 @@ class Adapter:
         if not self.log.has_unsaved_deletion():
             self._deleted_in_term = None
         elif self._deleted_in_term is None:
-            self._deleted_in_term = self.learner.current_term
+            self._deleted_in_term = self.raft.current_term
 
     def _reply_to_pre_vote(self, sender: str, request: core.VoteRequest) -> None:
         """Answer a pre-vote on behalf of the class, which does not implement pre-votes (thesis 9.6)."""
@@ -408,7 +408,7 @@ class Adapter:
             self._ready.events += self._voting.refused(sender, request, reason, self.log)
 
         granted = reason is None
-        term = self.learner.current_term
+        term = self.raft.current_term
         self._reply(sender, core.VoteReply(term=request.term if granted else term, granted=granted, pre_vote=True))
 
     # -- requests ------------------------------------------------------------------------------------------------------
@@ -423,19 +423,19 @@ class Adapter:
                 is_leader = self._observer.role is Role.LEADER
                 self._reject(ticket, "change_in_progress" if is_leader else "not_leader")
                 return
-        last = self.learner.log[-1]
+        last = self.raft.log[-1]
         is_last = last.index == first_index + len(commands) - 1 and last.command == commands[-1]
         problem = "on_command did not return False, so the command must be the last entry of the log."
         expect(is_last, problem, decided="log")
-        self._ready.accepted.append(Accepted(ticket, first_index, self.learner.current_term))
+        self._ready.accepted.append(Accepted(ticket, first_index, self.raft.current_term))
 
     def _read(self, ticket: int) -> None:
         """Pass a read to the class. If it has no `on_read`, serve the read by committing a no-op."""
         self._reads[ticket] = 0
-        if getattr(self.learner, "on_read", None) is not None:
+        if getattr(self.raft, "on_read", None) is not None:
             self._call("on_read", ticket)
         elif self._call("on_command", b"") is not False:
-            self._reads[ticket] = self.learner.log[-1].index
+            self._reads[ticket] = self.raft.log[-1].index
 
     def _changed(self, voters: tuple[Member, ...], learners: tuple[Member, ...]) -> Configuration:
         """The new configuration. A student's Raft has no learners, so new members become voters immediately."""
@@ -451,7 +451,7 @@ class Adapter:
     def _report_membership(self) -> None:
         index, membership = self.log.memberships[-1]
         voters = tuple(member.node_id for member in membership.voters)
-        event = MembershipChanged(term=self.learner.current_term, index=index, voters=voters, outgoing=(), learners=())
+        event = MembershipChanged(term=self.raft.current_term, index=index, voters=voters, outgoing=(), learners=())
         self._ready.events.append(event)
 
     # -- snapshots -----------------------------------------------------------------------------------------------------
@@ -459,16 +459,16 @@ class Adapter:
     def _snapshot_written(self, written: inputs.SnapshotWritten) -> None:
         self._snapshot = _start_of_log(written.index, written.term, self.membership_at(written.index))
         self.log.snapshot_index = written.index
-        if hasattr(self.learner, "on_snapshot"):
+        if hasattr(self.raft, "on_snapshot"):
             self._call("on_snapshot", self._snapshot)
 
     def _receive_chunk(self, sender: str, chunk: core.InstallSnapshot) -> None:
         """Present each chunk to the class as a heartbeat, so that it checks the term and resets its timer."""
-        start = self.learner.log[0]
+        start = self.raft.log[0]
         heartbeat = learning.AppendEntries(chunk.term, start.index, start.term, (), 0)
         self._observer.request_from_leader(sender, chunk.term)
         self._call("on_message", sender, heartbeat)
-        if chunk.term != self.learner.current_term:
+        if chunk.term != self.raft.current_term:
             return
         self._heard_leader(sender, chunk.term)
         self._save_term()
@@ -487,7 +487,7 @@ class Adapter:
             return
         self._snapshot = _start_of_log(chunk.last_index, chunk.last_term, decode(chunk.membership))
         self._last_applied = self._restored_index = chunk.last_index
-        self.log = Log(self.learner, [self._snapshot], chunk.last_index)
+        self.log = Log(self.raft, [self._snapshot], chunk.last_index)
         self._ready.reset_log_to = (chunk.last_index, chunk.last_term)
         self._call("on_snapshot", self._snapshot)
         self._report_membership()
@@ -496,7 +496,7 @@ class Adapter:
             self._reply(self._observer.leader_id, reply)
 
     def _receive_snapshot_reply(self, sender: str, reply: core.SnapshotReply) -> None:
-        if reply.installed or reply.term > self.learner.current_term:
+        if reply.installed or reply.term > self.raft.current_term:
             self._outgoing.forget(sender)
             result = learning.AppendReply(reply.term, reply.installed, reply.last_index)
             self._call("on_message", sender, result)
@@ -519,7 +519,7 @@ def _stored_log(stored: Stored, snapshot: Entry, from_snapshot: bool) -> list[En
     if not stored.entries:
         return [snapshot]
     start = Entry(stored.entries[0].index - 1, stored.start_term, snapshot.command)
-    log = [start, *map(to_learner, stored.entries)]
+    log = [start, *map(to_student, stored.entries)]
     if from_snapshot and snapshot.index > start.index:
         return [snapshot, *log[snapshot.index - start.index + 1 :]]
     return log

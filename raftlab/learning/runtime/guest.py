@@ -19,7 +19,7 @@ from raftlab.learning.runtime.attributes import NAMES, Attributes, has_all_attri
 from raftlab.learning.runtime.failure import EndlessLoopError
 from raftlab.learning.runtime.log import common_length
 from raftlab.learning.runtime.program import Change, Raised, RespondToRead, Response, Save, Send, SendSnapshot, SetTimer
-from raftlab.learning.runtime.watch import Watch, lines_of, lines_of_learner
+from raftlab.learning.runtime.watch import Watch, lines_of, student_lines
 from raftlab.texts import Text, said
 
 MISSING = object()
@@ -61,15 +61,15 @@ class UnusableError(Exception):
         self.lines = [line] if line else []
 
 
-def raised(error: BaseException, learner: type, file: str, call: str) -> Raised:
+def raised(error: BaseException, student_class: type, file: str, call: str) -> Raised:
     """Report an exception raised during this call into the class, with its line and callers."""
     if isinstance(error, UnusableError):
         return Raised(said(error), error.lines)
     frames = list(traceback.walk_tb(error.__traceback__))[::-1]
     if frames[0][0].f_code.co_name == "_handle":  # the class has not been called
-        code = getattr(getattr(learner, call.partition("(")[0], None), "__code__", None)
+        code = getattr(getattr(student_class, call.partition("(")[0], None), "__code__", None)
         return Raised(Text("The node calls {0}. {1}.", call, said(error)), [code.co_firstlineno] if code else [])
-    lines, place = lines_of_learner(((frame.f_code.co_filename, line) for frame, line in frames), file)
+    lines, place = student_lines(((frame.f_code.co_filename, line) for frame, line in frames), file)
     problem, hint = said(error), None
     if not isinstance(error, EndlessLoopError):
         hint = next(text for kind, text in HINTS.items() if isinstance(error, kind))

@@ -43,18 +43,20 @@ class Here:
         return response
 
 
-def as_program(learner: Any) -> Any:
+def as_program(student_class: Any) -> Any:
     """Wrap the class so that the lessons can run it in this process."""
-    if issubclass(learner, Remote):
-        return learner
-    file = inspect.getfile(learner)
-    kind = next(kind for kind in KINDS.values() if hasattr(learner, kind.method))
-    return kind.program.of(Path(file), partial(Here, partial(kind.guest, learner, file)), *describe(learner))
+    if issubclass(student_class, Remote):
+        return student_class
+    file = inspect.getfile(student_class)
+    kind = next(kind for kind in KINDS.values() if hasattr(student_class, kind.method))
+    return kind.program.of(
+        Path(file), partial(Here, partial(kind.guest, student_class, file)), *describe(student_class)
+    )
 
 
-def describe(learner: type) -> tuple[list[str], dict[str, int]]:
+def describe(student_class: type) -> tuple[list[str], dict[str, int]]:
     """The optional events (lessons 5 and 6) that a class handles, and the first line of each method."""
-    methods = inspect.getmembers(learner, inspect.isfunction)
-    handles = [name for name in ("read", "snapshot") if hasattr(learner, f"on_{name}")]
-    own = [(name, inspect.unwrap(method)) for name, method in methods if method.__module__ == learner.__module__]
+    methods = inspect.getmembers(student_class, inspect.isfunction)
+    handles = [name for name in ("read", "snapshot") if hasattr(student_class, f"on_{name}")]
+    own = [(name, inspect.unwrap(method)) for name, method in methods if method.__module__ == student_class.__module__]
     return handles, {name: method.__code__.co_firstlineno for name, method in own}

@@ -21,7 +21,7 @@ from raftlab.learning.runtime.languages import LANGUAGES, built
 from raftlab.learning.runtime.module_sets import IMPORTS, PACKAGE, CoreWithModules, ModuleSet
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.sources import import_roots
-from raftlab.learning.runtime.watch import lines_of_learner
+from raftlab.learning.runtime.watch import student_lines
 from raftlab.texts import Text
 
 MODULE = f"{PACKAGE}.raft"  # not the file's name, which could be random.py
@@ -128,8 +128,8 @@ def describe(error: BaseException, file: Path) -> str:
 
 
 def lines_before(error: BaseException, file: Path) -> tuple[list[int], str]:
-    """The lines that led to the exception, as `lines_of_learner` returns them."""
+    """The lines that led to the exception, as `student_lines` returns them."""
     trace = [(frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(error.__traceback__)]
     if isinstance(error, SyntaxError):
         trace.append((error.filename or "", error.lineno or 0))
-    return lines_of_learner(reversed(trace), str(file.resolve()))
+    return student_lines(reversed(trace), str(file.resolve()))

@@ -119,7 +119,7 @@ def to_core(entry: Entry) -> CoreEntry:
     return CoreEntry(entry.index, entry.term, EntryKind.COMMAND if command else EntryKind.NOOP, command)
 
 
-def to_learner(entry: CoreEntry) -> Entry:
+def to_student(entry: CoreEntry) -> Entry:
     """The entry as a student's class sees it."""
     if entry.kind == EntryKind.CONFIGURATION:
         return Entry(entry.index, entry.term, Configuration(decode(entry.data).node_ids(), entry.data))

@@ -10,7 +10,7 @@ from typing import Any
 
 from raft_zmq.core.interface import RaftCore
 
-PACKAGE = "learners_folder"  # so that the file can use `from .log import …`
+PACKAGE = "student_folder"  # so that the file can use `from .log import …`
 
 ModuleSet = dict[str, ModuleType]
 

@@ -37,7 +37,7 @@ from raftlab.learning.runtime.limits import (
     environment,
 )
 from raftlab.learning.runtime.program import Print, ProgramError
-from raftlab.learning.runtime.watch import lines_of_learner
+from raftlab.learning.runtime.watch import student_lines
 from raftlab.remote.linux.process_group import send_signal
 from raftlab.texts import Text, changed, from_json, said
 
@@ -164,7 +164,7 @@ class Host:
     def explain(self, trace: str, has_printed: bool = False) -> ProgramError:
         """Explain why a process exited, based on its stack dump."""
         found = re.findall(r'File "([^"\n]+)", line (\d+)', trace)
-        lines, place = lines_of_learner(((path, int(line)) for path, line in found), str(self._file))
+        lines, place = student_lines(((path, int(line)) for path, line in found), str(self._file))
         if reason := re.search("Fatal Python error: .*", trace):
             problem = Text("Your class crashed its process: {0}.", reason[0])
         elif "most recent call first" in trace:

@@ -10,7 +10,7 @@ import msgspec
 
 from raft_zmq.core import messages as core
 from raftlab.learning import NUMBER_MAX, AppendEntries, AppendReply, Entry, Message, RequestVote, VoteReply
-from raftlab.learning.runtime.log import to_core, to_learner
+from raftlab.learning.runtime.log import to_core, to_student
 from raftlab.texts import Text
 
 ENTRIES_MAX = 1_000  # in one message
@@ -116,7 +116,7 @@ def incoming(message: core.PeerMessage) -> Message | None:
     if isinstance(message, core.VoteReply) and not message.pre_vote:
         return VoteReply(message.term, message.granted)
     if isinstance(message, core.AppendEntries):
-        entries = tuple(map(to_learner, message.entries))
+        entries = tuple(map(to_student, message.entries))
         previous = (message.prev_log_index, message.prev_log_term)
         return AppendEntries(message.term, *previous, entries, message.leader_commit, message.read_token)
     if isinstance(message, core.AppendReply):

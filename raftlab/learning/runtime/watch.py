@@ -61,7 +61,7 @@ def lines_of(frame: FrameType | None, file: str) -> list[int]:
     return lines
 
 
-def lines_of_learner(trace: Iterable[tuple[str, int]], file: str) -> tuple[list[int], str]:
+def student_lines(trace: Iterable[tuple[str, int]], file: str) -> tuple[list[int], str]:
     """The trace's lines in this file, and the location they called in another of the student's files, or "".
 
     `trace` lists (path, line) pairs, innermost first.

@@ -40,7 +40,7 @@ steps:
   - {action: kill, target: leader, duration: 3s}
 expect: {lost_writes: 0}
 """
-LEARNER = '''\
+STUDENT_RAFT = '''\
 """Mi Raft."""
 class Raft:
     """Una máquina de estados."""
@@ -78,7 +78,7 @@ FILES: dict[str, tuple[str, Reader]] = {
     "raft-node.yaml": (SETTINGS, lambda file: settings.load({"node_id": "raft-0"}, {}, file)),
     "client.yaml": (CLIENT, config.load),
     "experiment.yaml": (EXPERIMENT, catalog.read),
-    "my_raft.py": (LEARNER, read_class),
+    "my_raft.py": (STUDENT_RAFT, read_class),
     "history.jsonl": (HISTORY, read_history),
     "raft-2.log": (LOG, read_log),
 }
@@ -125,7 +125,7 @@ def test_code_page_is_named_with_the_line(tmp_path: Path, name: str) -> None:
 
 
 def test_declared_encoding_of_a_class_is_used(tmp_path: Path) -> None:
-    text = f"# -*- coding: latin-1 -*-\n{LEARNER}"
+    text = f"# -*- coding: latin-1 -*-\n{STUDENT_RAFT}"
     assert read_class(save(tmp_path, "MY_RAFT.PY", text, "latin-1"))[2] == "¡Hola!"
 
 

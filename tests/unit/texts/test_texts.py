@@ -78,7 +78,7 @@ def of_data() -> Iterator[str]:
 
 
 def of_lessons() -> Iterator[str]:
-    """Each text in the files that tell a learner what happened. Their docstrings are rules and hints."""
+    """Each text in the files that tell a student what happened. Their docstrings are rules and hints."""
     for file in (*(ROOT / "learning/lessons/scenarios").glob("*.py"), *(ROOT / f"{name}.py" for name in SPEAKING)):
         nodes = list(ast.walk(ast.parse(file.read_text(encoding="utf-8"))))
         others = {id(node.value) for node in nodes if isinstance(node, ast.Expr)}  # docstrings
@@ -92,7 +92,7 @@ def of_lessons() -> Iterator[str]:
 
 
 def of_checks() -> Iterator[str]:
-    """Each sentence for `expect` and its error, also from a variable, in all files about a learner's class."""
+    """Each sentence for `expect` and its error, also from a variable, in all files about a student's class."""
     for file in (ROOT / "learning").rglob("*.py"):
         nodes = list(ast.walk(ast.parse(file.read_text(encoding="utf-8"))))
         calls = [(node, ast.unparse(node.func)) for node in nodes if isinstance(node, ast.Call)]
