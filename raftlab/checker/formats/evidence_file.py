@@ -17,6 +17,7 @@ from raftlab.checker.formats.standing import Standing
 from raftlab.checker.formats.timestamps import with_times_in_utc
 
 MANIFEST_FILE = "evidence.json"
+CLUSTER_FOLDER = "cluster"  # settings and versions, written by the collector
 
 Role = Literal["node", "client", "history", "other"]
 
@@ -103,6 +104,9 @@ def read_manifest(folder: Path) -> Manifest | None:
 def altered_files(folder: Path, manifest: Manifest) -> Iterator[str]:
     """Describe each listed file that is missing, or has fewer lines than it had. An archive may omit an empty one."""
     for file in manifest.files:
+        if file.path.startswith((f"{CLUSTER_FOLDER}/", ".")):  # no check reads these
+            continue
+
         listed = sum(run.lines for run in file.runs)
         path = _find(folder, file.path)
         found = sum(1 for _ in read_lines(path, blank=True)) if path else 0

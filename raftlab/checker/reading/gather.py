@@ -13,6 +13,7 @@ from raft_zmq.text_file import read_text
 from raftlab.checker.explaining.fault_words import between_responses
 from raftlab.checker.facts import SITUATIONS_FILE as SITUATIONS_FILE
 from raftlab.checker.facts import Expectation, Fault, FaultScenario, NodeLog, Primary, Promises, Request, Run, Simulated
+from raftlab.checker.formats.evidence_file import CLUSTER_FOLDER as CLUSTER_FOLDER
 from raftlab.checker.formats.evidence_file import Manifest, altered_files, read_manifest
 from raftlab.checker.formats.lines import TextLine, event_time, json_object, matching, read_lines, text_problem
 from raftlab.checker.formats.node_events import decode_line
@@ -35,7 +36,6 @@ PROMISES_FILE = "promises.json"  # only for a server that guarantees less than l
 EXPERIMENT_FILE = "experiment.json"
 EXPECTATIONS_FILE = "expectations.jsonl"
 FAULTS_FOLDER = "faults"  # holds the files of the fault scenario until the logs are collected
-CLUSTER_FOLDER = "cluster"  # settings and versions, written by the collector
 REPEAT_FILE = "repeat.txt"  # the command that produced the run and can repeat it
 REQUEST_FILE = "request.json"  # written by the playbooks
 SIMULATOR_FILE = "simulator.json"  # only simulated runs have this file and the next one

@@ -1,9 +1,11 @@
 """Collect the evidence about local nodes that have exited."""
 
 import pytest
+from msgspec.structs import replace
 
 from raft_zmq.local import folder
 from raftlab.checker.command import check_folder
+from raftlab.checker.formats.evidence_file import read_manifest, write_manifest
 from raftlab.evidence.local import collect_local
 from tests.unit.fake_release import FakeRelease
 from tests.unit.verify_samples import MEMBERS
@@ -51,3 +53,13 @@ def test_logs_are_saved_but_do_not_pass_if_the_list_of_nodes_is_damaged(collecte
 
     assert (verdict.result, len(verdict.coverage.nodes)) == ("inconclusive", 3)
     assert "cluster.yaml" in verdict.checks[0].missing[0]
+
+
+@pytest.mark.parametrize("path", ["cluster/init.log", ".DS_Store"])
+def test_listed_file_that_no_check_reads_may_be_missing(collected, path):
+    run = collected()
+    manifest = read_manifest(run)
+    unread = replace(manifest.files[0], path=path, role="other")
+    write_manifest(run, replace(manifest, files=(*manifest.files, unread)))
+
+    assert check_folder(run)[1].ok
