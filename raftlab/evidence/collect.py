@@ -57,7 +57,7 @@ def collect(
     now = utc(time.time())
 
     kept = [] if period else _kept_folders(pods, removed)
-    saved = {path.name: path for source in kept for path in source.glob("*.log")}
+    saved = {path.name: path for source in kept for path in source.glob("[!.]*.log")}
     with_client = period is None and not _has_earlier_client(pods, sets)
     containers = list(list_containers(pods, with_client))
     for path in sorted(saved.keys() - {container.path for container in containers}):

@@ -86,7 +86,7 @@ def _read_logs(directory: Path, standings: list[Standing]) -> Logs:
     down = {node.node for node in standings if node.state == "down"}
 
     logs = {}
-    for path in sorted([*directory.glob("*.log"), *directory.glob(HISTORY)]):
+    for path in sorted([*directory.glob("[!.]*.log"), *directory.glob(HISTORY)]):
         state = "stopped" if path.stem in down or path.name in roles else "running"
         container = Container(path.stem, "", roles.get(path.name, "node"), path.name, state)
         logs[container] = [Output(0, lines_of(path.read_text(encoding="utf-8", errors="surrogateescape")))]

@@ -88,7 +88,7 @@ class NodeLogs:
         self._folder = folder
         self._installed = installed
         self._recovered = ""  # when the cluster was last recovered or restored
-        self._known = {path.stem: read_saved(path) for path in folder.glob("*.log")}
+        self._known = {path.stem: read_saved(path) for path in folder.glob("[!.]*.log")}
 
     def texts(self) -> dict[str, str]:
         """Return each node's log as read so far, by pod name, including removed nodes. This fetches nothing."""

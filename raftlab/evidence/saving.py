@@ -42,7 +42,8 @@ def _set_aside(container: Container, name: str) -> Container:
 
 
 def _read_scenario(source: Path, recovered: str) -> Logs:
-    texts = {path.name: path.read_text(encoding="utf-8", errors="surrogateescape") for path in sorted(source.glob("*"))}
+    visible = sorted(source.glob("[!.]*"))
+    texts = {path.name: path.read_text(encoding="utf-8", errors="surrogateescape") for path in visible}
     begin = (json_object(texts.get(SITUATIONS_FILE, "")) or {}).get("begin")
     prefix = f"{CLUSTER_FOLDER}/" if begin and begin < recovered else ""
 

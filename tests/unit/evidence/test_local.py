@@ -63,3 +63,15 @@ def test_listed_file_that_no_check_reads_may_be_missing(collected, path):
     write_manifest(run, replace(manifest, files=(*manifest.files, unread)))
 
     assert check_folder(run)[1].ok
+
+
+@pytest.mark.parametrize("path", ["faults/.DS_Store", "._raft-0.log"])
+def test_hidden_files_are_not_collected(collected, tmp_path, path):
+    run = collected()
+    nodes = tmp_path / "the nodes"
+    (nodes / "faults").mkdir()
+    (nodes / path).write_text("metadata")
+
+    collect_local(nodes, run)
+
+    assert not list(run.glob(".*"))
