@@ -114,7 +114,8 @@ def _is_needed(run: Run, node: str) -> bool:
         return node in run.period.members
 
     file = run.manifest.file_of(node) if run.manifest else None
-    is_set_aside = file and not file.runs and file.state != "deleted"  # all its lines precede a recovery
+    has_no_runs = file and not file.runs and file.state != "deleted"
+    is_set_aside = has_no_runs and any(run.of(ClusterRecovered))  # all its lines precede a recovery
     return not is_set_aside
 
 

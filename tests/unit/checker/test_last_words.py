@@ -126,3 +126,14 @@ def test_stale_disk_that_was_discarded_once_is_not_excused_when_it_returns(clust
     cluster.logs("c", started(1, last_log_index=1))
 
     assert [found.rule for found in check_run(cluster.collected()).violations] == ["State survives restarts"]
+
+
+@pytest.mark.parametrize("is_recovered", [False, True])
+def test_only_a_recovery_excuses_a_log_without_runs(cluster, tmp_path, is_recovered):
+    cluster.events["c"].clear()
+    if is_recovered:
+        cluster.logs("a", event("cluster_recovered", 1, index=4))
+    run = cluster.collected_from_journals(tmp_path)
+    assert not run.manifest.file_of("c").runs
+
+    assert check_run(run).checks[0].missing == (() if is_recovered else ("c.log is empty.",))
