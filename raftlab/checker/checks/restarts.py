@@ -9,6 +9,7 @@ from raft_zmq.events import (
     Checkpoint,
     Event,
     NodeStarted,
+    NodeStopped,
     StorageRepaired,
     SyncedEntriesLost,
     VoteGranted,
@@ -47,9 +48,30 @@ def is_repaired(run: Run, start: Line[Event]) -> bool:
 
     That excuses nothing in the fault scenario, which harms no disk, so the code must have lost them.
     """
-    noticed = (line for line in run.of(SyncedEntriesLost) if line.process >= start.process)
-    is_noticed = any((line.node, line.incarnation) == (start.node, start.incarnation) for line in noticed)
-    return is_noticed and not is_of_the_scenario(run, start)
+    on_disk = (line for line in run.of(Event) if (line.node, line.incarnation) == (start.node, start.incarnation))
+    since_start = [line for line in on_disk if line.process >= start.process]
+    notices = (line for line in since_start if has(line, SyncedEntriesLost))
+    notice = min(notices, key=lambda line: line.process, default=None)
+    if not notice or is_of_the_scenario(run, start):
+        return False
+    return notice.process == start.process or _is_same_loss(start, notice, since_start)
+
+
+def _is_same_loss(start: Line[Event], notice: Line[SyncedEntriesLost], since_start: list[Line[Event]]) -> bool:
+    """Whether the entries that a later process missed were already missing at this start, and none was added since.
+
+    A node may crash before it notices a loss. But if its log has grown, it has served the cluster with the stale disk.
+    """
+    loaded = _index_held(start.event)
+    has_grown = any(_index_held(line.event) > loaded for line in since_start if line.process <= notice.process)
+    return loaded < notice.event.acknowledged_index and not has_grown
+
+
+def _index_held(event: Event) -> int:
+    """The highest index that the disk holds according to this event; 0 if the event does not say."""
+    if isinstance(event, NodeStarted | NodeStopped | SyncedEntriesLost):
+        return event.last_log_index
+    return event.index if isinstance(event, Checkpoint) else 0
 
 
 def _loss_of_each_restart(run: Run, log: NodeLog) -> Iterator[Violation | None]:

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import FaultScenario, Restart
-from tests.unit.checker.logged import event, follows, started
+from tests.unit.checker.logged import applies, event, follows, started
 from tests.unit.checker.used_cluster import UsedCluster
 
 
@@ -137,3 +137,23 @@ def test_only_a_recovery_excuses_a_log_without_runs(cluster, tmp_path, is_recove
     assert not run.manifest.file_of("c").runs
 
     assert check_run(run).checks[0].missing == (() if is_recovered else ("c.log is empty.",))
+
+
+@pytest.mark.parametrize(
+    ("loaded", "meanwhile", "violations"),
+    [
+        (2, [], 0),
+        (2, [follows(1, "a"), applies(1, 1), started(1, last_log_index=2)], 0),
+        (2, [applies(1, 4)], 2),
+        (2, [started(1, last_log_index=4)], 2),
+        (2, [event("node_stopped", 1, reason="SIGTERM", last_log_index=4)], 2),
+        (4, [], 1),
+    ],
+    ids=["crashed", "crashed twice", "applied more", "loaded more", "stored more", "lost only its term"],
+)
+def test_later_repair_excuses_only_the_loss_that_it_found(cluster, loaded, meanwhile, violations):
+    repair = event("synced_entries_lost", 1, last_log_index=2, acknowledged_index=4)
+    for line in (started(0, last_log_index=loaded), *meanwhile, started(1, last_log_index=2), repair):
+        cluster.logs("c", line)
+
+    assert len(check_run(cluster.collected()).violations) == violations
