@@ -4,16 +4,19 @@ Each write is an entry, so after n writes every running member has applied at le
 """
 
 import re
+from collections.abc import Iterator
 
 from raft_zmq.events import Checkpoint, NodeStarted, NodeStopped, PeerConnected, PeerLost
 from raftlab.checker.facts import NodeLog, Run
 from raftlab.checker.formats.node_events import has
+from raftlab.checker.formats.standing import leaders
 from raftlab.checker.node_logs.configurations import removal
 from raftlab.checker.times import SLACK_S, unix_s
 from raftlab.checker.words import counted
 
 _STEPS_PER_DOUBLING = 8  # nodes log each power of two, and these steps in between
 _STEP_MIN = 256  # entries
+_NOTICE_S = 1.0  # local peers log the exit of a node within this time
 _LOGS_ONLY_POWERS = re.compile(r"0\.[0-3]\.")  # these versions
 
 
@@ -48,8 +51,43 @@ def _is_known_complete(run: Run, log: NodeLog) -> bool:
     The collector describes what it could not read. An experiment saves whole logs, and may leave a node behind.
     """
     is_collected = bool(run.manifest and run.manifest.file_of(log.node)) and not _all_are_short(run)
+    is_whole = is_collected and not _has_outlived_local_log(run, log)
     is_experiment = bool(run.faults) and run.fault_scenario is None
-    return is_collected or is_experiment or run.simulated is not None or _ends_a_broken_run(run, log)
+    return is_whole or is_experiment or run.simulated is not None or _ends_a_broken_run(run, log)
+
+
+def _has_outlived_local_log(run: Run, log: NodeLog) -> bool:
+    """Whether a local node was still in contact with the cluster when it should have logged more entries.
+
+    Its log is a plain file, so the collector cannot tell whether it was truncated. Local nodes share one clock.
+    """
+    if not run.manifest or not run.manifest.directory:
+        return False
+
+    standings = run.manifest.standings
+    if alive := next((node for node in standings if node.node == log.node and node.state != "down"), None):
+        return not alive.obstacle and any(map(alive.follows, leaders(standings)))
+
+    applied = _highest_applied(log)
+    later = sorted((line for line in run.of(Checkpoint) if line.event.index > applied), key=unix_s)
+    missed = next((line for line in later if _last_logged_index(run, line.event.index) > applied), None)
+    if not missed:
+        return False
+
+    gone_by_s = max(unix_s(missed), unix_s(log.events[-1])) + _NOTICE_S
+    return any(at_s > gone_by_s for other in run.logs for at_s in _times_connected_s(other, log.node))
+
+
+def _times_connected_s(log: NodeLog, peer: str) -> Iterator[float]:
+    """Yield the time of each line that this node logged while connected to the peer, including the disconnection."""
+    connected_process = None
+    for line in log.events:
+        if has(line, PeerConnected) and line.event.peer == peer:
+            connected_process = line.process
+        if line.process == connected_process:
+            yield unix_s(line)
+        if has(line, PeerLost) and line.event.peer == peer:
+            connected_process = None
 
 
 def _ends_a_broken_run(run: Run, log: NodeLog) -> bool:
