@@ -59,7 +59,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         timeout_s: float = DEFAULT_TIMEOUT_S,
         host: Host = REAL_HOST,
     ) -> None:
-        """`config` is the path of a client.yaml, a dict with its fields, or a loaded configuration."""
+        """Create a client from the path of a client.yaml, a dict with its fields, or a loaded configuration."""
         self.config = as_config(config)
         self.host = host
         self.timeout_s = check_seconds("timeout_s", timeout_s)

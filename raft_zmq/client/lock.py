@@ -74,7 +74,7 @@ class Lock:
 
     @property
     def is_lost(self) -> bool:
-        """Whether a transaction need not be sent. A copy in another process sees no renewals, so it cannot tell."""
+        """Whether the lock is known to be lost. A copy in another process sees no renewals, so it cannot tell."""
         return not self.held and self._process_id == os.getpid()
 
     def lose(self) -> None:

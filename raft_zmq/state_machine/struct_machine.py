@@ -21,7 +21,7 @@ class StructMachine(msgspec.Struct):
         return msgspec.json.encode(self)
 
     def snapshot(self) -> Iterator[bytes]:
-        """Raises SnapshotError if a field does not have its declared type, which only decoding checks."""
+        """Encode all fields. Raises SnapshotError if one does not have its declared type."""
         try:
             state = msgspec.msgpack.encode(self)
             msgspec.msgpack.decode(state, type=type(self))
