@@ -451,7 +451,7 @@ class Playground:
         return self._texts.get(entry.data) or describe(entry.data) if entry.kind is EntryKind.COMMAND else ""
 
     def _timer(self, server: Server) -> tuple[float, float]:
-        """The election timer. It is assumed to have started when its deadline last changed."""
+        """The start and the deadline of the election timer. The start is when the deadline last changed."""
         ends_s = round(server.clock.world_s(server.core.wake_at_s()), 4)
         timer = self._timers.get(server.node_id)
         if timer is None or timer[1] != ends_s:

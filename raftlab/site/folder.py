@@ -35,7 +35,10 @@ def replace(folder: Path, site: Path) -> None:
 
 
 def check(folder: Path, site: Path) -> list[str]:
-    """Return the names of the new files. Raises SettingsError if any would overwrite a file that is not ours."""
+    """Return the names of the files in `site`, which are to be copied to `folder`.
+
+    Raises SettingsError if one would overwrite a file that the user has written or changed.
+    """
     names, earlier = list(_names(site)), _listed(folder)
     if foreign := [name for name in names if (folder / name).exists() and not _is_own(folder, name, earlier)]:
         more = f" and {len(foreign) - NAMED} more" if len(foreign) > NAMED else ""

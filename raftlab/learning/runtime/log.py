@@ -28,7 +28,7 @@ class Log:
 
     @property
     def last_index(self) -> int:
-        """The last entry, or the sentinel if the log is empty."""
+        """The index of the last entry, or of the sentinel if the log is empty."""
         return self._raft.log[-1].index
 
     @property
