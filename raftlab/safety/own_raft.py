@@ -205,7 +205,8 @@ class OwnRaft:
             case None:
                 return
             case ProgramError():
-                raise self._crashed(error, is_cluster=fixtures.has_cluster)
+                crash = self._crashed(error, is_cluster=fixtures.has_cluster)
+                raise self._explained(crash, lesson, scenario) if isinstance(crash, ViolationError) else crash
             case _ if explain.is_inconclusive(error):
                 raise NotReachedError(explain.attempt(self._program, lesson, scenario).not_applicable or str(error))
             case ViolationError():
@@ -219,10 +220,16 @@ class OwnRaft:
                 raise error
 
         found = with_details(violated(rule, str(said(error))), usual_causes=causes)
-        if failure := explain.attempt(self._program, lesson, scenario).failure:
-            events = tuple(str(event).strip() for event in failure.events)
-            found = with_details(found, why=events, function=function_at(self._file, failure.line))
-        raise found
+        raise self._explained(found, lesson, scenario)
+
+    def _explained(self, found: ViolationError, lesson: int, scenario: lab.Scenario) -> ViolationError:
+        """Add the events and the function that `grade` would show."""
+        failure = explain.attempt(self._program, lesson, scenario).failure
+        if failure is None:
+            return found
+
+        events = tuple(str(event).strip() for event in failure.events)
+        return with_details(found, why=events, function=function_at(self._file, failure.line))
 
     def _crashed(self, error: ProgramError | RuleBrokenError, *, is_cluster: bool) -> Exception:
         """Convert a program's crash or timeout into the error that the scenario reports.

@@ -60,7 +60,7 @@ def replay(file: Path, name: str, *, keeps_output: bool) -> Recording:
         _cpu_limit(),
     ):
         for scenario in scenarios:
-            if scenario.name == name and scenario.record:
+            if scenario.name == FORMER_NAMES.get(name, name) and scenario.record:
                 return scenario.record()
     return Recording([])
 

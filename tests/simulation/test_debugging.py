@@ -76,3 +76,15 @@ def test_json_names_the_failed_scenario_and_writes_no_report():
 
     assert json.loads(result.stdout)["failed"] == ["HealthyMajority3"]
     assert not Path("artifacts").exists()
+
+
+def test_crash_in_a_cluster_shows_the_message_that_caused_it():
+    crashes = EXAMPLE.replace("self.voted_for = candidate", "1 / 0")
+
+    output = " ".join(run("safety", crashes, "--only", "ReElection").output.split())
+
+    assert "receives RequestVote(term=1" in output
+
+
+def test_former_name_of_a_scenario_also_shows_printed_lines():
+    assert "n1: note 0" in run("safety", EXAMPLE, "--only", "SnapshotKeepsLaterEntries").output

@@ -51,7 +51,7 @@ def explain_stall(majority: Sequence[Position], elections: Elections, rejections
     positions = tuple(map(_describe, majority))
 
     if elections.won.total() >= REPEATS_MIN:
-        return _deposed_leaders(elections, positions)
+        return _deposed_leaders(majority, elections, positions)
     if leader and any(_log(each) != _log(leader) for each in majority):
         return _failed_replication(leader, majority, positions, rejections)
     if leader and min(each.commit_index for each in majority) < leader.commit_index == leader.last_log_index:
@@ -81,13 +81,30 @@ def _describe(server: Position) -> Text:
     )
 
 
-def _deposed_leaders(elections: Elections, positions: tuple[Text, ...]) -> Stall:
+def _deposed_leaders(majority: Sequence[Position], elections: Elections, positions: tuple[Text, ...]) -> Stall:
     summary = Text("Leaders keep losing their term: {0} elections were won.", elections.won.total())
     causes = (
         Text("The leader sends no heartbeats, or a follower does not restart its election timer when it gets one."),
         Text("The leader sends no entries, or no snapshot, to a follower that is far behind."),
     )
-    return Stall(summary, (*_candidacies(elections), *positions), causes)
+    stall = Stall(summary, (*_candidacies(elections), *positions), causes)
+
+    followed = [(server, leader) for server in majority for leader in elections.won if leader != server.node]
+    return _with_outsiders(stall, followed)
+
+
+def _with_outsiders(stall: Stall, requests: Sequence[tuple[Position, str]]) -> Stall:
+    """Add a cause if a receiver's configuration lacks the sender. `requests` has the receiver and sender of each."""
+    outsiders = [
+        Text("{0} is not in {1}'s latest configuration.", sender, receiver.node)
+        for receiver, sender in requests
+        if receiver.members and sender not in receiver.members
+    ]
+    if not outsiders:
+        return stall
+
+    cause = Text("A server refuses requests from outside its configuration, which may be outdated (thesis 4.1).")
+    return Stall(stall.summary, (*outsiders, *stall.evidence), (cause, *stall.usual_causes))
 
 
 def _failed_replication(
@@ -130,23 +147,19 @@ def _no_commit(leader: Position, positions: tuple[Text, ...]) -> Stall:
 
 def _failed_elections(majority: Sequence[Position], elections: Elections, positions: tuple[Text, ...]) -> Stall:
     summary = Text("Elections keep failing: {0} were started.", elections.started.total())
-    causes: tuple[Text, ...] = (
+    causes = (
         Text("The voter refuses a log that is at least as up to date as its own, or keeps its vote in a new term."),
         Text("The candidate misstates its last entry, for example when a snapshot covers its whole log."),
         Text("The only server that can win does not start an election, or its timeout is not random."),
         Text("The candidate needs more than a majority, or loses count of its votes."),
     )
 
-    refusals = []
-    outsiders = []
-    for voter, candidate in _refusals(majority, elections):
-        refusals.append(Text("{0} never voted for {1}, whose log is at least as up to date.", voter.node, candidate))
-        if voter.members and candidate not in voter.members:
-            outsiders.append(Text("{0} is not in {1}'s latest configuration.", candidate, voter.node))
-    if outsiders:
-        cause = Text("The voter refuses a candidate outside its configuration, which may be outdated (thesis 4.1).")
-        causes = (cause, *causes)
-    return Stall(summary, (*refusals, *outsiders, *_candidacies(elections), *positions), causes)
+    refusals = list(_refusals(majority, elections))
+    evidence = [
+        Text("{0} never voted for {1}, whose log is at least as up to date.", voter.node, candidate)
+        for voter, candidate in refusals
+    ]
+    return _with_outsiders(Stall(summary, (*evidence, *_candidacies(elections), *positions), causes), refusals)
 
 
 def _refusals(majority: Sequence[Position], elections: Elections) -> Iterator[tuple[Position, str]]:
