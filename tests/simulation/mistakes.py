@@ -169,7 +169,7 @@ MISTAKES = (
         "ignores the term of a reply",
         "if message.term > self.current_term:",
         "if message.term > self.current_term and isinstance(message, RequestVote | AppendEntries):",
-        InSafetyTests(rules.NEWER_TERM_IS_ADOPTED, says="such as requests but not replies"),
+        InLesson(1, "§5.1"),
     ),
     Mistake("carries its vote over into a new term", "            self.voted_for = None\n", "", InLesson(1, "§5.1")),
     Mistake(
@@ -956,10 +956,12 @@ MISTAKES = (
         InSafetyTests(rules.TRUNCATES_ONLY_A_CONFLICT, says="deleted it in the same term", prefix="MixedFaults"),
     ),
     Mistake(
-        "refuses its vote to a server outside its configuration",
-        " and up_to_date\n",
-        " and up_to_date and candidate in self.members\n",
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="The 2 connected servers", prefix="MixedFaults"),
+        "rejects a leader outside its configuration",
+        "if request.term < self.current_term:",
+        "if request.term < self.current_term or (leader not in self.members and len(self.log) > 1):",
+        InSafetyTests(
+            rules.RECOVERS_FROM_FAULTS, says="The 2 connected servers.*n4 is not in n1's latest", prefix="MixedFaults3"
+        ),
     ),
     Mistake(
         "serves no read until a client has written in its term",

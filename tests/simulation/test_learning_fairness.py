@@ -11,7 +11,9 @@ from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.lab import Lab, Scenario
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.runtime.load import load
+from raftlab.safety.run import run_tests
 from tests.simulation.designs import EAGER, SOLUTION
+from tests.simulation.mistakes import named
 
 CHECK_QUORUM = (
     ("            self.reads = {}\n", "            self.reads = {}\n            self.silence = 0\n"),
@@ -143,3 +145,21 @@ def test_lease_is_not_blamed_on_round_numbers(changed):
     raft = changed((waits, f"{waits} if read == 1 else 0"))
 
     assert "lease" in result_of(raft, "ReplyBeforeTheRead").failure.hint
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("departure", "lesson", "lost"),
+    [
+        ("persists a new term only along with a vote or an entry", 3, "SaveVote"),
+        ("ignores the term of a reply", 1, "StepDown"),
+    ],
+)
+def test_harmless_departure_costs_neither_the_lesson_nor_safety(departure, lesson, lost, tmp_path):
+    file = tmp_path / "my_raft.py"
+    file.write_text(named(departure).source(), encoding="utf-8")
+
+    results = run_all(partial(examine, load(file)), [LESSONS[lesson - 1]])
+
+    assert {each.scenario: each.failure.unsafe for each in results if each.failure} == {lost: False}
+    assert run_tests(file).violations == []

@@ -236,6 +236,10 @@ class Solo:
             expect(term == sent, problem, sent, to, index, term, decided="sent", rule=advice.PREVIOUS_ENTRY)
 
     def _check_saved(self, to: str, message: Message) -> None:
+        """Check that the disk has everything that this message promises."""
+        if translate.is_refusal(message):
+            return
+
         check = partial(expect, decided="sent", rule=SAVES, unsafe=True)
         term, voted_for, log = self.saved
         problem = "n1 sends term {0} to {1}, but its persisted term is {2}."

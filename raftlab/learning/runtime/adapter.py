@@ -99,6 +99,9 @@ class Adapter:
         if isinstance(self._handling, core.InstallSnapshot) and getattr(message, "success", False):
             self._acknowledged_term = message.term
             return  # the node replies to snapshot chunks
+        if translate.is_refusal(message) and message.term == self.raft.current_term:
+            self._save_term()
+
         waits = self._save_always or self._has_to_write()
         outbox = self._ready.messages_after_sync if waits else self._ready.messages
         if isinstance(message, learning.AppendEntries):
@@ -251,7 +254,7 @@ class Adapter:
     def _save_term(self) -> None:
         """Save on behalf of the class if its term is newer than the saved one.
 
-        A class may leave a new term unsaved until it replies, so the node saves before replying in its place.
+        A class may leave a new term unsaved until it promises something, but no node sends a term that it could forget.
         """
         if self.raft.current_term > self._saved.current_term and not self._acts_in_unsaved_term():
             self.save()

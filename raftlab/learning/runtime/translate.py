@@ -123,3 +123,14 @@ def incoming(message: core.PeerMessage) -> Message | None:
         hint = max(0, min(message.hint_index, message.prev_log_index - 1))
         return AppendReply(message.term, message.ok, message.match_index if message.ok else hint, message.read_token)
     return None
+
+
+def is_refusal(message: Message) -> bool:
+    """Whether this reply refuses a vote or entries. It promises nothing, so no crash can make it untrue."""
+    match message:
+        case VoteReply():
+            return not message.vote_granted
+        case AppendReply():
+            return not message.success
+        case _:
+            return False

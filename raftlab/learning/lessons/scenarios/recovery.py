@@ -47,6 +47,15 @@ def save_vote(lab: Lab) -> None:
     server.time_out()
     heartbeats = (case for case in cases(AppendEntries, NEWER) if not case.message.entries)
     _check_saves(lab, [*cases(RequestVote, TERM, NEWER), *heartbeats])
+    check_all(lab, (case for case in cases(RequestVote, NEWER) if not case.vote), _has_saved_term, needs_log=True)
+
+
+def _has_saved_term(server: Solo, _case: Case) -> None:
+    """Check that n1 has saved its term even if it refuses the vote. Figure 2 demands that, but safety does not."""
+    problem = "n1 sends term {0} to {1}, but its persisted term is {2}."
+    saved_term, _, _ = server.saved
+    for reply in server.messages("n2", VoteReply):
+        expect_progress(reply.term <= saved_term, problem, reply.term, "n2", saved_term, decided="sent")
 
 
 def save_entries(lab: Lab) -> None:
