@@ -66,6 +66,7 @@ CHECKS: dict[tuple[str, str] | None, Rule] = {
     advice.PREVIOUS_ENTRY: SENDS_ITS_OWN_ENTRIES,
     advice.ONLY_REQUESTS: rules.RECOVERS_FROM_FAULTS,
     advice.CAMPAIGNS_UNTIL_REMOVED: rules.RECOVERS_FROM_FAULTS,
+    advice.FOLLOWS_HINT: rules.RECOVERS_FROM_FAULTS,
     advice.ONE_SERVER: rules.MAJORITIES_OVERLAP,
     election.KEEPS_VOTE: rules.VOTE_NEVER_CHANGES,
 }

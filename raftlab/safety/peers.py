@@ -352,8 +352,16 @@ class Peers(World):
     # -- messages, and the checks that apply at all times --------------------------------------------------------------
 
     def deliver(self, sender: str, message: PeerMessage) -> None:
+        """Pass a peer's message to n1. A script that acknowledges an unsent entry ends here, and accuses nobody."""
+        if isinstance(message, AppendReply) and message.ok and message.term == self.term:
+            self._require_sent(sender, message.match_index)
+
         incarnation = self.servers[sender].disk.incarnation
         self.server.deliver(Received(sender, incarnation, message, self.server.core.status().bootstrap_id))
+
+    def _require_sent(self, peer: str, index: int) -> None:
+        if index > self._last_index_sent(peer):
+            raise NotReachedError(f"The script lets {peer} acknowledge entry {index}, which n1 never sent to it.")
 
     def _ask(self, sender: str, request: PeerMessage) -> list[PeerMessage]:
         """Deliver a request, and return n1's replies."""

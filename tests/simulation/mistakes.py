@@ -879,9 +879,34 @@ MISTAKES = (
         InLesson(7, "§6"),
     ),
     Mistake(
+        "rejects a compacted prev_log_index with a hint that it ignores as leader",
+        "        if not self.matches(request.",
+        "        if request.prev_log_index < self.log[0].index:\n"
+        "            return self.node.send(leader, AppendReply(self.current_term, False, self.log[0].index))\n"
+        "        if not self.matches(request.",
+        InLesson(6, "§7"),
+        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="move next_index forward", prefix="RequestBefore"),
+    ),
+    Mistake(
+        "acknowledges its whole log for a compacted prev_log_index",
+        "        if not self.matches(request.",
+        "        if request.prev_log_index < self.log[0].index:\n"
+        "            return self.node.send(leader, AppendReply(self.current_term, True, self.log[-1].index))\n"
+        "        if not self.matches(request.",
+        InLesson(6, "§7", is_unsafe=True),
+    ),
+    Mistake(
+        "campaigns after its removal, and counts its own vote",
+        "if self.is_majority(self.votes):",
+        "if 2 * len(self.votes) > len(self.members):",
+        InLesson(7, "its own vote", is_unsafe=True),
+        more=(("return  # this server was removed", "pass  # this server was removed"),),
+    ),
+    Mistake(
         "adds two servers in one change",
         "symmetric_difference(new.members)) <= 1",
         "symmetric_difference(new.members)) <= 2",
+        InLesson(7, "only one server", is_unsafe=True),
         InSafetyTests(rules.MAJORITIES_OVERLAP, "on_command", "by more than one server", "OneChange", is_slow=False),
     ),
     Mistake(

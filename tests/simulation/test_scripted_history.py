@@ -15,7 +15,8 @@ from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
 from raftlab.safety import engine, figure_2
 from raftlab.safety.peers import Peers
-from raftlab.safety.scenario import NOT_SAFETY
+from raftlab.safety.scenario import NOT_SAFETY, NotReachedError
+from raftlab.simulator.options import Options
 from tests.simulation.generated_designs import write
 from tests.simulation.scripted_history import History
 
@@ -183,3 +184,11 @@ def test_script_cannot_acknowledge_an_entry_that_was_never_sent(raft):
 
     with pytest.raises(ScriptError, match="never sent"):
         server.receive("n2", AppendReply(server.raft.current_term, True, unsent))
+
+
+def test_safety_script_cannot_acknowledge_an_entry_that_was_never_sent():
+    peers = figure_2.Stage(Raft, Options(), NOT_SAFETY).in_role("leader")
+    unsent = len(peers.log) + 1
+
+    with pytest.raises(NotReachedError, match="never sent"):
+        peers.deliver("n2", translate.outgoing(AppendReply(peers.term, True, unsent), None, transfer=False))

@@ -55,6 +55,10 @@ NEW_ROUND = (
     ECHOES_ROUND[0],
     "Never reuse a round number within a term, because the network can delay or duplicate a reply.",
 )
+FOLLOWS_HINT = (
+    "§7: a leader must be able to replicate to a follower that has compacted its log.",
+    "Accept a prev_log_index that the snapshot covers, or let a rejection move next_index forward as well as back.",
+)
 SNAPSHOT_REPLY = (
     "§7: once a follower has acknowledged a snapshot, the leader sends it the entries after that snapshot.",
     "The node acknowledges a snapshot with an AppendReply whose round is 0. Do not ignore it as outdated: advance "

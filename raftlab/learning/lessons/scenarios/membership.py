@@ -13,10 +13,10 @@ def _configuration(*numbers: int) -> Configuration:
 
 
 def _has_peers(server: Solo, because: str, *names: str) -> None:
-    """Check the list of peers, ignoring its order."""
+    """Check the list of peers, ignoring its order. An extra peer proves no harm, because it may not be counted."""
     found = sorted(server.raft.peers)
     problem = Text("{0} is {1}; expected {2}, because {3}.", "peers", found, list(names), because)
-    server.becomes(lambda: sorted(server.raft.peers) == list(names), problem, "peers")
+    server.becomes(lambda: sorted(server.raft.peers) == list(names), problem, "peers", may_lag=set(names) < set(found))
 
 
 def latest_configuration(lab: Lab) -> None:
@@ -61,6 +61,11 @@ def removed_configuration(lab: Lab) -> None:
 
     Hint: After deleting entries, search the log again for the latest configuration. log[0] always contains one.
     """
+    server = lab.server(1, term=1, servers=5)
+    server.receive("n2", AppendEntries(1, 1, 1, (Entry(2, 1, _configuration(1, 2, 3, 4)),), 0))
+    server.receive("n3", append(2, (1, 1), 2))
+    _has_peers(server, "the entry that removed n5 was overwritten", "n2", "n3", "n4", "n5")
+
     server = lab.server(1, term=1)
     new = Entry(2, 1, _configuration(1, 2, 3, 4))
     server.receive("n2", AppendEntries(1, 1, 1, (new,), 0))
@@ -83,7 +88,7 @@ def one_change_at_a_time(lab: Lab) -> None:
     """
     server = lab.server().lead()
     problem = "n1 accepts a change that adds two servers at once."
-    expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem, rule=advice.ONE_SERVER)
+    expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem, rule=advice.ONE_SERVER, unsafe=True)
     expect_progress(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
     problem = "n1 accepts a second change before the first is committed."
     expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem, unsafe=True)
@@ -102,22 +107,28 @@ def remove_leader(lab: Lab) -> None:
 
     Hint: Count only servers that are in the latest configuration.
     """
+    _commit_own_removal(lab)
+    _restart_before_removal_commits(lab)
+
+    server = _commit_own_removal(lab)  # last, so that a harmless failure hides no violation
+    problem = "n1 is still the leader even though its removal is committed."
+    server.becomes(lambda: server.raft.role == "follower", problem, "role", may_lag=True)
+    server.time_out()
+    expect_progress(server.raft.role == "follower", "n1 starts an election even though its removal is committed.")
+
+
+def _commit_own_removal(lab: Lab) -> Solo:
+    """Let a leader remove itself, check that it does not count its own copy, and return it."""
     server = lab.server().lead()
     before = server.raft.commit_index
-    server.command(_configuration(2, 3))
+    expect_progress(server.command(_configuration(2, 3)), "n1 is the leader, but on_command returned False.")
     index = server.raft.log[-1].index
 
     server.acknowledge("n2", index)
     server.is_now("the members are n2 and n3, but only n2 has the entry", commit_index=before, role="leader")
     server.acknowledge("n3", index)
     server.is_now("n2 and n3 have the entry", commit_index=index)
-
-    problem = "n1 is still the leader even though its removal is committed."
-    server.becomes(lambda: server.raft.role == "follower", problem, "role", may_lag=True)
-    server.time_out()
-    expect_progress(server.raft.role == "follower", "n1 starts an election even though its removal is committed.")
-
-    _restart_before_removal_commits(lab)
+    return server
 
 
 def _restart_before_removal_commits(lab: Lab) -> None:

@@ -91,7 +91,7 @@ def first_commit_of_the_term(lab: Lab) -> None:
     """§8: a new leader serves reads only after committing an entry from its own term.
 
     Hint: A new leader does not know which entries are committed. To find out, it appends a no-op entry at the start of
-    its term.
+    its term. Keep earlier reads until that entry is committed.
     """
     server = _reader(lab, 1, 1)
     server.elect()

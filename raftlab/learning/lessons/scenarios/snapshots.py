@@ -2,16 +2,17 @@
 
 from collections.abc import Callable
 
-from raftlab.learning import AppendReply, Entry
+from raftlab.learning import AppendEntries, AppendReply, Entry
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import COPY_S, REACTION_S, Solo, append
-from raftlab.learning.runtime.failure import expect, expect_progress
+from raftlab.learning.runtime.failure import RuleBrokenError, expect, expect_progress
 from raftlab.texts import Text
 
 INTERVAL = 10  # number of applied entries between two snapshots
 LOG_ENTRIES_MAX = 3 * INTERVAL
+ROUND_TRIPS_MAX = 20  # a leader that follows a hint needs two
 
 
 def _has_log_after(server: Solo, index: int, because: str, *terms: int) -> None:
@@ -67,18 +68,58 @@ def request_before_the_log(lab: Lab) -> None:
     Hint: A delayed request may start before log[0]. Make sure you never index the log with a negative position.
     """
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
-    server.receive("n2", append(2, (1, 1), 1, 1, 2, 2, 2))
-    server.wait(REACTION_S, lambda: server.messages("n2", AppendReply))
-    points_forward = any(reply.match_index >= 3 for reply in server.messages("n2", AppendReply))
-    if not points_forward:  # otherwise, even a rejection lets the leader continue after the snapshot
+    problem = "n1 acknowledges entry {0}, but the new leader may have other entries after the snapshot."
+    for reply in _replies_to(server, append(3, (1, 1), 1)):
+        expect(not reply.success or reply.match_index <= 3, problem, reply.match_index, decided="sent", unsafe=True)
+
+    server = lab.server(1, 1, 1, 2, 2, snapshot=3)
+    replies = _replies_to(server, append(2, (1, 1), 1, 1, 2, 2, 2))
+    rejects_with_hint = any(not reply.success and reply.match_index >= 3 for reply in replies)
+    if not rejects_with_hint:
         server.replies("entries 2 and 3 are in the snapshot, and entries 4 and 5 match", success=True)
 
     server.receive("n2", append(2, (3, 1), 2, 2, 2))  # for a class that acknowledges only the snapshot at first
     server.replies("the entries follow the snapshot", success=True, match_index=6)
     server.has_log("only entry 6 is new", 2, 2, 2)
 
+    if rejects_with_hint:
+        _leader_follows_hint(lab)
+
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
     server.is_now("a snapshot covers only committed entries", commit_index=3)
+
+
+def _replies_to(server: Solo, request: AppendEntries) -> list[AppendReply]:
+    server.receive("n2", request)
+    server.wait(REACTION_S, lambda: server.messages("n2", AppendReply))
+    return server.messages("n2", AppendReply)
+
+
+def _leader_follows_hint(lab: Lab) -> None:
+    """Check that a leader gets past the snapshot of a follower whose acknowledgments were lost.
+
+    Only the class knows what its hint means, so it plays both servers. Each sees the other as n2.
+    """
+    leader = lab.server().lead()
+    leader.follow("n3")
+    leader.command()
+    compacted = leader.raft.log[-1].index
+    leader.delay_acknowledgment("n2", compacted)  # it is never delivered
+    leader.wait(COPY_S, lambda: leader.raft.commit_index >= compacted)
+
+    term = leader.raft.current_term
+    follower = lab.server(*[term] * compacted, term=term, snapshot=compacted)
+    leader.command()
+    for _ in range(ROUND_TRIPS_MAX):
+        leader.message("n2", AppendEntries)
+        for request in leader.messages("n2", AppendEntries):
+            for reply in _replies_to(follower, request):
+                leader.receive("n2", reply)
+        if follower.raft.log[-1].index > compacted:
+            return
+
+    problem = "n1 keeps rejecting requests that start before its snapshot, and your class as leader keeps sending them."
+    raise RuleBrokenError(problem, "sent", advice.FOLLOWS_HINT)
 
 
 def send_snapshot(lab: Lab) -> None:
