@@ -6,10 +6,11 @@ from examples.my_raft import MyRaft
 from raft_zmq.core.membership import Member
 from raft_zmq.core.raft import Raft
 from raft_zmq.events import BecameLeader, SteppedDown, VoteGranted
-from raftlab.learning import AppendEntries, Entry, RequestVote, VoteReply
+from raftlab.learning import AppendEntries, AppendReply, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons.explain import scenario_of
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.scenarios.election import newer_term
+from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.observer import Observer
@@ -119,3 +120,19 @@ def test_server_that_lost_its_disk_returns_as_a_new_member():
     world.change([Member(member.node_id) for member in members], ())
     world.run(until=world.agreed)
     assert len(world.leader().core.status().membership.voters) == 3
+
+
+@pytest.mark.parametrize(
+    ("hint", "compacted", "received"),
+    [
+        pytest.param(9, 0, 3, id="a conflict makes the leader go back"),
+        pytest.param(9, 7, 7, id="a snapshot lets it go forward, but only to committed entries"),
+        pytest.param(0, 7, 0, id="no hint"),
+    ],
+)
+def test_leader_receives_the_hint_for_a_rejected_entry_4(hint, compacted, received):
+    request = translate.outgoing(AppendEntries(1, 4, 1, (), 0), None, transfer=False)
+
+    reply = translate.outgoing(AppendReply(1, False, hint), request, transfer=False, compacted=compacted)
+
+    assert translate.incoming(reply) == AppendReply(1, False, received)

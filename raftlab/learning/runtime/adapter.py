@@ -107,7 +107,8 @@ class Adapter:
         if isinstance(message, learning.AppendEntries):
             message = translate.shortened(message, self._config.append_bytes_max)
         request = self._handling or self._requests.get(to)
-        translated = translate.outgoing(translate.checked(message), request, self._transfer)
+        compacted = self.raft.log[0].index if translate.is_refusal(message) else 0
+        translated = translate.outgoing(translate.checked(message), request, self._transfer, compacted)
         if isinstance(translated, core.AppendEntries):
             outbox[:] = [each for each in outbox if each[0] != to or not translate.repeats(translated, each[1])]
             if not waits:  # the follower may act on it at once

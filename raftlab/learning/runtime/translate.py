@@ -79,8 +79,14 @@ def repeats(request: core.AppendEntries, earlier: core.PeerMessage) -> bool:
     )
 
 
-def outgoing(message: Message, request: core.PeerMessage | None, transfer: bool) -> core.PeerMessage:
-    """Convert to a core message. `request` is the message that the class is handling."""
+def outgoing(
+    message: Message, request: core.PeerMessage | None, transfer: bool, compacted: int = 0
+) -> core.PeerMessage:
+    """Convert to a core message. `request` is the message that the class is handling.
+
+    `compacted` is the index of the sender's log[0]. Every leader has the entries up to there, so a rejection may point
+    that far forward. Any other hint can only make the leader go back.
+    """
     match message:
         case RequestVote():
             return core.VoteRequest(**msgspec.structs.asdict(message), pre_vote=False, transfer=transfer)
@@ -99,7 +105,7 @@ def outgoing(message: Message, request: core.PeerMessage | None, transfer: bool)
             return core.AppendReply(
                 term=term,
                 ok=success,
-                match_index=match_index if success else 0,
+                match_index=match_index if success else min(match_index, compacted),
                 prev_log_index=request.prev_log_index if isinstance(request, core.AppendEntries) else 0,
                 hint_index=0 if success else match_index,
                 hint_term=0 if success else term,  # an entry of any term may match
@@ -120,7 +126,7 @@ def incoming(message: core.PeerMessage) -> Message | None:
         previous = (message.prev_log_index, message.prev_log_term)
         return AppendEntries(message.term, *previous, entries, message.leader_commit, message.read_token)
     if isinstance(message, core.AppendReply):
-        hint = max(0, min(message.hint_index, message.prev_log_index - 1))
+        hint = max(message.match_index, min(message.hint_index, message.prev_log_index - 1))
         return AppendReply(message.term, message.ok, message.match_index if message.ok else hint, message.read_token)
     return None
 

@@ -68,16 +68,17 @@ def removed_configuration(lab: Lab) -> None:
 
     server = lab.server(1, term=1)
     new = Entry(2, 1, _configuration(1, 2, 3, 4))
+    if hasattr(server.raft, "on_snapshot"):
+        server.install(Entry(5, 3, new.command))
+    if server.raft.log[0].index:  # otherwise, lesson 6 is missing
+        _has_peers(server, "the log contains a configuration that includes n4", "n2", "n3", "n4")
+
+    server = lab.server(1, term=1)  # last, so that a harmless extra peer hides no violation
     server.receive("n2", AppendEntries(1, 1, 1, (new,), 0))
     _has_peers(server, "the log contains a configuration that includes n4", "n2", "n3", "n4")
 
     server.receive("n3", append(2, (1, 1), 2))
     _has_peers(server, "the entry that added n4 was overwritten", "n2", "n3")
-
-    if hasattr(server.raft, "on_snapshot"):
-        server.install(Entry(5, 3, new.command))
-    if server.raft.log[0].index:  # otherwise, lesson 6 is missing
-        _has_peers(server, "the log contains a configuration that includes n4", "n2", "n3", "n4")
 
 
 def one_change_at_a_time(lab: Lab) -> None:

@@ -7,6 +7,7 @@ from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import COPY_S, REACTION_S, Solo, append
+from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.failure import RuleBrokenError, expect, expect_progress
 from raftlab.texts import Text
 
@@ -113,8 +114,10 @@ def _leader_follows_hint(lab: Lab) -> None:
     for _ in range(ROUND_TRIPS_MAX):
         leader.message("n2", AppendEntries)
         for request in leader.messages("n2", AppendEntries):
-            for reply in _replies_to(follower, request):
-                leader.receive("n2", reply)
+            sent = translate.outgoing(request, None, transfer=False)
+            for reply in _replies_to(follower, request):  # the nodes limit its hint
+                if received := translate.incoming(translate.outgoing(reply, sent, transfer=False, compacted=compacted)):
+                    leader.receive("n2", received)
         if follower.raft.log[-1].index > compacted:
             return
 
