@@ -17,7 +17,7 @@ IN_THE_MANUAL = {
     "NO_OP": "A leader can append one at the start of its term, or only when a read or a membership change needs",
     "SENDS_ENTRIES": "hold new entries until the next heartbeat",
     "ENTRIES": "You can also send a list",
-    "REJECTS_WITH": "The default of 0 is always correct but slow",
+    "REJECTS_WITH": "The default of 0 is slow",
     "PRE_VOTE": "sends a `RequestVote` with term 0. While it waits, its role can be follower or candidate",
     "PRE_VOTE_REPLY": "replies with `VoteReply(0, True)` or `VoteReply(current_term, False)`",
     "CHECKS_QUORUM": "the leader to step down when it loses its quorum",
