@@ -47,6 +47,8 @@ WITH_NODES := $(addprefix tests/,machines ansible drills infra integration)
 ALONE_ON_KIND := $(addprefix tests/,infra/test_lab_guide.py ansible machines)
 # These depend on the nodes' response times, which other tests would distort.
 ALONE_ON_KIND += tests/infra/test_busy_rollout.py tests/servers/test_running_pods.py
+# This and test_assignment.py would remove each other's deployments.
+ALONE_ON_KIND += tests/servers/test_deployment_forms.py
 # These mostly wait for small or broken releases, so four run at a time.
 WAITING_ON_KIND := $(patsubst %,tests/infra/test_%.py,mistakes unusual_setups helm_test failed_install)
 # `test-kind` runs these, and leaves only their slow cases to `test-kind-more`.
@@ -117,7 +119,7 @@ test-kind-more: $(DEV) ## replace the lab, and run the other tests for kind
 	pytest -m "kind and slow" $(SPLIT_ON_KIND) || status=1; \
 	pytest --durations 20 -m kind $(ALONE_ON_KIND) || status=1; \
 	pytest -n 4 --dist worksteal --durations 20 -m kind $(WAITING_ON_KIND) || status=1; \
-	pytest -n 2 --dist loadgroup --durations 20 -m kind tests --ignore=tests/infra/test_afternoon.py \
+	pytest -n 2 --dist loadfile --durations 20 -m kind tests --ignore=tests/infra/test_afternoon.py \
 	  $(addprefix --ignore=,$(SPLIT_ON_KIND) $(ALONE_ON_KIND) $(WAITING_ON_KIND)) && exit $$status
 
 # An experiment has a fixed duration, so two at a time take about half as long.

@@ -19,7 +19,7 @@ from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import Lab, run
 from tests.waiting import wait_until
 
-pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(1500), pytest.mark.xdist_group("check")]
+pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(1500)]
 
 CHART = str(ROOT / "chart")
 NODES = "demo-raft"

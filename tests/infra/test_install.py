@@ -25,7 +25,7 @@ from tests.infra.conftest import QUOTA, run
 from tests.infra.named_tests import ROOT
 from tests.infra.releases import CHART, SMALL, Releases, wait_for
 
-pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(600), pytest.mark.xdist_group("install")]
+pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(600)]
 
 REVOKED_WITHIN_S = 120.0
 REASON_S = 280.0  # on a busy machine, a process needs minutes to use more than 16 MiB

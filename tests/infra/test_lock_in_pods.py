@@ -12,7 +12,7 @@ from tests.conftest import LAB_CONTEXT
 from tests.infra.named_tests import ROOT
 from tests.infra.releases import CHART, Releases, wait_for
 
-pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(600), pytest.mark.xdist_group("lock")]
+pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(600)]
 
 JOB = (ROOT / "examples" / "one_job.py").read_text()
 # Works without asking whether it still has the lock.

@@ -9,8 +9,7 @@ from tests.infra.conftest import run
 from tests.servers.assignment import MISTAKES, copy_example
 from tests.servers.foreign import raftlab
 
-# The lab removes the previous deployment from the cluster, so only one can be tested at a time.
-pytestmark = [pytest.mark.kind, pytest.mark.go, pytest.mark.timeout(900), pytest.mark.xdist_group("deployment")]
+pytestmark = [pytest.mark.kind, pytest.mark.go, pytest.mark.timeout(900)]
 
 KUBECTL = ("kubectl", f"--context={LAB_CONTEXT}", "--namespace=default")
 # The symptom depends on whether the leader is deleted before it has replicated a write, and on what a client does next.

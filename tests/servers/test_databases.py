@@ -15,7 +15,7 @@ from tests.infra.conftest import Lab, run
 from tests.servers.foreign import raftlab
 from tests.waiting import wait_until
 
-pytestmark = [pytest.mark.kind, pytest.mark.databases, pytest.mark.timeout(1200), pytest.mark.xdist_group("databases")]
+pytestmark = [pytest.mark.kind, pytest.mark.databases, pytest.mark.timeout(1200)]
 
 EXAMPLES = Path(__file__).parents[2] / "examples" / "databases"
 IMAGE = "raft-test-databases:1"

@@ -10,8 +10,7 @@ from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import run
 from tests.servers.foreign import SERVERS, raftlab
 
-# The lab removes the previous deployment from the cluster, so only one can be tested at a time.
-pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900), pytest.mark.xdist_group("deployment")]
+pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
 
 PORTS = {"kv-a": 8080, "kv-b": 8081, "kv-c": 8082}
 PASSWORD = "correct-horse"

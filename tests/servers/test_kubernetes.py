@@ -18,7 +18,7 @@ from tests.ports import free_port
 from tests.servers.foreign import HTTP, SERVERS, raftlab
 from tests.waiting import wait_until
 
-pytestmark = [pytest.mark.kind, pytest.mark.timeout(600), pytest.mark.xdist_group("server")]
+pytestmark = [pytest.mark.kind, pytest.mark.timeout(600)]
 
 EXPLAINED_S = 200.0  # on a busy machine; the time limit of the lab is longer
 PEERS = "{i} none {peers}"
