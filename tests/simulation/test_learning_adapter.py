@@ -136,3 +136,31 @@ def test_leader_receives_the_hint_for_a_rejected_entry_4(hint, compacted, receiv
     reply = translate.outgoing(AppendReply(1, False, hint), request, transfer=False, compacted=compacted)
 
     assert translate.incoming(reply) == AppendReply(1, False, received)
+
+
+def test_leader_that_starts_too_far_back_is_pointed_to_the_snapshot():
+    hints = []
+
+    class Rejecting(MyRaft):
+        def matches(self, index, term):
+            return self.term_at(index) == term
+
+        def last_possible_match(self, request):
+            return max(self.log[0].index, super().last_possible_match(request))
+
+        def on_append_reply(self, peer, reply):
+            if not reply.success:
+                hints.append(reply.match_index)
+            super().on_append_reply(peer, reply)
+
+    world = World.cluster(3, make_raft=factory(Rejecting), snapshot_entries=5, trailing_entries=0)
+    leader = world.run(until=world.leader)
+    world.propose(*[b"a"] * 6)
+    world.run_for(1.0)
+    follower = next(server for server in world.servers.values() if server is not leader)
+    hints.clear()
+
+    leader.core.send(follower.node_id, AppendEntries(leader.core.raft.current_term, 0, 0, (), 0))
+    world.run_for(0.2)
+
+    assert hints == [follower.core.raft.log[0].index] != [0]

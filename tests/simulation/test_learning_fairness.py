@@ -140,6 +140,21 @@ def test_leader_that_stays_in_the_term_that_it_won_is_not_unsafe(changed):
     assert not result_of(raft, "StepDown").failure.unsafe
 
 
+@pytest.mark.parametrize(
+    ("edit", "fails"),
+    [
+        (("sorted(self.members -", "sorted({*self.members, *self.peers} -"), False),
+        ((":]\n            self.use_latest_configuration()", ":]"), True),
+    ],
+    ids=["keeps a former member", "does not take a member back"],
+)
+def test_only_a_missing_peer_fails_the_safety_tests(changed, edit, fails, tmp_path):
+    raft = changed(edit)
+
+    assert result_of(raft, "RemovedConfiguration").failure
+    assert bool(run_tests(tmp_path / "changed.py", "RemovedConfiguration").violations) == fails
+
+
 def test_lease_is_not_blamed_on_round_numbers(changed):
     waits = "self.reads[read] = self.round"
     raft = changed((waits, f"{waits} if read == 1 else 0"))
