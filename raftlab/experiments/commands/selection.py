@@ -10,6 +10,7 @@ from raftlab.described_file import item_line
 from raftlab.experiments.other_servers.described_server import NOT_FROM_OUTSIDE
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Experiment, Step, length_s
+from raftlab.experiments.plan.targets import why_too_few
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.platforms import PLATFORMS
 
@@ -80,10 +81,11 @@ def _adapt(path: Path, place: str, platform: Platform) -> tuple[Experiment, list
     if experiment.duration and platform.why_no_overlap:
         raise _UnsupportedError(path, platform.why_no_overlap)
 
-    supported = tuple(step for step in experiment.steps if not _why_unsupported(step, place, platform))
+    nodes = platform.nodes or experiment.nodes
+    supported = tuple(step for step in experiment.steps if not _why_unsupported(step, nodes, place, platform))
     left_out = {}
     for number, step in enumerate(experiment.steps):
-        if why := _why_unsupported(step, place, platform):
+        if why := _why_unsupported(step, nodes, place, platform):
             if not experiment.duration or not supported:
                 raise _UnsupportedError(f"{path}:{item_line(path, 'steps', number)}", why)
             left_out[step.action] = f"{step.action} in {experiment.name}: {why}"
@@ -93,15 +95,15 @@ def _adapt(path: Path, place: str, platform: Platform) -> tuple[Experiment, list
             raise _UnsupportedError(path, why)
 
     try:
-        experiment = replace(experiment, steps=supported, nodes=platform.nodes or experiment.nodes)
+        experiment = replace(experiment, steps=supported, nodes=nodes)
     except ValueError as error:  # a step targets a node that does not exist
         raise _UnsupportedError(path, str(error)) from None
     return experiment, list(left_out.values())
 
 
-def _why_unsupported(step: Step, place: str, platform: Platform) -> str:
+def _why_unsupported(step: Step, nodes: int, place: str, platform: Platform) -> str:
     if step.action in platform.actions:
-        return platform.forbids(step)
+        return platform.forbids(step) or why_too_few(step, nodes)
 
     able = [other for other, kind in PLATFORMS.items() if step.action in kind.actions]
     reason = f"{place} does not support {step.action}. Platforms that do: {', '.join(able)}."

@@ -9,6 +9,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.described_file import Structs, read_file
 from raftlab.experiments.plan.experiment_format import RANDOM_FAULTS, Expectations, Experiment, Step, Workload
 from raftlab.experiments.plan.random_steps import draw_one_at_a_time, draw_overlapping, drawn
+from raftlab.experiments.plan.targets import why_too_few
 
 _INSTALLED = Path(__file__).parents[1] / "files"
 FOLDER = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[3] / "experiments"  # in a checkout
@@ -50,10 +51,11 @@ def random_experiment(
         longer = replace(experiments[0], duration=f"{duration_s:.1f}s", nodes=nodes or experiments[0].nodes)
         return drawn(longer, seed)
 
+    nodes = nodes or (NODES if len(experiments) > 1 else experiments[0].nodes)
     pool: list[Step] = []
     for experiment in experiments:
         if "backlog" not in experiment.situations:
-            pool += [step for step in experiment.steps if step.is_repeatable]
+            pool += [step for step in experiment.steps if step.is_repeatable and not why_too_few(step, nodes)]
 
     if not pool:
         names = ", ".join(experiment.name for experiment in experiments)
@@ -65,7 +67,7 @@ def random_experiment(
     return Experiment(
         name=RANDOM_FAULTS,
         lesson=f"No sequence of faults causes a lost write (seed {seed}).",
-        nodes=nodes or (NODES if len(experiments) > 1 else experiments[0].nodes),
+        nodes=nodes,
         workload=Workload(clients=4, keys=20),
         steps=draw(pool, duration_s, seed),
         expect=Expectations(lost_writes=0, linearizable=True),

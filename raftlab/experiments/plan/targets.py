@@ -144,6 +144,14 @@ def links(step: Step, nodes: Sequence[str], node_ids: Sequence[str]) -> frozense
     )
 
 
+def why_too_few(step: Step, nodes: int) -> str:
+    """Why the step's topology would leave this many nodes fully connected; "" for any other step."""
+    node_ids = [str(number) for number in range(nodes)]
+    if step.target in SHAPES and not links(step, node_ids, node_ids):
+        return f"A {step.target} of {counted(nodes, 'node')} cuts no link. Use more nodes."
+    return ""
+
+
 def find_leader(
     writes: Mapping[str, Sequence[float]], sent: Mapping[str, int], delayed: bool = True, forwards: bool = False
 ) -> tuple[str, Effect]:

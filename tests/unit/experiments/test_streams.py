@@ -110,6 +110,23 @@ def test_unsupported_random_steps_are_left_out_and_named(tmp_path):
     assert "partition in overlapping-faults: A single node sends no messages." in selection.left_out
 
 
+@pytest.mark.parametrize(("nodes", "shapes"), [(0, {"bridge"}), (2, set()), (3, {"bridge"}), (4, {"bridge", "ring"})])
+def test_mix_has_only_topologies_that_cut_a_link(nodes, shapes):
+    mixed = [ALL[name] for name in ("leader-killed", "ring-partition", "bridge-partition")]
+
+    steps = catalog.random_experiment(mixed, 60, 1, nodes).steps
+
+    assert {step.target for step in steps if step.action == "partition"} == shapes
+
+
+def test_ring_is_not_tested_on_a_server_with_three_nodes(tmp_path):
+    selection = select("all", "local", server(tmp_path, "nodes: 3"))
+
+    assert selection.impossible["ring-partition"] == "A ring of 3 nodes cuts no link. Use more nodes."
+    assert "bridge-partition" in selection.chosen
+    assert "ring-partition" in select("ring-partition", "local", server(tmp_path)).chosen
+
+
 def test_in_memory_server_is_spared(tmp_path):
     with pytest.raises(SettingsError, match="keeps nothing on disk"):
         select("overlapping-faults", "local", server(tmp_path, "in_memory: true"))
