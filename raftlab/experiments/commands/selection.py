@@ -82,10 +82,11 @@ def _adapt(path: Path, place: str, platform: Platform) -> tuple[Experiment, list
         raise _UnsupportedError(path, platform.why_no_overlap)
 
     nodes = platform.nodes or experiment.nodes
-    supported = tuple(step for step in experiment.steps if not _why_unsupported(step, nodes, place, platform))
+    nodes_max = nodes + experiment.added_nodes
+    supported = tuple(step for step in experiment.steps if not _why_unsupported(step, nodes_max, place, platform))
     left_out = {}
     for number, step in enumerate(experiment.steps):
-        if why := _why_unsupported(step, nodes, place, platform):
+        if why := _why_unsupported(step, nodes_max, place, platform):
             if not experiment.duration or not supported:
                 raise _UnsupportedError(f"{path}:{item_line(path, 'steps', number)}", why)
             left_out[step.action] = f"{step.action} in {experiment.name}: {why}"

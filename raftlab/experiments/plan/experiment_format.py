@@ -129,9 +129,13 @@ class Experiment(_Fields, frozen=True, kw_only=True):
         awaited = [step.until for step in self.steps if step.until]
         return list(dict.fromkeys([*declared, *awaited]))
 
+    @property
+    def added_nodes(self) -> int:
+        """How many nodes join during the run."""
+        return sum(step.kind.added_members > 0 for step in self.steps)
+
     def __post_init__(self) -> None:
-        added = sum(step.kind.added_members > 0 for step in self.steps)
-        names = {f"n{number}" for number in range(1, self.nodes + 1 + added)}
+        names = {f"n{number}" for number in range(1, self.nodes + 1 + self.added_nodes)}
         for step in self.steps:
             if step.target.startswith("n") and step.target not in names:
                 raise ValueError(f"steps: target {step.target} is not one of the {len(names)} nodes.")

@@ -127,6 +127,16 @@ def test_ring_is_not_tested_on_a_server_with_three_nodes(tmp_path):
     assert "ring-partition" in select("ring-partition", "local", server(tmp_path)).chosen
 
 
+def test_ring_may_include_a_node_that_the_experiment_adds(tmp_path):
+    file = tmp_path / "grown.yaml"
+    steps = "[{action: add_member}, {action: partition, target: ring}]"
+    file.write_text(f"name: grown\nlesson: It grows.\nnodes: 3\nsteps: {steps}\nexpect: {{lost_writes: 0}}\n")
+
+    (experiment,) = select(str(file), "simulator", Simulator()).chosen.values()
+
+    assert (experiment.nodes, experiment.steps[-1].target) == (3, "ring")
+
+
 def test_in_memory_server_is_spared(tmp_path):
     with pytest.raises(SettingsError, match="keeps nothing on disk"):
         select("overlapping-faults", "local", server(tmp_path, "in_memory: true"))
