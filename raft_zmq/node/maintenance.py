@@ -69,6 +69,7 @@ class Maintenance:
     def _watch_replication(self, now_s: float, core: Status) -> None:
         parts = self._parts
         parts.readiness.lag.check(now_s, core)
+        parts.reconnection.check(now_s, core)
         parts.lag_watch.check(core)
         parts.pace.check(now_s, is_leader=core.role is Role.LEADER)
         parts.network.peers.confirm(follower.node_id for follower in core.followers if follower.active)

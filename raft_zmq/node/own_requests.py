@@ -46,6 +46,7 @@ class OwnRequests:
         """Return the node's state. Call this only from the loop's thread."""
         parts = self._parts
         core = parts.core_status()
+        awaited_voters = parts.reconnection.check(parts.now_s(), core)
         return status.node_status(
             parts.raft,
             parts.storage,
@@ -53,7 +54,8 @@ class OwnRequests:
             parts.disk,
             parts.memory,
             parts.addresses.client_address,
-            ready=parts.readiness.is_ready(parts.now_s(), core),
+            ready=parts.readiness.is_ready(parts.now_s(), core) and not awaited_voters,
+            awaited_voters=awaited_voters,
             lagging=parts.lag_watch.lagging(parts.raft.status()),
             slow_leader=parts.pace.slow,
             snapshot_failed=parts.compaction.has_failed,

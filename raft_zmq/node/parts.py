@@ -30,6 +30,7 @@ from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.node.network import Network
 from raft_zmq.node.pace_watch import PaceWatch
 from raft_zmq.node.readiness import Readiness
+from raft_zmq.node.reconnection import Reconnection
 from raft_zmq.node.saved_addresses import SavedAddressBook
 from raft_zmq.node.trimming_load import TrimmingLoad
 from raft_zmq.node.worker import Worker
@@ -202,6 +203,7 @@ class Parts:
             host,
         )
         self.closers.callback(self.network.close)
+        self.reconnection = Reconnection(self.network.peers.is_half_connected, self.now_s())
         self.network.reach(self.raft.status().membership, ())
 
         keys = self.network.keys

@@ -34,6 +34,7 @@ def node_status(
     lagging: tuple[LaggingFollower, ...] = (),
     slow_leader: SlowLeader | None = None,
     snapshot_failed: bool = False,
+    awaited_voters: tuple[str, ...] = (),
     uptime_s: float,
     core: Status | None = None,
 ) -> NodeStatus:
@@ -83,6 +84,7 @@ def node_status(
         lagging=lagging,
         slow_leader=slow_leader,
         snapshot_failed=snapshot_failed,
+        awaited_voters=awaited_voters,
         damaged_files=storage.damage.files,
         data_format=membership.protocol_version if membership.voters and is_built_in else 0,
         data_format_max=NODE_PROTOCOL_VERSION,

@@ -31,6 +31,11 @@ def upgrade_state(statuses: Sequence[NodeStatus]) -> Iterator[str]:
         yield "You can still roll back. To complete the upgrade, run `raftctl finalize`."
 
 
+def awaited_connections(status: NodeStatus) -> str:
+    """Say which connections a starting node waits for."""
+    return f"waiting for a connection in both directions with {', '.join(status.awaited_voters)}"
+
+
 def _health(statuses: Sequence[NodeStatus]) -> list[str]:
     """Describe the nodes that take part in the cluster."""
     # Use the status of the leader of the latest term, or of the node with the longest log.
@@ -56,6 +61,7 @@ def _health(statuses: Sequence[NodeStatus]) -> list[str]:
         *_different_data(newest, statuses),
         *_slow_leader(newest),
         *_lagging(newest),
+        *_reconnecting(statuses),
         *_damaged(statuses),
         *_failed_snapshots(statuses),
         *_full(statuses),
@@ -193,6 +199,12 @@ def _lagging(leader: NodeStatus) -> Iterator[str]:
             f"{lag.peer} lags by {lag.backlog_entries:,} entries (about {lag.backlog_bytes / (1 << 20):,.1f} MiB), "
             f"because {reason}. Writes wait for it only if the majority needs it."
         )
+
+
+def _reconnecting(statuses: Sequence[NodeStatus]) -> Iterator[str]:
+    for status in statuses:
+        if status.awaited_voters:
+            yield f"{status.node_id}: {awaited_connections(status)}. Stop no other node until it is ready."
 
 
 def _damaged(statuses: Sequence[NodeStatus]) -> Iterator[str]:

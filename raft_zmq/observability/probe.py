@@ -7,6 +7,7 @@ from http import HTTPStatus
 from typing import Final
 
 from raft_zmq.errors import REMOVED_NODE
+from raft_zmq.observability.health import awaited_connections
 from raft_zmq.page_server import Response, text_response
 from raft_zmq.wire.client_messages import NodeStatus
 
@@ -64,6 +65,8 @@ def _own_problem(status: NodeStatus) -> str:
 
 
 def _progress(status: NodeStatus) -> str:
+    if status.awaited_voters:
+        return awaited_connections(status)
     return (
         f"role {status.role}, term {status.term}, leader {status.leader_id or 'unknown'}, "
         f"applied {status.last_applied} of {status.last_applied + status.behind} committed entries"

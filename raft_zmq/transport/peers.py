@@ -76,6 +76,7 @@ class PeerTransport:
         self._leaving: set[str] = set()  # members being removed
         self._away_since_s: dict[str, float] = {}  # lost nodes that are not members of the cluster
         self._links: dict[str, PeerLink] = {}
+        self._senders: set[str] = set()  # peers that have sent something since the connection to them was last lost
         self._other_keys: dict[str, float] = {}  # when the last handshake with each peer failed
         self._incarnation = incarnation
         self._version = 1  # protocol version in use
@@ -141,6 +142,15 @@ class PeerTransport:
         link = self._links.get(peer)
         return link is not None and link.reaches_node
 
+    def is_half_connected(self, peer: str) -> bool:
+        """Whether the peer appears to be running, but messages do not yet pass in both directions."""
+        link = self._links.get(peer)
+        if link is None:
+            return False
+        if not link.reaches_node:
+            return link.connected or peer in self._senders
+        return link.has_answered and peer not in self._senders  # a version that never answers also never greets
+
     def unconnected(self) -> dict[str, str]:
         """Return the addresses of the peers that have not accepted a connection, by node ID."""
         return {peer: link.address for peer, link in self._links.items() if not link.monitor.accepted}
@@ -205,13 +215,18 @@ class PeerTransport:
                 self._reject(node_id, "rejected_by_peer")
             elif change is Change.CONNECTED:
                 self._greet(node_id)
-            elif link.is_reported:
-                link.is_reported = False
-                self._on_connection(node_id, False)
+            else:
+                self._report_loss(node_id, link)
         if link.connected:
             self._other_keys.pop(node_id, None)
         elif link.monitor.broken_handshakes >= _BROKEN_HANDSHAKES:
             self._other_keys[node_id] = link.monitor.broken_at
+
+    def _report_loss(self, node_id: str, link: PeerLink) -> None:
+        self._senders.discard(node_id)
+        if link.is_reported:
+            link.is_reported = False
+            self._on_connection(node_id, False)
 
     def _handle_answer(self, node_id: str, link: PeerLink, answer: PeerHeader) -> None:
         """Check which node is at the other end, and learn the addresses that it knows."""
@@ -339,6 +354,7 @@ class PeerTransport:
             self._connect(header.sender)
         if header.sender in self._links:
             self._newest_versions[header.sender] = header.version_max
+            self._senders.add(header.sender)
         return header
 
     def _answer(self, routing_id: bytes, greeting: PeerHeader, reason: str) -> None:

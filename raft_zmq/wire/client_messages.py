@@ -363,6 +363,7 @@ class NodeStatus(msgspec.Struct, frozen=True):
     damaged_files: tuple[str, ...] = ()  # names in the data directory, until the node has replaced them
     slow_leader: SlowLeader | None = None
     snapshot_failed: bool = False  # the last attempt failed, so the log keeps growing
+    awaited_voters: tuple[str, ...] = ()  # connected in one direction only, which keeps a starting node unready
 
     def stuck_voters(self) -> list[str]:
         """The voters that reply to this leader, but could not acknowledge a write if the majority needed them.
