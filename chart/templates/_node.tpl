@@ -57,7 +57,7 @@
         - {name: client, containerPort: 6000}
         - {name: peer, containerPort: 6001}
         - {name: http, containerPort: 8080}
-      # /livez: the main loop is running. /readyz: the node has caught up, and had a leader in the last 25 s.
+      # /livez: the main loop is running. /readyz: the node has reconnected and caught up, and had a leader in the last 25 s.
       {{- range $name, $probe := $probes }}
       {{ $name }}: {{- mergeOverwrite $probe (get $root.Values $name | default dict) | toYaml | nindent 8 }}
       {{- end }}

@@ -203,7 +203,7 @@ class Parts:
             host,
         )
         self.closers.callback(self.network.close)
-        self.reconnection = Reconnection(self.network.peers.is_half_connected, self.now_s())
+        self.reconnection = Reconnection(self.network.peers, self.readiness, self.now_s())
         self.network.reach(self.raft.status().membership, ())
 
         keys = self.network.keys

@@ -50,7 +50,8 @@ def _health(statuses: Sequence[NodeStatus]) -> list[str]:
     others = [status.node_id for status in statuses if status.bootstrap_id not in ("", newest.bootstrap_id)]
     explained = {*others, *newest.other_keys}
     deleted = [status.node_id for status in statuses if status.disk == "deleted"]
-    lines = [_majority(newest, running, cut_off, without_data, explained, deleted)] if newest.voters else []
+    unreliable = [*deleted, *(status.node_id for status in statuses if status.awaited_voters)]
+    lines = [_majority(newest, running, cut_off, without_data, explained, unreliable)] if newest.voters else []
     return [
         *lines,
         *_deleted(newest, running.difference(without_data, deleted), deleted),
@@ -146,11 +147,11 @@ def _majority(
     cut_off: set[str],
     without_data: list[str],
     explained: set[str],
-    deleted: list[str],
+    unreliable: list[str],
 ) -> str:
     """Describe the voters, and what to do about unresponsive ones, except those `explained` elsewhere.
 
-    A node whose data directory was `deleted`, or that is stuck, does not count toward fault tolerance.
+    A node that is `unreliable` or stuck does not count toward fault tolerance.
     """
     voters = newest.every_voter()
     responding = running - cut_off
@@ -167,7 +168,7 @@ def _majority(
     if not newest.leader_id:
         return f"No leader ({found}). If this persists, check that the nodes can reach each other on their peer ports."
 
-    intact = responding.difference(without_data, deleted)
+    intact = responding.difference(without_data, unreliable)
     stuck = [name for name in newest.stuck_voters() if name in intact]
     spare = max(0, newest.spare_voters(intact.difference(stuck)))
     lines = [f"{found}. The cluster tolerates {spare or 'no'} {'failure' if spare == 1 else 'failures'}."]

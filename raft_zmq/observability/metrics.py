@@ -33,7 +33,7 @@ _GAUGES: Final = {
     "first_log_index": ("raft_first_log_index", "Index of the first log entry"),
     "last_log_index": ("raft_last_log_index", "Index of the last log entry"),
     "snapshot_index": ("raft_snapshot_index", "Last entry in the newest snapshot"),
-    "ready": ("raft_ready", "1 if the node knows a leader and has caught up"),
+    "ready": ("raft_ready", "1 if the node knows a leader, and has reconnected and caught up"),
     "snapshot_failed": ("raft_snapshot_failed", "1 if the last snapshot has failed, so that the log keeps growing"),
     "wal_bytes": ("raft_wal_bytes", "Size of the write-ahead log on disk"),
     "sessions": ("raft_sessions", "Open client sessions (thesis 6.3)"),

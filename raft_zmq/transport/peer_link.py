@@ -48,11 +48,6 @@ class PeerLink(Connection):
         """Whether the right node is at the other end."""
         return self.reach.stage is Stage.REACHED
 
-    @property
-    def has_answered(self) -> bool:
-        """Whether the other end has answered a greeting on the current connection."""
-        return self._answered_s < math.inf
-
     def changes(self) -> list[Change]:
         changes = super().changes()
         if changes:
@@ -66,7 +61,7 @@ class PeerLink(Connection):
 
     def greet(self, greeting: bytes) -> None:
         self.send_frames([greeting])
-        if self.has_answered:
+        if self._answered_s < math.inf:
             self._unanswered_s = min(self._unanswered_s, self._clock())
 
     def answered(self, *, by_right_node: bool) -> None:

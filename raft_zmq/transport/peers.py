@@ -76,7 +76,7 @@ class PeerTransport:
         self._leaving: set[str] = set()  # members being removed
         self._away_since_s: dict[str, float] = {}  # lost nodes that are not members of the cluster
         self._links: dict[str, PeerLink] = {}
-        self._senders: set[str] = set()  # peers that have sent something since the connection to them was last lost
+        self.seen_at_s: dict[str, float] = {}  # when each peer last sent a greeting, an answer or a new header
         self._other_keys: dict[str, float] = {}  # when the last handshake with each peer failed
         self._incarnation = incarnation
         self._version = 1  # protocol version in use
@@ -142,14 +142,9 @@ class PeerTransport:
         link = self._links.get(peer)
         return link is not None and link.reaches_node
 
-    def is_half_connected(self, peer: str) -> bool:
-        """Whether the peer appears to be running, but messages do not yet pass in both directions."""
-        link = self._links.get(peer)
-        if link is None:
-            return False
-        if not link.reaches_node:
-            return link.connected or peer in self._senders
-        return link.has_answered and peer not in self._senders  # a version that never answers also never greets
+    def not_connected_both_ways(self) -> set[str]:
+        """Return the peers that this node does not reach, or that have never connected to it."""
+        return {peer for peer in self._links if not self.reaches(peer) or peer not in self._newest_versions}
 
     def unconnected(self) -> dict[str, str]:
         """Return the addresses of the peers that have not accepted a connection, by node ID."""
@@ -215,24 +210,20 @@ class PeerTransport:
                 self._reject(node_id, "rejected_by_peer")
             elif change is Change.CONNECTED:
                 self._greet(node_id)
-            else:
-                self._report_loss(node_id, link)
+            elif link.is_reported:
+                link.is_reported = False
+                self._on_connection(node_id, False)
         if link.connected:
             self._other_keys.pop(node_id, None)
         elif link.monitor.broken_handshakes >= _BROKEN_HANDSHAKES:
             self._other_keys[node_id] = link.monitor.broken_at
-
-    def _report_loss(self, node_id: str, link: PeerLink) -> None:
-        self._senders.discard(node_id)
-        if link.is_reported:
-            link.is_reported = False
-            self._on_connection(node_id, False)
 
     def _handle_answer(self, node_id: str, link: PeerLink, answer: PeerHeader) -> None:
         """Check which node is at the other end, and learn the addresses that it knows."""
         is_right = (answer.sender, answer.cluster_id) == (node_id, self._settings.cluster_id)
         link.answered(by_right_node=is_right)
         if is_right:
+            self.seen_at_s[node_id] = self._clock()
             self._learn(answer)
         else:
             self._reject(node_id, "other_node", f"{answer.sender} of cluster {answer.cluster_id} is at {link.address}")
@@ -354,7 +345,7 @@ class PeerTransport:
             self._connect(header.sender)
         if header.sender in self._links:
             self._newest_versions[header.sender] = header.version_max
-            self._senders.add(header.sender)
+            self.seen_at_s[header.sender] = self._clock()
         return header
 
     def _answer(self, routing_id: bytes, greeting: PeerHeader, reason: str) -> None:

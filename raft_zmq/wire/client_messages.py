@@ -338,7 +338,7 @@ class NodeStatus(msgspec.Struct, frozen=True):
     last_applied: int
     snapshot_index: int
     digest: str  # 16 hex digits: hash of all applied entries up to last_applied
-    ready: bool  # the node knows a leader and has caught up
+    ready: bool  # the node knows a leader, has caught up, and has no `awaited_voters`
     voters: tuple[str, ...]
     outgoing: tuple[str, ...]  # the old voters during a change of voters (§6)
     learners: tuple[str, ...]
@@ -363,7 +363,7 @@ class NodeStatus(msgspec.Struct, frozen=True):
     damaged_files: tuple[str, ...] = ()  # names in the data directory, until the node has replaced them
     slow_leader: SlowLeader | None = None
     snapshot_failed: bool = False  # the last attempt failed, so the log keeps growing
-    awaited_voters: tuple[str, ...] = ()  # connected in one direction only, which keeps a starting node unready
+    awaited_voters: tuple[str, ...] = ()  # not yet connected in both directions, which keeps a starting node unready
 
     def stuck_voters(self) -> list[str]:
         """The voters that reply to this leader, but could not acknowledge a write if the majority needed them.

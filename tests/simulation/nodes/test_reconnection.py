@@ -1,13 +1,18 @@
 """A restarted node is ready only once it could form a quorum with each running voter."""
 
 import math
+from types import SimpleNamespace
 
 import pytest
+from msgspec.structs import replace
 
+from raft_zmq.core.membership import Member, Membership
+from raft_zmq.node.reconnection import Reconnection
 from raft_zmq.observability.probe import ReadinessProbe
 from raft_zmq.transport.peer_link import PeerLink
 
 DNS_CACHE_S = 30.0
+SILENCE_S = 6.0
 
 
 def keep_stale_address(cluster, node, peer, seconds=math.inf):
@@ -41,13 +46,16 @@ def followers(cluster):
     return [cluster[name] for name in cluster.followers()]
 
 
-@pytest.mark.parametrize("stale_s", [3.0, DNS_CACHE_S])
-@pytest.mark.parametrize("direction", [list, reversed], ids=["outgoing", "incoming"])
-def test_leader_can_stop_once_the_restarted_node_is_ready(cluster, followers, direction, stale_s):
+@pytest.mark.parametrize(
+    ("outgoing_s", "incoming_s"), [(0, 0), (0, 3), (3, 0), (0, DNS_CACHE_S), (DNS_CACHE_S, 0), (4, 20), (20, 4)]
+)
+def test_leader_can_stop_once_the_restarted_node_is_ready(cluster, followers, outgoing_s, incoming_s):
+    node, other = followers
     leader = cluster[cluster.leader()]
-    keep_stale_address(cluster, *direction(followers), stale_s)
-    restart(cluster, followers[0])
-    wait_until_ready(cluster, followers[0], within_s=stale_s + 1)
+    keep_stale_address(cluster, node, other, outgoing_s)
+    keep_stale_address(cluster, other, node, incoming_s)
+    restart(cluster, node)
+    wait_until_ready(cluster, node, within_s=max(outgoing_s, incoming_s) + 0.5)
 
     stopped_s = cluster.now_s
     leader.stop()
@@ -65,47 +73,48 @@ def test_node_names_the_voter_that_it_waits_for_and_finally_gives_up(cluster, fo
 
     reason = f"waiting for a connection in both directions with {other.name}"
     assert f"{node.name}: {reason}" in cluster.succeed("status")
+    assert "tolerates no failures" in cluster.succeed("status")
     assert reason in str(ReadinessProbe(lambda: node.status).respond(""))
 
     wait_until_ready(cluster, node, within_s=34)
     assert reason not in cluster.succeed("status")
 
 
-@pytest.mark.parametrize("state", ["running", "down", "cut off"])
-def test_only_a_half_connected_voter_delays_readiness(cluster, followers, state):
+def test_node_with_an_empty_disk_waits_once_it_knows_the_voters(cluster, followers):
     node, other = followers
-    if state == "down":
-        other.kill()
-    if state == "cut off":
-        cluster.partition([other.name], [node.name])
-
+    keep_stale_address(cluster, other, node)
+    node.wipe()
     restart(cluster, node)
+    cluster.run_for(3)
 
-    wait_until_ready(cluster, node, within_s=1)
+    assert node.status.awaited_voters == (other.name,)
 
 
-def test_old_version_that_never_greets_does_not_delay_readiness(cluster, followers, monkeypatch):
+@pytest.mark.parametrize("stops_after_s", [0, 2])
+def test_voter_that_is_down_delays_readiness_only_briefly(cluster, followers, stops_after_s):
+    node, other = followers
+    keep_stale_address(cluster, node, other)
+    restart(cluster, node)
+    cluster.run_for(stops_after_s)
+    other.kill()
+
+    wait_until_ready(cluster, node, within_s=SILENCE_S + 0.5)
+
+
+def test_old_version_that_never_greets_delays_readiness_only_briefly(cluster, followers, monkeypatch):
     monkeypatch.setattr(PeerLink, "greet", lambda *_: None)
 
     restart(cluster, followers[0])
 
-    wait_until_ready(cluster, followers[0], within_s=1)
-
-
-def test_voter_that_stops_before_the_first_election_does_not_delay_readiness(simulate):
-    cluster = simulate(nodes=5)
-    cluster.kill(*cluster.nodes)
-    cluster.start("n1", "n2")
-    cluster.run_for(1)
-    cluster.kill("n2")
-    cluster.run_for(0.5)
-
-    assert cluster["n1"].status.awaited_voters == ()
+    wait_until_ready(cluster, followers[0], within_s=SILENCE_S + 0.5)
 
 
 def test_ready_node_stays_ready_while_the_next_one_reconnects(cluster, followers):
-    """Kubernetes would otherwise replace both at once."""
+    """Kubernetes would otherwise replace both at once. Nobody asks for the first node's status in between."""
     node, other = followers
+    restart(cluster, node)
+    cluster.run_for(1)
+
     keep_stale_address(cluster, node, other)
     restart(cluster, other)
     cluster.run_for(2)
@@ -122,3 +131,12 @@ def test_leader_does_not_wait_because_clients_need_a_ready_node(cluster, followe
     cluster.succeed("transfer", node.name)
 
     wait_until_ready(cluster, node, within_s=0.5)
+
+
+def test_old_and_new_voters_are_awaited_but_no_learner(followers):
+    parts = followers[0].node.parts
+    joint = Membership(voters=(Member("new"),), outgoing=(Member("old"),), learners=(Member("learner"),))
+    peers = SimpleNamespace(not_connected_both_ways=lambda: {"new", "old", "learner"}, seen_at_s={})
+    reconnection = Reconnection(peers, parts.readiness, parts.now_s())
+
+    assert reconnection.check(parts.now_s(), replace(parts.core_status(), membership=joint)) == ("new", "old")
