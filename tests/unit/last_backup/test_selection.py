@@ -157,6 +157,14 @@ def test_cluster_with_nothing_to_copy_is_not_paused(lab, capsys):
     assert capsys.readouterr().out == ""
 
 
+def test_workers_volume_is_copied_although_the_control_plane_has_none(lab):
+    (lab.folder / "machines").write_text("control-plane running\nworker running\n")
+    (lab.folder / "control-plane/local-path-provisioner").mkdir(parents=True)
+    lab.install(claim(), machine="worker")
+
+    assert lab.save() == [COPY]
+
+
 def test_volumes_are_copied_if_they_cannot_be_listed(lab):
     lab.install(claim())
     (lab.folder / "docker").write_text(TOOL.replace('exec") ls', 'exec") false'))
