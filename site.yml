@@ -38,12 +38,14 @@
   when: lab_tests_nodes
   vars:
     scenario_fail_now: "{{ 'validate' not in lab_selected_steps }}"  # that step fails later, with the logs
+    lab_collects_next: "{{ 'collect_logs' in lab_selected_steps and not scenario_fail_now | bool }}"
 
 - name: Collect the logs
   ansible.builtin.import_playbook: playbooks/collect_logs.yml
   when: lab_tests_nodes
   vars:
     lab_has_deployed: "{{ 'deploy' in lab_selected_steps }}"
+    lab_has_tested: "{{ 'scenario' in lab_selected_steps }}"
 
 - name: Check the logs
   ansible.builtin.import_playbook: playbooks/validate.yml

@@ -5,6 +5,8 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: collect_logs
+  vars:
+    lab_after_interruption: Any nodes that were running still are.
   tasks:
     - name: Check the settings
       ansible.builtin.import_tasks: tasks/settings.yml
@@ -13,10 +15,19 @@
       ansible.builtin.import_tasks: tasks/platform.yml
       when: kube_context is not defined
 
-    - name: Collect the logs and the cluster state
-      ansible.builtin.import_role:
-        name: ../../roles/logs
+    # Running nodes can be asked whether the cluster works. The logs of a slow shutdown look like an outage.
+    - name: Collect the logs, and then stop the local nodes that this run has tested
       when: not ansible_check_mode
+      block:
+        - name: Collect the logs and the cluster state
+          ansible.builtin.import_role:
+            name: ../../roles/logs
+      always:
+        - name: Stop the local nodes
+          ansible.builtin.import_role:
+            name: ../../roles/local_cluster
+            tasks_from: stop
+          when: lab_has_tested | default(false) and lab_stops_nodes
 
     - name: Describe the change
       ansible.builtin.debug:

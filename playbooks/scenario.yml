@@ -38,7 +38,9 @@
           ansible.builtin.import_role:
             name: ../../roles/local_cluster
             tasks_from: stop
-          when: lab_stops_nodes and not scenario_goes_on | default(false)
+          when:
+            - lab_stops_nodes
+            - scenario_goes_on is not defined or not (scenario_goes_on or lab_collects_next | default(false))
 
     - name: Describe the change
       ansible.builtin.debug:
@@ -67,4 +69,4 @@
           ansible.builtin.import_role:
             name: ../../roles/local_cluster
             tasks_from: stop
-          when: lab_stops_nodes
+          when: lab_stops_nodes and not lab_collects_next | default(false)

@@ -40,6 +40,7 @@ def check_artifacts(host, folder):
     verdict = json.loads(host.file(f"{folder}/verdict.json").content_string)
     passed = {check["name"] for check in verdict["checks"] if check["status"] == "pass"}
     assert verdict["ok"]
+    assert verdict["ending"]["state"] == "working", "the nodes are asked before they are stopped"
     assert passed >= {"Election Safety", "State Machine Safety", "Linearizability", "No acknowledged write lost"}
 
 
@@ -71,6 +72,7 @@ def test_lab_passes_and_is_removed(host, run_playbook, tmp_path):
     try:
         shown = run_playbook("site.yml")
         assert "VERDICT: passed" in shown
+        assert "raftctl local up" in shown
         assert len(shown.splitlines()) <= 40
         check_artifacts(host, artifacts)
         check_safety_tests(host, artifacts)

@@ -25,10 +25,9 @@ def _steps(lab: Lab) -> Iterator[Step]:
         yield "Get the commands", lab["path_command"]
     yield "Read the logs", _log_command(lab)
 
-    leader = (_read(lab, "verdict.json").get("ending") or {}).get("leader", "")
     if lab["context"]:
         yield from _steps_on_kubernetes(lab)
-    elif lab["platform"] == "local" and (leader or lab["nodes_run"]):
+    elif lab["platform"] == "local" and (lab["nodes_run"] or _were_left_running(lab)):
         yield "Use the cluster", "raftctl --config build/local/client.yaml status"
     elif lab["platform"] == "local":
         yield "Start the nodes", "raftctl local up --dir build/local"
@@ -39,6 +38,13 @@ def _steps(lab: Lab) -> Iterator[Step]:
 def _read(lab: Lab, name: str) -> Any:
     file = Path(lab["folder"], name)
     return json.loads(file.read_text(encoding="utf-8")) if file.exists() else {}
+
+
+def _were_left_running(lab: Lab) -> bool:
+    """Whether the logs are of running local nodes. A run that tests them stops them after the collection."""
+    leader = (_read(lab, "verdict.json").get("ending") or {}).get("leader")
+    has_tested = _read(lab, "request.json").get("command")
+    return bool(leader) and not has_tested
 
 
 def _log_command(lab: Lab) -> str:
