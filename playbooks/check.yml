@@ -26,8 +26,6 @@
     - name: Run the client and collect the logs
       ansible.builtin.import_role:
         name: ../../roles/logs
-      environment:
-        LAB_PROGRESS: "{{ 'build/output.log' | realpath }}"  # the `lab` callback plugin shows its lines at once
       vars:
         logs_run_client: true
         logs_repeat: ""  # the collector records this playbook's command

@@ -21,6 +21,8 @@ from raftlab.checker.verdict import (
     UNKNOWN_IN_GAPS,
     VIOLATIONS_MAX,
     Checked,
+    Ending,
+    Remedy,
     Result,
     Verdict,
     Violation,
@@ -99,12 +101,16 @@ def check_run(run: Run) -> Verdict:
         violations=(*simulated, *violations),
         coverage=cover(run),
         checks=checks,
-        remedies=remedies(run, ending) if result == "inconclusive" else (),
+        remedies=_remedies(run, ending) if result == "inconclusive" else (),
         ending=ending,
         not_checked=tuple(rule.title for rule in not_checked),
         smallest_faults=run.simulated.smallest_faults if run.simulated else None,
         not_tested=(*(run.fault_scenario.not_tested if run.fault_scenario else ()), *untested, *_not_simulated(run)),
     )
+
+
+def _remedies(run: Run, ending: Ending | None) -> tuple[Remedy, ...]:
+    return remedies(run, ending, lines_may_return=inputs.lacks_only_unread_lines(run))
 
 
 def _remove_untested(results: dict[str, tuple[Rule, Checked]]) -> tuple[str, ...]:

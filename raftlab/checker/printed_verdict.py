@@ -15,13 +15,13 @@ from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.reading.gather import REPORT_FILE
 from raftlab.checker.times import with_run_times
 from raftlab.checker.verdict import (
-    INCOMPLETE,
     Check,
     Coverage,
     NodeCoverage,
     Verdict,
     Violation,
     has_incomplete_logs,
+    incomplete_headline,
     missing_evidence,
     outage,
 )
@@ -89,19 +89,27 @@ def show(verdict: Verdict, is_brief: bool = False) -> None:
 
 
 def _show_missing_logs(verdict: Verdict, console: Console) -> None:
-    print_wrapped(console, INCOMPLETE, style="bold")
+    print_wrapped(console, incomplete_headline(verdict), style="bold")
+    _show_ending(verdict, console)
     for _, missing in missing_evidence(verdict):
         print_wrapped(console, missing, "Inconclusive: ", STYLES["inconclusive"])
-    _show_result(verdict, console)
+    _show_conclusion(verdict, console)
 
 
 def _show_result(verdict: Verdict, console: Console) -> None:
-    """Print how the cluster was at the end, what to do next, and the result."""
+    _show_ending(verdict, console)
+    _show_conclusion(verdict, console)
+
+
+def _show_ending(verdict: Verdict, console: Console) -> None:
     if verdict.ending:
         print_wrapped(console, verdict.ending.summary, style="bold")
         for reason in verdict.ending.reasons:
             print_wrapped(console, reason, "  ")
 
+
+def _show_conclusion(verdict: Verdict, console: Console) -> None:
+    """Print what to do next, and the result."""
     for remedy in verdict.remedies:
         print_wrapped(console, f"{remedy.purpose}:")
         _print_lines(console, wrap_command(remedy.command, console.width - 2), "  ")

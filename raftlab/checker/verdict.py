@@ -30,7 +30,6 @@ Result = Literal["passed", "failed", "inconclusive"]
 
 MISSING_MAX = 20  # shown per check
 VIOLATIONS_MAX = 20  # kept per check
-INCOMPLETE = "The logs show no violation, but they are incomplete."
 UNKNOWN_IN_GAPS = "It is unknown what the nodes did where their logs are incomplete."
 
 
@@ -180,6 +179,12 @@ def missing_evidence(verdict: Verdict) -> list[tuple[str, str]]:
 def has_incomplete_logs(verdict: Verdict) -> bool:
     """Whether a gap leaves all checks of the logs open. That is one finding, not one for each check."""
     return verdict.result == "inconclusive" and any(UNKNOWN_IN_GAPS in check.missing for check in verdict.checks)
+
+
+def incomplete_headline(verdict: Verdict) -> str:
+    """What a verdict with incomplete logs says first."""
+    works = "The cluster works. " if verdict.ending and verdict.ending.state == "working" else ""
+    return f"{works}The logs show no violation, but they are incomplete."
 
 
 def outage(verdict: Verdict) -> Ending | None:

@@ -15,6 +15,7 @@ from raftlab.checker.words import utc
 from raftlab.evidence.collect import collect
 from raftlab.evidence.probe_pod import Report, run_probe
 from raftlab.evidence.progress import progress_option, show_progress
+from raftlab.evidence.settling import ROLLOUT_S
 from raftlab.remote.kubernetes.diagnosis.volumes import NO_VOLUME
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.pods import find_nodes
@@ -37,7 +38,10 @@ def evidence(
     """Save the logs of a release in DIR, and list those that cannot be read."""
     release = Release(context, namespace, name)
     show = partial(show_progress, progress)
-    manifest = _check(release, folder, removed, show) if run_client else collect(release, name, folder, removed)
+    if run_client:
+        manifest = _check(release, folder, removed, show)
+    else:
+        manifest = collect(release, name, folder, removed, wait_s=ROLLOUT_S, show=show)
 
     if manifest.diagnosis:
         click.echo(manifest.diagnosis.summary)

@@ -2,9 +2,11 @@
 
 import contextlib
 import operator
-import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+import click
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.formats.evidence_file import Diagnosis, Manifest, Period, write_manifest
@@ -13,11 +15,12 @@ from raftlab.checker.reading.gather import CLUSTER_FOLDER, FAULTS_FOLDER
 from raftlab.checker.words import utc
 from raftlab.evidence.allowed import allowed_finding
 from raftlab.evidence.cluster_state import state_files
-from raftlab.evidence.container_log import Output, read_outputs
-from raftlab.evidence.containers import NODE_CONTAINER, Container, is_client_hook, list_containers, runs_node
-from raftlab.evidence.node_logs import installed_at
-from raftlab.evidence.pod_survey import survey_pods, with_diagnosis, without_pods
+from raftlab.evidence.containers import is_client_hook, list_containers, runs_node
+from raftlab.evidence.pod_survey import ask_nodes, with_diagnosis, without_pods
+from raftlab.evidence.release_logs import ReleaseLogs
 from raftlab.evidence.saving import save_files
+from raftlab.evidence.settling import Settling
+from raftlab.evidence.survey import after_any_election
 from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.objects import Object
@@ -37,42 +40,33 @@ def collect(
     removed: Path,
     period: Period | None = None,
     cause: DeploymentError | None = None,
+    *,
+    wait_s: float = 0,
+    show: Callable[[str], None] = click.echo,
 ) -> Manifest:
     """Fill `folder`. Raises RaftLabError if the release has no objects.
 
     `removed` has the lines that the lab has read earlier. `cause` has ended a wait for the release, or
-    explains the problems in `period`.
+    explains the problems in `period`. Pods that are starting or stopping get up to `wait_s`.
     """
     release = release.named(name)
     sets = list_nodes(release)
-    nodes = [found["spec"]["template"] for found in sets] or node_pods(release)
-    if not nodes:
-        raise SettingsError(
-            f"expected pods of the release {name} in namespace {release.namespace} of {release.context}, found "
-            f"none. {SELECT_RELEASE}, or install it with `ansible-playbook playbooks/deploy.yml`."
-        )
+    selector = _select_objects(release, sets)
 
-    selector = own_objects(release, nodes[0])
-    pods, standings = survey_pods(release, selector)
-    now = utc(time.time())
+    settling = Settling(release, sets, selector, wait_s, show)
+    standings = after_any_election(lambda: ask_nodes(release, settling.wait()))
+    sets, pods, now = settling.sets, settling.pods, utc(settling.seen_s)
 
     kept = [] if period else _kept_folders(pods, removed)
-    saved = {path.name: path for source in kept for path in source.glob("[!.]*.log")}
+    logs = ReleaseLogs(release, sets, kept, _down(release, sets, pods, standings))
     with_client = period is None and not _has_earlier_client(pods, sets)
-    containers = list(list_containers(pods, with_client))
-    for path in sorted(saved.keys() - {container.path for container in containers}):
-        containers.append(Container(saved[path].stem, NODE_CONTAINER, "node", path, "deleted"))
-
-    installed = max(map(installed_at, sets), default="")
-
-    def read(container: Container) -> list[Output]:
-        return read_outputs(release, container, saved.get(container.path), installed)
+    containers = logs.sources(list_containers(pods, with_client))
 
     (folder / CLUSTER_FOLDER).mkdir(parents=True, exist_ok=True)
     state = state_files(release, selector, [*pods, *sets])
     with ThreadPoolExecutor(PARALLEL_COMMANDS) as pool:
         diagnosis = pool.submit(_diagnose, release, [] if period or cause else sets)
-        outputs = pool.map(read, containers)
+        outputs = pool.map(logs.read, containers)
         for file_name, text in zip(state, pool.map(operator.call, state.values()), strict=True):
             (folder / CLUSTER_FOLDER / file_name).write_text(text, encoding="utf-8")
 
@@ -80,19 +74,37 @@ def collect(
     standings = [with_diagnosis(release, node, findings) for node in standings]
     standings += [node for found in sets for node in without_pods(release, found, pods, standings, findings)]
 
+    readable = {container: output for container, output in zip(containers, outputs, strict=True) if output}
     scenarios = [source / FAULTS_FOLDER for source in kept]
     manifest = Manifest(
         context=release.context,
         namespace=release.namespace,
         release=name,
         collected=now,
-        files=save_files(dict(zip(containers, outputs, strict=True)), scenarios, folder, now),
+        files=save_files(readable, scenarios, folder, now),
         period=period,
         diagnosis=_save_diagnosis(release, findings if cause else _fatal(findings, standings), folder),
         standings=tuple(standings),
     )
     write_manifest(folder, manifest)
     return manifest
+
+
+def _select_objects(release: Release, sets: list[Object]) -> str:
+    """Return the kubectl option that selects the release's objects. Raises SettingsError if it has none."""
+    nodes = [found["spec"]["template"] for found in sets] or node_pods(release)
+    if not nodes:
+        raise SettingsError(
+            f"expected pods of the release {release.name} in namespace {release.namespace} of {release.context}, found "
+            f"none. {SELECT_RELEASE}, or install it with `ansible-playbook playbooks/deploy.yml`."
+        )
+    return own_objects(release, nodes[0])
+
+
+def _down(release: Release, sets: list[Object], pods: list[Object], standings: list[Standing]) -> set[str]:
+    """The nodes that have no running container, with or without a pod."""
+    absent = [node for found in sets for node in without_pods(release, found, pods, standings)]
+    return {node.node for node in (*standings, *absent) if node.state == "down"}
 
 
 def _diagnose(release: Release, sets: list[Object]) -> list[Finding]:

@@ -8,7 +8,6 @@ from raftlab.checker.formats.lines import event_time
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
 from raftlab.evidence.containers import Container
-from raftlab.evidence.node_logs import read_journal, read_saved
 from raftlab.evidence.stretches import (
     Stretch,
     after,
@@ -16,7 +15,6 @@ from raftlab.evidence.stretches import (
     continuing_events,
     events_in,
     first_event,
-    merge,
     since,
     split_at,
 )
@@ -33,14 +31,8 @@ class Output(NamedTuple):
     continues: bool = False
 
 
-def read_outputs(release: Release, container: Container, saved: Path | None, installed: str) -> list[Output]:
-    """Read the output of a container's runs, and add the known lines that Kubernetes no longer has.
-
-    `saved` holds the lines that the lab has read earlier.
-    """
-    known = read_saved(saved) if saved else []
-    if container.role == "node" and container.state == "running":
-        known = merge(known, read_journal(release, container.pod, installed))
+def read_outputs(release: Release, container: Container, known: list[Stretch]) -> list[Output]:
+    """Read the output of a container's runs, and add the known lines that Kubernetes no longer has."""
     return _with_earlier_lines(_read_runs(release, container), known)
 
 

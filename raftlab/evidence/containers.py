@@ -20,6 +20,12 @@ class Container(NamedTuple):
     state: str
     restarts: int = 0
     is_waiting: bool = False
+    has_run: bool = True
+
+
+def former_container(node: str) -> Container:
+    """Stands for the node's containers that were deleted with their pods."""
+    return Container(node, NODE_CONTAINER, "node", f"{node}.log", "deleted")
 
 
 def runs_node(pod: Object) -> bool:
@@ -72,6 +78,7 @@ def _describe(pod: Object, name: str, role: Role, path: str) -> Container:
 
     unscheduled = {"waiting": {"reason": pod_status.get("phase", "Pending")}}
     kind, details = next(iter((status.get("state") or unscheduled).items()))
+    has_exited = status.get("lastState") or status.get("restartCount") or details.get("reason") == "CrashLoopBackOff"
     return Container(
         pod=pod["metadata"]["name"],
         name=name,
@@ -80,4 +87,5 @@ def _describe(pod: Object, name: str, role: Role, path: str) -> Container:
         state=details.get("reason", kind),
         restarts=status.get("restartCount", 0),
         is_waiting=kind == "waiting",
+        has_run=kind != "waiting" or bool(has_exited),
     )

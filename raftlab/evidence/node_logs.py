@@ -8,10 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 from itertools import chain, groupby
 from pathlib import Path
 
-from raft_zmq.storage.journal import JOURNAL_FILE
 from raftlab.checker.formats.lines import once, read_lines
-from raftlab.checker.formats.timestamps import in_utc
 from raftlab.evidence.containers import NODE_CONTAINER
+from raftlab.evidence.journals import read_journal
 from raftlab.evidence.stretches import (
     Stretch,
     begins_with_start,
@@ -20,29 +19,11 @@ from raftlab.evidence.stretches import (
     last_recovery,
     merge,
     since,
-    split_journal,
 )
-from raftlab.remote.kubernetes.objects import Object
 from raftlab.remote.kubernetes.pod_logs import Log, read_log, read_runs
 from raftlab.remote.kubernetes.release import Release
 
-_PRINT_JOURNAL = f'cat "${{RAFT_DATA_DIR:-/var/lib/raft/data}}/{JOURNAL_FILE}"'
 _LAST_LINES_S = 5  # time for a deleted pod to stop
-
-
-def installed_at(nodes: Object) -> str:
-    """Return the UTC time at which the nodes' StatefulSet was created. Its volumes may be older."""
-    return in_utc(nodes["metadata"].get("creationTimestamp", ""))
-
-
-def read_journal(release: Release, pod: str, installed: str = "") -> list[Stretch]:
-    """Read the journal, which is the copy of its recent log lines that a node keeps on its volume.
-
-    Processes that held entries before the time `installed` are left out. The result is empty if the journal cannot be
-    read, as with an older release, a missing permission or a crash loop.
-    """
-    text, error = release.capture("exec", pod, f"--container={NODE_CONTAINER}", "--", "sh", "-c", _PRINT_JOURNAL)
-    return [] if error else list(filter(None, since(installed, split_journal(text))))
 
 
 def read_node(release: Release, pod: str, installed: str = "") -> tuple[list[Stretch], str]:

@@ -1,6 +1,5 @@
 """Find out how the nodes of a release stand, and why some do not run."""
 
-import json
 import re
 import shlex
 from collections.abc import Iterator, Sequence
@@ -11,7 +10,8 @@ from msgspec.structs import replace
 
 from raftlab.checker.formats.standing import Standing
 from raftlab.evidence.containers import Container, list_containers
-from raftlab.evidence.survey import RESPONSE_S, after_any_election, standing_in
+from raftlab.evidence.stretches import event_in
+from raftlab.evidence.survey import RESPONSE_S, standing_in
 from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.objects import Object, name_of
 from raftlab.remote.kubernetes.release import Release
@@ -29,18 +29,11 @@ _NODE_IS_SILENT = re.compile(
 )
 
 
-def survey_pods(release: Release, selector: str) -> tuple[list[Object], list[Standing]]:
-    """Return the selected pods, and the standing of each node that could be asked or does not run."""
-    pods: list[Object] = []
-
-    def ask() -> list[Standing]:
-        pods[:] = json.loads(release.kubectl("get", "pods", selector, "--output=json"))["items"]
-        nodes = [container for container in list_containers(pods, with_client=False) if container.role == "node"]
-        with ThreadPoolExecutor() as pool:
-            return list(filter(None, pool.map(partial(_ask, release), nodes)))
-
-    standings = after_any_election(ask)
-    return pods, standings
+def ask_nodes(release: Release, pods: list[Object]) -> list[Standing]:
+    """Return the standing of each node among these pods that could be asked or does not run."""
+    nodes = [container for container in list_containers(pods, with_client=False) if container.role == "node"]
+    with ThreadPoolExecutor() as pool:
+        return list(filter(None, pool.map(partial(_ask, release), nodes)))
 
 
 def _ask(release: Release, node: Container) -> Standing | None:
@@ -62,13 +55,17 @@ def with_diagnosis(release: Release, node: Standing, findings: Sequence[Finding]
     finding = next((found for found in findings if found.target == f"pod/{node.node}"), None)
     arguments = finding.arguments if finding else ("describe", "pod", node.node)
     fix = f"Look at {node.node}", shlex.join([*release.command, *arguments])
-    if finding:  # without the pod's name, several nodes can share one reason
-        node = replace(node, reason=re.sub(f" {re.escape(finding.target)}[,:]", "", finding.sentence()))
-    return replace(node, fix=fix)
+    return replace(node, fix=fix, reason=_reason(finding) if finding else node.reason)
+
+
+def _reason(finding: Finding) -> str:
+    """Describe a finding without the pod's name, so that nodes can share it. The checker explains their events."""
+    other_lines = tuple(line for line in finding.log if not event_in(line))
+    return re.sub(f" {re.escape(finding.target)}[,:]", "", replace(finding, log=other_lines).sentence())
 
 
 def without_pods(
-    release: Release, nodes: Object, pods: list[Object], standings: list[Standing], findings: Sequence[Finding]
+    release: Release, nodes: Object, pods: list[Object], standings: list[Standing], findings: Sequence[Finding] = ()
 ) -> Iterator[Standing]:
     """The members that have no pod. `nodes` is their StatefulSet."""
     name, replicas = name_of(nodes), nodes["spec"].get("replicas", 1)

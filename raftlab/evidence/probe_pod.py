@@ -14,6 +14,7 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.formats.evidence_file import Period
 from raftlab.checker.words import utc
 from raftlab.evidence.containers import NODE_CONTAINER, runs_node
+from raftlab.evidence.settling import ROLLOUT_S
 from raftlab.remote.kubernetes import helm
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.objects import Object, statuses_of
@@ -32,7 +33,6 @@ from raftlab.remote.kubernetes.release import Release
 from raftlab.remote.kubernetes.release_diagnosis import service_of, wait_for_nodes
 
 PROGRAM = Path(__file__).with_name("probe.py")
-ROLLOUT_S = 120
 POD_S = 180
 _REMOVE_KEYS_S = 30
 CONFIG_VOLUME = "config"

@@ -16,9 +16,9 @@ from raft_zmq.own_files import replacing
 from raft_zmq.storage.identity import IDENTITY_FILE
 from raftlab.last_backup.selection import statefulset_of
 from raftlab.remote import programs
+from raftlab.remote.kubernetes.kind_volumes import VOLUMES
 
 SUFFIX = ".volumes.tar.gz"
-VOLUMES = "/var/local-path-provisioner"  # of kind's storage class, on each node
 _IN_A_VOLUME = re.compile(r"[^/]+/(?P<volume>[^/_]+)_(?P<namespace>[^/_]+)_(?P<claim>[^/]+)")
 _NO_SUCH_PATH = re.compile("Could not find the file|No such container:path")  # depends on Docker's version
 

@@ -18,7 +18,7 @@ from raftlab.checker.facts import Run
 from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.reading.gather import REPORT_FILE
 from raftlab.checker.times import seconds, to_unix_s, with_run_times
-from raftlab.checker.verdict import INCOMPLETE, Verdict, has_incomplete_logs, missing_evidence, outage
+from raftlab.checker.verdict import Verdict, has_incomplete_logs, incomplete_headline, missing_evidence, outage
 from raftlab.checker.words import capitalized, clock, counted, utc
 from raftlab.report import experiment, failovers, foreign, latency, situations
 from raftlab.report.deployment import describe_deployment
@@ -133,6 +133,6 @@ def headline(verdict: Verdict, counts_losses: bool = False) -> str:
     if down := outage(verdict):
         return down.summary
     if has_incomplete_logs(verdict):
-        return INCOMPLETE
+        return incomplete_headline(verdict)
     lacking = [check.name for check in verdict.checks if check.status == "inconclusive"]
     return f"{len(lacking)} of {count} checks {'lack' if len(lacking) > 1 else 'lacks'} evidence: {', '.join(lacking)}."

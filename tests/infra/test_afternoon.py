@@ -40,8 +40,10 @@ def test_data_and_verdicts_survive_an_afternoon():
 
         upgrade_with_a_typo(mine)
         mine.upgrade("raft", "--set=raft.log_level=debug")
-        mine.wait_until_ready()
-        collect_and_validate(mine)
+        assert "both other nodes followed it" in collect_and_validate(mine), "it waits for the rollout"
+
+        mine.kubectl("scale", "statefulset/raft", "--replicas=2")
+        assert "raft-2 is not running" in collect_and_validate(mine)
 
         failed_install.result()
 
@@ -88,14 +90,16 @@ def delete_the_leaders_pod(home):
 
 
 def collect_and_validate(home):
-    """The collected log also covers the deleted pods, which all had the same disk."""
+    """Return the verdict's last sentence. The log also covers the deleted pods, which all had the same disk."""
     enter(f"ansible-playbook site.yml --tags collect_logs,validate -e lab_namespace={home.namespace}")
 
     lines = (LATEST / "raft-1.log").read_text().splitlines()
     starts = [json.loads(line[line.index("{") :]) for line in lines if '"event":"node_started"' in line]
-    assert json.loads((LATEST / "verdict.json").read_text())["ok"]
+    verdict = json.loads((LATEST / "verdict.json").read_text())
+    assert verdict["ok"]
     assert starts[0]["incarnation"] == starts[-1]["incarnation"]
     assert starts[0]["last_log_index"] == 0 < starts[-1]["last_log_index"]
+    return verdict["ending"]["summary"]
 
 
 def upgrade_with_a_typo(home):

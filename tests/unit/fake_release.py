@@ -18,6 +18,14 @@ from tests.unit.verify_samples import MEMBERS, Sample, Writer, history_lines
 
 INSTALLED = "2026-05-04T12:00:00Z"
 CLIENTS_BEGIN_NS = int(to_unix_s("2026-05-04T12:00:02Z")) * 10**9  # they run for about 4 s
+BOUND_CLAIM = {
+    "metadata": {"annotations": {"volume.kubernetes.io/selected-node": "worker"}},
+    "spec": {"volumeName": "pvc-1"},
+}
+UNSCHEDULABLE = {
+    "phase": "Pending",
+    "conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}],
+}
 
 
 def text_of(lines, stamps=True):
@@ -36,7 +44,7 @@ def restarted(node, at_s):
 def use_clock(monkeypatch, now_s, sleep, monotonic_s=None):
     """Replace the clock of the collector alone, because other threads of this process need the real one."""
     clock = SimpleNamespace(time=now_s, monotonic=monotonic_s or now_s, sleep=sleep)
-    for module in ("collect", "survey"):
+    for module in ("settling", "survey"):
         monkeypatch.setattr(f"raftlab.evidence.{module}.time", clock)
 
 
@@ -52,6 +60,8 @@ class FakeRelease:
         self.journals = {}
         self.statuses = {}  # by pod: the fields that differ from those of a healthy node, or an error of kubectl
         self.installed = INSTALLED
+        self.context = "prod"
+        self.data_dir = "/var/lib/raft/data"
         for node, lines in self.sample.logs.items():
             self.add_pod(node, "server", raft=text_of(lines))
 
@@ -94,6 +104,10 @@ class FakeRelease:
                     "spec": {"replicas": len(self.pods.keys() & MEMBERS), "template": self.pods["raft-0"]},
                 }
                 return CompletedProcess(command, 0, json.dumps({"items": [nodes]}), "")
+            case ["get", "configmap", *_]:
+                return CompletedProcess(command, 0, f"data_dir: {self.data_dir}", "")
+            case ["get", "persistentvolumeclaim", *_]:
+                return CompletedProcess(command, 0, json.dumps(BOUND_CLAIM), "")
             case ["exec", pod, *_, program] if "/status" in program:
                 return self._status_of(pod, command)
             case ["exec", pod, *_] if pod in self.journals:
@@ -114,7 +128,7 @@ class FakeRelease:
         return CompletedProcess(command, 0, msgspec.json.encode(msgspec.structs.replace(STATUS, **fields)).decode(), "")
 
     def verdict(self, period=None):
-        collect(Release("prod", "shop"), "demo", self.folder, self.removed, period)
+        collect(Release(self.context, "shop"), "demo", self.folder, self.removed, period)
         if period:
             (self.folder / "history.jsonl").write_text(self.history)
         return check_run(gather(self.folder))

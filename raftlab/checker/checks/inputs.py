@@ -7,12 +7,12 @@ from raft_zmq.events import ClusterRecovered, Event, LogLinesDropped, Membership
 from raftlab.checker.explaining.ending import ending_of
 from raftlab.checker.explaining.finding_text import render
 from raftlab.checker.facts import Expectation, NodeLog, Run
-from raftlab.checker.formats.evidence_file import MANIFEST_FILE
+from raftlab.checker.formats.evidence_file import MANIFEST_FILE, Manifest
 from raftlab.checker.node_logs.configurations import removal
 from raftlab.checker.node_logs.coverage import cover
 from raftlab.checker.node_logs.gaps import POD_GONE, ROTATED, describe_gap, unlogged_terms
 from raftlab.checker.times import to_utc, utc_offset_s
-from raftlab.checker.verdict import Checked, Violation
+from raftlab.checker.verdict import Checked, Gap, Violation
 from raftlab.checker.words import clock, counted, printable
 
 _QUOTE_LENGTH_MAX = 400  # enough for an error with its fix
@@ -23,6 +23,7 @@ class _Missing(NamedTuple):
 
     text: str
     is_excused: bool = False
+    may_return: bool = False  # the lines may be on a volume that could not be read
 
 
 def node_logs(run: Run) -> Checked:
@@ -51,6 +52,12 @@ def lost_lines(run: Run) -> list[str]:
     logs = [log for log in run.logs if _is_needed(run, log.node) and (log.lines or log.node not in with_gaps)]
     lost = [problem for log in logs for problem in _problems(log)]
     return lost + [part.text for part in _missing_parts(run) if not part.is_excused]
+
+
+def lacks_only_unread_lines(run: Run) -> bool:
+    """Whether lines are missing, and a collection can get all of them once their nodes run."""
+    parts = [part for part in _missing_parts(run) if not part.is_excused]
+    return bool(parts) and all(part.may_return for part in parts)
 
 
 def collected_files(run: Run) -> Checked | None:
@@ -135,7 +142,8 @@ def _missing_parts(run: Run) -> Iterator[_Missing]:
             elif gap.reason == POD_GONE and (removed := removal(run, node.node)):
                 yield _of_removed_node(run, node.node, removed.ts, begin)
             else:
-                yield _Missing(f"{node.node} has {describe_gap(gap)}.", is_excused=bool(gap.end) and gap.end <= begin)
+                is_excused = bool(gap.end) and gap.end <= begin
+                yield _Missing(f"{node.node} has {describe_gap(gap)}.", is_excused, _may_return(run, node.node, gap))
 
     present = {log.node for log in run.logs}
     for member, place in sorted(members(run).items()):
@@ -143,11 +151,28 @@ def _missing_parts(run: Run) -> Iterator[_Missing]:
             yield _missing_log(run, member, place, begin)
 
 
+def _may_return(run: Run, node: str, gap: Gap) -> bool:
+    """Whether the node's journal may still fill the gap. The lines of a deleted pod have come from that journal."""
+    file = run.manifest.file_of(node) if run.manifest else None
+    if not file or not file.runs:
+        return False
+    if file.state == "deleted":
+        return not gap.end
+    return file.state != "running" or bool(file.runs[-1].error)
+
+
 def _missing_log(run: Run, node: str, place: str, begin: str) -> _Missing:
     removed = removal(run, node)
-    if not removed or not run.manifest:
-        return _Missing(f"{node}.log is missing, although {place} lists {node} as a member.")
-    return _of_removed_node(run, node, removed.ts, begin)
+    if run.manifest and removed:
+        return _of_removed_node(run, node, removed.ts, begin)
+    if run.manifest and _has_no_container(run.manifest, node):
+        return _Missing(f"{node} is unchecked: it has no container, and its journal is out of reach.", may_return=True)
+    return _Missing(f"{node}.log is missing, although {place} lists {node} as a member.")
+
+
+def _has_no_container(manifest: Manifest, node: str) -> bool:
+    is_down = any(standing.node == node and standing.state == "down" for standing in manifest.standings)
+    return is_down and not manifest.directory and not manifest.file_of(node)
 
 
 def _of_removed_node(run: Run, node: str, removed_ts: str, begin: str) -> _Missing:

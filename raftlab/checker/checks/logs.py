@@ -1,7 +1,7 @@
 """Checks of the Raft logs and applied entries: they must match across nodes, and never be lost or changed."""
 
 from collections.abc import Callable, Iterator, Sequence
-from itertools import groupby, pairwise
+from itertools import chain, groupby, pairwise
 from typing import TypeVar
 
 import msgspec
@@ -11,6 +11,7 @@ from raft_zmq.events import (
     Checkpoint,
     CommittedEntryConflict,
     Event,
+    LeaderElected,
     LogTruncated,
     SnapshotTaken,
     SteppedDown,
@@ -19,7 +20,7 @@ from raft_zmq.events import (
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.node_logs.configurations import configurations
-from raftlab.checker.node_logs.empty_disks import empty_majority
+from raftlab.checker.node_logs.empty_disks import empty_majority, index_held
 from raftlab.checker.verdict import Checked, Violation, of
 from raftlab.checker.words import clock, counted, entry, listed, violation
 from raftlab.rules import COMMIT_INDEX_NEVER_GOES_BACK
@@ -291,7 +292,7 @@ def committed_entries_stay(run: Run) -> Checked:
                         violations.append(_deleted(committed, line))
 
     detail = f"{counted(shown, 'line shows', 'lines show')} a commit or applied index"
-    return Checked(shown if compared else 0, detail, violations, _lost_with_disks(run))
+    return Checked(shown if compared else 0, detail, violations, [*_lost_with_disks(run), *_on_older_disks(run)])
 
 
 def _lost_with_disks(run: Run) -> list[str]:
@@ -303,6 +304,27 @@ def _lost_with_disks(run: Run) -> list[str]:
     if emptied is None or emptied.holders or not any(line.event.index for line in run.of(Checkpoint)):
         return []
     return [f"{emptied}, so nothing shows that the committed entries still exist."]
+
+
+def _on_older_disks(run: Run) -> Iterator[str]:
+    """Describe each node that serves from another data directory, without the entries that it had applied before.
+
+    That happens if the disks from before a restore are put back. Their terms say nothing about the restored cluster.
+    """
+    for log in run.logs:
+        disks = [list(lines) for _, lines in groupby(log.events, lambda line: line.incarnation)]
+        if len(disks) < 2:
+            continue
+
+        *earlier, current = disks
+        applied = max((line.event.index for line in chain(*earlier) if has(line, Checkpoint)), default=0)
+        came_with_data = index_held(current[0]) > 0
+        has_served = any(has(line, LeaderElected) for line in current)
+        if came_with_data and has_served and max(map(index_held, current)) < applied:
+            yield (
+                f"{log.node} restarted on an older data directory at {clock(current[0].ts)}, and never got back to "
+                f"entry {applied}, which it had applied. The writes since that directory was last used may be lost."
+            )
 
 
 def _decreased(what: str, before: Commit, line: Line[Event], index: int) -> Violation:

@@ -40,7 +40,8 @@ def ending_of(run: Run) -> Ending | None:
     if _may_work(newest, standings):
         return Ending(state="unknown", ts=run.end_ts, summary="The logs do not show whether the cluster works now.")
 
-    is_running = any(node.state == "running" for node in standings)
+    collected = run.manifest.standings if run.manifest else ()
+    is_running = any(node.state == "running" for node in standings) or any(node.state != "down" for node in collected)
     shutdown = None if is_running else _shut_down(run, newest, members)
     return shutdown or _down(run, newest, members)
 
@@ -121,7 +122,7 @@ def _shut_down(run: Run, newest: Standing, members: list[LastWord]) -> Ending | 
 
     others = [word.standing for word in members if word.last_line and word.standing.node not in last_stops]
     without = f" without {listed(in_order(node.node for node in others))}" if others else ""
-    summary = f"The cluster worked{without} until it was shut down at {_time(first.ts)}."
+    summary = f"The cluster{without} had a leader until it was shut down at {_time(first.ts)}."
     return Ending(state="stopped", ts=first.ts, summary=summary, reasons=_reasons(others))
 
 
@@ -142,7 +143,7 @@ def _down(run: Run, newest: Standing, members: list[LastWord]) -> Ending:
 
     summary = f"{outage}: {problems or 'it lacks a majority'}."
     faults = (without_milliseconds(describe(fault)) for fault in active_faults(run))
-    reasons = (*_reasons(standings), *faults, *_connection_errors(run, standings)[:1])
+    reasons = (*faults, *_reasons(standings), *_connection_errors(run, standings)[:1])
     return Ending(state="down", ts=since or run.end_ts, summary=summary, reasons=reasons)
 
 
@@ -169,7 +170,8 @@ def _leaderless_since(run: Run, members: list[LastWord]) -> str:
         return ""
 
     losses = (line for line in run.of(PeerLost) if line.event.peer in vanished)
-    return max(line.ts for line in (*losses, *(word.last_sign for word in members)) if line)
+    since = max(line.ts for line in (*losses, *(word.last_sign for word in members)) if line)
+    return since if since <= run.end_ts else ""  # the logs are read after the statuses, so they may go further
 
 
 def _problems(members: list[Standing], leader: Standing | None) -> str:

@@ -18,16 +18,22 @@ def check_command(context: str, namespace: str, release: str, playbooks: str = C
     return " -e ".join([playbooks, *options])
 
 
-def remedies(run: Run, ending: Ending | None) -> tuple[Remedy, ...]:
+def remedies(run: Run, ending: Ending | None, *, lines_may_return: bool) -> tuple[Remedy, ...]:
+    """The shortest way to a verdict. With `lines_may_return`, the missing lines are only out of reach for now."""
     repeat = run.request.command or run.repeat  # without a violation, the data is not damaged
     misses_situations = run.fault_scenario and run.fault_scenario.missed  # new logs would not test them
     is_down = ending and ending.state == "down"
+    is_local_lab = run.manifest and run.manifest.directory  # it stops its nodes after the collection
+    needs_new_run = misses_situations or (is_down and is_local_lab)
 
-    if run.manifest and not (misses_situations and repeat):
+    if run.manifest and not (needs_new_run and repeat):
         if is_down:
             return (*_for_outage(run, run.manifest), Remedy("Then check again", _repeat_check(run.manifest)))
         if run.altered_files:
             return (Remedy("Restore the files, or collect them again", _repeat_check(run.manifest)),)
+        if not run.manifest.directory and lines_may_return and not run.period:
+            again = Remedy("Once all pods can start, collect the logs again", _repeat_check(run.manifest))
+            return (*_for_nodes(run.manifest), again)
         if not run.manifest.directory:
             return _for_release(run.manifest, repeat)
     if repeat:
@@ -89,8 +95,6 @@ def _for_release(manifest: Manifest, repeat: str) -> tuple[Remedy, ...]:
         found += _for_repair(manifest)
 
     release = manifest.context, manifest.namespace, manifest.release
-    if down and not manifest.period:  # only a running pod can read the lines on its volume
-        found.append(Remedy("Once all nodes run, collect the logs again", check_command(*release, COLLECT)))
     found.append(Remedy("Check the release with new evidence", check_command(*release)))
     if repeat and not manifest.period:
         found.append(Remedy("Or repeat the whole run, which deletes the lab's data unless it converges", repeat))

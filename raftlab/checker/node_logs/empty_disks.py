@@ -46,7 +46,8 @@ def empty_majority(run: Run) -> EmptyMajority | None:
     has_only_new_pods = run.manifest is not None and not any(map(index_held, lines))
 
     found = None
-    voters = {log.node for log in run.logs}
+    surveyed = run.manifest.standings if run.manifest else ()  # also the members that have no log
+    voters = {log.node for log in run.logs} | {standing.node for standing in surveyed}
     applied: dict[str, int] = {}
     empty: dict[str, Line[Event]] = {}
     for line in lines:

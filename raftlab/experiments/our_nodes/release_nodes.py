@@ -12,7 +12,8 @@ from typing import Self
 import yaml
 
 from raft_zmq.errors import RaftLabError
-from raftlab.evidence.node_logs import NodeLogs, installed_at
+from raftlab.evidence.journals import installed_at
+from raftlab.evidence.node_logs import NodeLogs
 from raftlab.experiments.our_nodes.pod_deletion import PodDeletion
 from raftlab.experiments.our_nodes.raft_nodes import CONTROL, NodeFaults, RaftNodes
 from raftlab.experiments.plan.experiment_format import Experiment

@@ -41,6 +41,11 @@ def _is_of_first_build(found: Object) -> bool:
     return labels.items() <= labels_of(found).items()
 
 
+def is_pod_of(nodes: Object, pod: str) -> bool:
+    """Whether this is the name of one of the StatefulSet's pods, which need not exist."""
+    return pod.rpartition("-")[0] == name_of(nodes)
+
+
 def containers_of(pod: Object) -> list[Object]:
     """The regular containers of a pod or a pod template."""
     return list(pod.get("spec", {}).get("containers", ()))

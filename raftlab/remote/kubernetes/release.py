@@ -41,6 +41,10 @@ class Release:
         # A kuberc can change the default of any option. The one in Kubernetes' manual makes `delete` ask first.
         os.environ["KUBERC"] = "off"
 
+    @property
+    def is_on_kind(self) -> bool:
+        return self.context.startswith("kind-")
+
     def named(self, name: str) -> Self:
         release = copy.copy(self)
         release.name = name

@@ -5,10 +5,11 @@ As with real pods:
 - The kubelet restarts a container at once the first time, and then after 10 s. Meanwhile, only its last run is left.
 - `kubectl exec` needs a running container.
 - A node that restarts itself stays in its container, and one that cannot read its disk prints only an error.
-- The journal is in the data directory, and shares its fate.
+- The journal is in the data directory, and shares its fate. On kind, Docker can read it without a container.
 """
 
 import json
+import re
 from functools import partial
 from subprocess import CompletedProcess
 
@@ -20,11 +21,13 @@ from raftlab.checker.command import check_folder
 from raftlab.checker.formats.evidence_file import read_manifest, write_manifest
 from raftlab.checker.words import utc
 from raftlab.evidence.collect import collect
+from raftlab.evidence.settling import ROLLOUT_S
 from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.remote import programs
+from raftlab.remote.kubernetes import kind_volumes
 from raftlab.remote.kubernetes.release import Release
 from raftlab.simulator.trace import BEGIN_S
-from tests.unit.fake_release import use_clock
+from tests.unit.fake_release import BOUND_CLAIM, UNSCHEDULABLE, use_clock
 
 START_S = 1.0  # of a container
 BACKOFF_S = 10.0
@@ -39,6 +42,8 @@ class Replica:
         self.name = node.name
         self.containers = None
         self.start_at_s = None
+        self.started = ""
+        self.is_schedulable = True
         self.journal = []
         self.processes = []  # all lines that each one printed
         self._clock = clock
@@ -87,6 +92,8 @@ class SimulatedRelease:
         self.history = ""
         self.allows_exec = True
         self.keeps_all_lines = False
+        self.is_on_kind = True
+        self.start_s = START_S
         self._last_s = 0.0
         self._installed = self.clock()
 
@@ -104,15 +111,25 @@ class SimulatedRelease:
         return utc(self.now_s())
 
     def verdict(self, folder):
-        """Run the real collector and checker. The nodes keep running meanwhile, but no container starts."""
+        """Run the real collector and checker. The nodes keep running meanwhile, and new pods start."""
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(programs, "run", self._kubectl)
-            use_clock(patch, self.now_s, self.cluster.run_for)
-            collect(Release("kind-lab"), "raft", folder, folder / "removed")
+            patch.setattr(kind_volumes, "copy_text", self._copy_text)
+            use_clock(patch, self.now_s, self._run_while_collecting)
+            release = Release("kind-lab" if self.is_on_kind else "prod")
+            wait_s = 0 if self.keeps_all_lines else ROLLOUT_S
+            collect(release, "raft", folder, folder / "removed", wait_s=wait_s, show=lambda _: None)
 
         if self.keeps_all_lines:
             write_manifest(folder, msgspec.structs.replace(read_manifest(folder), directory="local"))
         return check_folder(folder)[1]
+
+    def _run_while_collecting(self, seconds):
+        """A container that has exited stays in its back-off, so that the truth does not change unseen."""
+        for replica in [] if self.keeps_all_lines else self.with_pods():
+            if not replica.containers:
+                self._keep_running(replica)
+        self.cluster.run_for(seconds)
 
     # -- pods
 
@@ -151,24 +168,37 @@ class SimulatedRelease:
             self.cluster.run_for(KUBELET_S)
 
     def _keep_running(self, replica):
-        if replica.is_running:
+        if replica.is_running or not (replica.containers or replica.is_schedulable):
             return
 
         if replica.start_at_s is None:
-            replica.start_at_s = self.cluster.now_s + (BACKOFF_S if len(replica.containers) > 1 else START_S)
+            replica.start_at_s = self.cluster.now_s + (BACKOFF_S if len(replica.containers) > 1 else self.start_s)
         elif self.cluster.now_s >= replica.start_at_s:
             replica.start_at_s = None
             replica.containers.append([])
+            replica.started = self.clock()
             replica.node.start()
 
     def readable_lines(self, replica):
-        """The lines that some call of kubectl can get."""
+        """The lines that some call of kubectl or Docker can get."""
         if self.keeps_all_lines:
             return set(replica.printed)
 
         runs = (replica.containers or [])[-2 if replica.is_running else -1 :]
-        journal = replica.journal if replica.is_running and self.allows_exec else []
-        return set(journal).union(*runs)
+        has_journal = self.allows_exec if replica.is_running else self.is_on_kind and self._is_expected(replica)
+        return set(replica.journal if has_journal else []).union(*runs)
+
+    def _is_expected(self, replica):
+        """Whether the node has a pod, or all running nodes that can be asked say that it is a member."""
+        statuses = [each.node.status for each in self.with_pods() if each.node.is_up and self.allows_exec]
+        known = [(*status.voters, *status.learners) for status in statuses if status.voters]
+        return replica.containers is not None or (known and all(replica.name in members for members in known))
+
+    def _copy_text(self, source):
+        pod = re.fullmatch(
+            r"worker:/var/local-path-provisioner/pvc-1_raft_data-(.+)/data/journal/events.jsonl", source
+        )[1]
+        return "" if self.keeps_all_lines else _text(self.replicas[pod].journal)
 
     # -- kubectl
 
@@ -183,7 +213,9 @@ class SimulatedRelease:
             case ["get", "statefulsets", *_]:
                 return json.dumps({"items": [self._statefulset()]})
             case ["get", "configmap", *_]:
-                return ""
+                return "data_dir: /var/lib/raft/data"
+            case ["get", "persistentvolumeclaim", claim, _] if claim.removeprefix("data-") in self.replicas:
+                return json.dumps(BOUND_CLAIM)
             case ["logs", "client", container]:
                 return (
                     self.history if container.endswith("history") else "Step 1\nRESULT: passed, 1 of 1 steps passed\n"
@@ -218,18 +250,26 @@ class SimulatedRelease:
 
     def _pods(self):
         replicas = self.replicas.values() if self.keeps_all_lines else self.with_pods()
-        pods = [_pod(replica.name, "server", raft=self._container_status(replica)) for replica in replicas]
+        pods = list(map(self._node_pod, replicas))
         if self.history:
             completed = {"state": {"terminated": {"reason": "Completed", "exitCode": 0}}}
             pods.append(_pod("client", "client", client=completed, history=completed))
             pods[-1]["metadata"] |= {"creationTimestamp": self._installed, "annotations": {"helm.sh/hook": ""}}
         return pods
 
+    def _node_pod(self, replica):
+        pod = _pod(replica.name, "server", raft=self._container_status(replica))
+        if not self._runs_of(replica) and not replica.is_schedulable:
+            pod["status"] = UNSCHEDULABLE
+        elif replica.node.is_up and replica.node.status.leader_id:
+            pod["status"]["conditions"] = [{"type": "Ready", "status": "True"}]
+        return pod
+
     def _container_status(self, replica):
         """Readiness lags, so a running container always claims it."""
         runs = len(self._runs_of(replica))
         if replica.is_running:
-            return {"state": {"running": {}}, "restartCount": runs - 1, "ready": True}
+            return {"state": {"running": {"startedAt": replica.started}}, "restartCount": runs - 1, "ready": True}
         if not runs:
             return {"state": {"waiting": {"reason": "ContainerCreating"}}, "restartCount": 0}
         return {

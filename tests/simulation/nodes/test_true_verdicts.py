@@ -112,6 +112,66 @@ def test_verdict_agrees_with_the_truth(tmp_path, seeds):
     assert set(reached) == {HEALTHY, INNOCENT, DOWN, LOST, FORGETFUL, INCOMPLETE}
 
 
+@pytest.fixture
+def release():
+    release = UsedRelease(seed=1)
+    with release.cluster:
+        release.run_client()
+        yield release
+
+
+@pytest.mark.parametrize(
+    ("step", "count", "ending"),
+    [
+        ("delete_pods", 1, "raft-2 is not running."),
+        ("drain", 1, "raft-2 is not running."),
+        ("start_slowly", 1, "both other nodes followed it."),
+        ("start_slowly", 2, "both other nodes followed it."),
+    ],
+)
+def test_absent_and_starting_pods_pass(release, tmp_path, step, count, ending):
+    getattr(release, step)(*release.with_pods()[-count:])
+
+    verdict = release.verdict(tmp_path)
+
+    assert verdict.ok, describe(verdict)
+    assert verdict.ending.summary.endswith(ending)
+
+
+def test_disks_from_before_a_restore_do_not_pass(release, tmp_path):
+    release.restore()
+    release.run_for(12)
+    release.write()
+    release.keeps_all_lines = True
+    assert release.verdict(tmp_path / "restored").ok
+
+    release.roll_back_disk(*release.with_pods())
+    release.run_for(4)
+    verdict = release.verdict(tmp_path / "rolled back")
+
+    assert not verdict.ok
+    assert any("restarted on an older data directory" in text for _, text in missing_evidence(verdict))
+
+
+def test_stalled_node_is_not_part_of_a_shutdown(release, tmp_path):
+    first, *others = release.with_pods()
+    release.pause(first)
+    release.run_for(3)
+    release.delete_pods(*others)
+    release.keeps_all_lines = True
+
+    assert release.verdict(tmp_path).ending.state == "down"
+
+
+def test_empty_newcomers_are_not_the_majority_of_a_cluster_whose_pods_are_absent(release, tmp_path):
+    release.is_on_kind = False
+    release.delete_pods(*release.with_pods())
+    release.add_replica(release.cluster.add_node("raft-3"))
+    release.run_for(2)
+
+    assert release.verdict(tmp_path).result == "inconclusive"
+
+
 def main(first_seed, count):
     with tempfile.TemporaryDirectory() as folder:
         reached, broken, descriptions = check_seeds(range(first_seed, first_seed + count), Path(folder))

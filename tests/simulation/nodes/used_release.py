@@ -19,6 +19,7 @@ from tests.simulation.nodes.simulated_release import SimulatedRelease
 PAUSES_S = (0, 0.2, 2, 2, 4, 12)  # after each step
 STEPS_MAX = 7
 TIMEOUT_S = 3.0
+SLOW_START_S = 10.0  # as for an image pull
 NOTICE_S = 1.5  # no evidence can show a silent fault before the nodes' timeouts have expired
 DIGEST_S = 0.6  # nodes log their position this soon after the last write
 
@@ -61,6 +62,10 @@ class UsedRelease(SimulatedRelease):
 
         if self.rng.random() < 0.1:
             self._take(self.forbid_exec, pause_s=0)
+        elif self.rng.random() < 0.4:  # and the logs are collected at once
+            step = self.rng.choice([self.delete_pods, self.drain, self.start_slowly])
+            self._take(step, *self.with_pods()[-self.rng.choice([1, 1, 2]) :], pause_s=0)
+        self.is_on_kind = self.rng.random() < 0.7
 
     def _take(self, step, *replicas, pause_s=None):
         self.steps.append(f"{self.clock()[14:22]} {step.__name__} {' '.join(replica.name for replica in replicas)}")
@@ -148,6 +153,15 @@ class UsedRelease(SimulatedRelease):
     def delete(self, *replicas):
         self.delete_pods(*replicas)
         self.create_pods(*replicas)
+
+    def drain(self, *replicas):
+        self.delete(*replicas)
+        for replica in replicas:
+            replica.is_schedulable = False
+
+    def start_slowly(self, *replicas):
+        self.start_s = SLOW_START_S
+        self.delete(*replicas)
 
     def pause(self, *replicas):
         for replica in replicas:

@@ -43,7 +43,10 @@ def test_cluster_that_is_shut_down_while_it_works_passes(cluster):
     cluster.stop("a")
     cluster.stop("b")
 
-    assert ending(cluster.collected()) == ("passed", "The cluster worked without c until it was shut down at 00:00:20.")
+    assert ending(cluster.collected()) == (
+        "passed",
+        "The cluster without c had a leader until it was shut down at 00:00:20.",
+    )
 
 
 @pytest.mark.parametrize("trouble", [follows(1), event("disk_full", 1, free_bytes=0)])

@@ -78,7 +78,11 @@ def test_gap_is_one_finding_and_not_a_pass(cluster, capsys):
 
     printed = capsys.readouterr().out
     assert verdict.result == "inconclusive"
-    assert printed.splitlines()[0] == headline(verdict) == "The logs show no violation, but they are incomplete."
+    assert (
+        printed.splitlines()[0]
+        == headline(verdict)
+        == "The cluster works. The logs show no violation, but they are incomplete."
+    )
     assert printed.count("Inconclusive") == printed.count("a has no log before 00:00:26") == 1
     assert "playbooks/check.yml" in printed
     assert "Election Safety" not in printed

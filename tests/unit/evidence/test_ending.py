@@ -109,7 +109,7 @@ def test_outage_comes_first_with_its_reasons_and_commands(release, capsys):
         r"  raft-1: <wal> is corrupt.\x1b[2J",
         "  raft-2: The StatefulSet raft is scaled to 2.",
         "Look at raft-1:",
-        f"  {KUBECTL} describe pod raft-1",
+        f"  {KUBECTL} describe pod/raft-1",
         "Start the missing pods:",
         f"  {KUBECTL} scale statefulset/raft --replicas=3",
     ]
@@ -174,6 +174,30 @@ def test_outage_quotes_why_running_nodes_cannot_connect(release, last_event, rea
     assert (
         release.verdict().ending.reasons == ("raft-1 cannot connect to raft-2: its name does not resolve.",) * reasons
     )
+
+
+def test_injected_fault_precedes_the_symptoms_and_no_event_is_quoted(release, monkeypatch):
+    later = Writer("raft-1").at(30)
+    later.line("fault_injected", 2, kind="partition", peers=[], share=1.0, seconds=0.0, duration_s=600.0)
+    release.set_node("raft-1", release.sample.logs["raft-1"][:-1] + later.lines)
+    release.statuses = dict.fromkeys(MEMBERS, SILENT)
+    log = ('{"ts":"2026-05-04T12:00:01Z","event":"peer_connected"}',)
+    findings = [Finding(problem="Not ready.", target=f"pod/{node}", log=log) for node in MEMBERS]
+    monkeypatch.setattr("raftlab.evidence.collect.diagnose_nodes", lambda *_: findings)
+
+    assert release.verdict().ending.reasons == (
+        "raft-1 could not reach the other nodes from 12:00:30 on.",
+        "raft-0, raft-1 and raft-2: Not ready.",
+    )
+
+
+def test_election_after_the_statuses_does_not_date_the_outage(release):
+    *lines, stop = release.sample.logs["raft-1"]
+    elected = stop | {"ts": "2026-05-04T12:01:02.000000Z", "event": "leader_elected", "leader_id": "raft-1"}
+    release.set_node("raft-1", [*lines, elected])
+    release.statuses = dict.fromkeys(MEMBERS, LEADERLESS) | {"raft-1": SILENT}
+
+    assert release.verdict().ending.summary.startswith("No leader at 12:01:00:")
 
 
 def test_saved_beginning_of_a_deleted_pod_is_not_its_whole_log(release):

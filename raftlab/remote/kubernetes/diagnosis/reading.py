@@ -39,7 +39,7 @@ def read_objects(
         data_dir=data_dir,
         node_labels=dict(EQUALITY.findall(nodes.replace(" ", ""))),
         client_service=service,
-        may_get_machines=not release.context.startswith("kind-"),
+        may_get_machines=not release.is_on_kind,
     )
 
 

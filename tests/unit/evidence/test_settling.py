@@ -1,0 +1,124 @@
+"""Which pods the collector waits for, and for how long."""
+
+import json
+
+import pytest
+
+from raftlab.evidence.settling import CONTROLLER_S, JOIN_S, ROLLOUT_S, Settling
+from tests.unit.fake_release import UNSCHEDULABLE, use_clock
+
+JUST_STARTED = {"running": {"startedAt": "1970-01-01T00:00:00Z"}}  # when the test's clock begins
+LONG_RUNNING = {"running": {"startedAt": "1969-12-31T00:00:00Z"}}
+EXITED = {"terminated": {"exitCode": 137}}
+
+
+def waiting(reason):
+    return {"waiting": {"reason": reason}}
+
+
+def pod(state=JUST_STARTED, *, ready=False, init=None, revision="new", metadata=(), **container):
+    labels = {"app.kubernetes.io/component": "server", "controller-revision-hash": revision}
+    return {
+        "metadata": {"name": "raft-0", "labels": labels, **dict(metadata)},
+        "spec": {"containers": [{"name": "raft"}]},
+        "status": {
+            "conditions": [{"type": "Ready", "status": str(ready)}],
+            "initContainerStatuses": [{"name": "prepare", "state": init}] if init else [],
+            "containerStatuses": [{"name": "raft", "state": state, **container}],
+        },
+    }
+
+
+class Cluster:
+    """A StatefulSet with one replica. It shows each list of pods for a second, and the last one forever."""
+
+    name = "raft"
+
+    def __init__(self, monkeypatch, *stages, generation=1):
+        self.stages, self.now_s, self.calls, self.shown = stages, 0, 0, []
+        self.nodes = {
+            "metadata": {"name": "raft", "generation": generation, "annotations": {"raft-zmq/replicas": "1"}},
+            "spec": {"replicas": 1},
+            "status": {"observedGeneration": 1, "updateRevision": "new"},
+        }
+        use_clock(monkeypatch, lambda: self.now_s, self.sleep)
+        self.settling = Settling(self, [self.nodes], "", ROLLOUT_S, self.shown.append)
+
+    def sleep(self, seconds):
+        self.now_s += round(seconds)
+
+    def kubectl(self, _, kind, *options):
+        self.calls += 1
+        pods = self.stages[min(self.now_s, len(self.stages) - 1)]
+        return json.dumps({"items": pods if kind == "pods" else [self.nodes]})
+
+
+HEALTHY = pod(ready=True)
+OUTDATED = pod(ready=True, revision="old")
+STOPPING = pod(ready=True, metadata={"deletionTimestamp": "1970-01-01T00:00:30Z"})
+
+
+@pytest.mark.parametrize(
+    "settled",
+    [
+        HEALTHY,
+        pod(LONG_RUNNING),
+        pod(LONG_RUNNING, revision="old"),
+        pod(waiting("CrashLoopBackOff")),
+        pod(EXITED, restartCount=2),
+        pod(waiting("ImagePullBackOff")),
+        pod(waiting("CreateContainerConfigError")),
+        pod(waiting("PodInitializing"), init=waiting("CrashLoopBackOff")),
+        pod() | {"status": UNSCHEDULABLE},
+    ],
+)
+def test_pod_that_works_or_needs_help_is_not_awaited(monkeypatch, settled):
+    cluster = Cluster(monkeypatch, [settled])
+
+    assert cluster.settling.wait() == [settled]
+    assert (cluster.calls, cluster.shown) == (1, [])
+
+
+@pytest.mark.parametrize(
+    ("pods", "waited_s"),
+    [
+        ([STOPPING], ROLLOUT_S),
+        ([pod() | {"status": {"phase": "Pending"}}], ROLLOUT_S),
+        ([pod(waiting("ContainerCreating"))], ROLLOUT_S),
+        ([pod(waiting("PodInitializing"), init=LONG_RUNNING)], ROLLOUT_S),
+        ([pod(EXITED, restartCount=0)], ROLLOUT_S),
+        ([pod(LONG_RUNNING, started=False)], ROLLOUT_S),
+        ([pod(JUST_STARTED)], JOIN_S),
+        ([], CONTROLLER_S),
+        ([OUTDATED], CONTROLLER_S),
+        ([HEALTHY, pod(ready=True, metadata={"name": "raft-1"})], CONTROLLER_S),
+    ],
+)
+def test_change_that_never_ends_is_awaited_once_for_a_limited_time(monkeypatch, pods, waited_s):
+    cluster = Cluster(monkeypatch, pods)
+
+    cluster.settling.wait()
+    cluster.settling.wait()
+
+    assert cluster.now_s == waited_s
+
+
+def test_change_that_the_controller_has_not_seen_is_awaited(monkeypatch):
+    cluster = Cluster(monkeypatch, [HEALTHY], generation=2)
+
+    cluster.settling.wait()
+
+    assert cluster.now_s == CONTROLLER_S
+
+
+def test_rollout_is_awaited_to_its_end_and_each_stage_is_shown_once(monkeypatch):
+    cluster = Cluster(monkeypatch, [OUTDATED], *[[STOPPING]] * 20, [], [pod()], [pod()], [HEALTHY])
+
+    assert cluster.settling.wait() == [HEALTHY]
+    assert cluster.settling.seen_s == cluster.now_s
+    assert cluster.shown == [
+        "Waiting up to 120 s for the pods:",
+        "  The StatefulSet raft has pods to create or delete.",
+        "  raft-0 is stopping.",
+        "  raft-0 is starting.",
+    ]
