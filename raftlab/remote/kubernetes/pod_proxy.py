@@ -63,6 +63,7 @@ def start_proxy(kubectl: Sequence[str], namespace: str) -> Iterator[PodProxy]:
             f"--unix-socket={socket_file}",
             f"--accept-paths=^{pods_path}(/[^/]+/log)?$",
             "--reject-methods=POST,PUT,PATCH,DELETE",
+            "--append-server-path=true",  # behind a gateway such as Rancher, the server's root is another cluster
         ]
         with subprocess.Popen(
             ["sh", "-c", _UNTIL_INPUT_CLOSES, "sh", *kubectl, "proxy", *options],

@@ -81,3 +81,10 @@ def test_proxy_is_private_and_ends_with_the_body(release, tmp_path):
     assert [path for path in paths if re.search(options["--accept-paths"], path)] == paths[:2]
     with pytest.raises(ProcessLookupError):
         os.kill(int(process_id), 0)
+
+
+def test_proxy_keeps_the_path_of_the_server(release, tmp_path):
+    with release.proxied():
+        wait_for_proxy(release)
+
+    assert "--append-server-path=true" in (tmp_path / "started").read_text().split()
