@@ -4,11 +4,13 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
 from tests.infra.named_tests import ROOT
+from tests.machines.conftest import PYTHONS
 
 # From the NEWS file of GNU make: what 3.82 and later versions have added. 3.81 ignores some of it silently.
 NEWER_THAN_3_81 = re.compile(
@@ -98,3 +100,50 @@ def test_installation_shows_at_once_what_it_does(tmp_path: Path, open_output, fi
     os.close(screen)
     os.close(output)
     assert make.returncode == 0
+
+
+NEXT_PYTHON = f"3.{int(PYTHONS[-1].removeprefix('3.')) + 1}"
+PYTHON_WITHOUT_PSYCOPG = """#!/bin/sh
+for last; do :; done
+case "$1 $2" in
+  "-c import sys"*) code=$2; shift 2; exec {real} -c "import sys; sys.version_info = {numbers}; $code" "$@" ;;
+  "-m venv") mkdir -p .venv/bin; cp "$0" .venv/bin/python ;;
+  "-m pip") ! grep -s ^psycopg "$last" ;;
+  "--version ") echo Python {version} ;;
+esac
+"""
+
+
+def install(folder: Path, pythons: dict[str, str], *options: str) -> str:
+    """Run `make .venv` on a machine that has only these Pythons (command: version), and return its output."""
+    copy_build_files(folder)
+    for name, version in ({f"python{hidden}": "2.7" for hidden in PYTHONS} | pythons).items():
+        script = PYTHON_WITHOUT_PSYCOPG.format(real=sys.executable, version=version, numbers=version.replace(".", ","))
+        (folder / name).write_text(script)
+        (folder / name).chmod(0o755)
+
+    environment = {"PATH": f"{folder}:{os.environ['PATH']}"}
+    command = ["make", ".venv", *options]
+    return subprocess.check_output(command, cwd=folder, env=environment, stderr=subprocess.STDOUT, text=True)
+
+
+@pytest.mark.parametrize(
+    ("pythons", "options", "expected"),
+    [
+        *(({"python3": NEXT_PYTHON, f"python{tested}": tested}, [], tested) for tested in PYTHONS),
+        ({"python3": "3.12", "python3.14": "3.14"}, [], "3.12"),
+        ({"python3": "3.9", "python3.14": "3.14"}, [], "3.14"),
+        ({"python3": NEXT_PYTHON, "python3.14": "3.14"}, ["PYTHON=python3"], NEXT_PYTHON),
+    ],
+)
+def test_tested_python_is_preferred_unless_the_user_chooses(tmp_path: Path, pythons, options, expected) -> None:
+    install(tmp_path, pythons, *options)
+
+    assert subprocess.check_output([tmp_path / ".venv/bin/python", "--version"], text=True) == f"Python {expected}\n"
+
+
+def test_next_python_needs_no_wheel_for_the_databases(tmp_path: Path) -> None:
+    shown = install(tmp_path, {"python3": NEXT_PYTHON})
+
+    assert f"not tested with Python {NEXT_PYTHON}" in shown
+    assert "Skipped psycopg" in shown
