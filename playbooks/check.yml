@@ -11,9 +11,10 @@
     - name: Check the settings
       ansible.builtin.import_tasks: tasks/settings.yml
 
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
-      when: kube_context is not defined
+    - name: Select the release
+      ansible.builtin.import_tasks: tasks/release.yml
+      vars:
+        lab_playbooks: playbooks/check.yml
 
     - name: Check that the release is on Kubernetes
       ansible.builtin.assert:

@@ -11,9 +11,10 @@
     - name: Check the settings
       ansible.builtin.import_tasks: tasks/settings.yml
 
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
-      when: kube_context is not defined
+    - name: Select the release
+      ansible.builtin.import_tasks: tasks/release.yml
+      vars:
+        lab_playbooks: playbooks/collect_logs.yml playbooks/validate.yml
 
     # Running nodes can be asked whether the cluster works. The logs of a slow shutdown look like an outage.
     - name: Collect the logs, and then stop the local nodes that this run has tested

@@ -3,6 +3,8 @@
 Ansible's own output goes to build/ansible.log. With `ansible-playbook -v` or without rich, it goes to the screen.
 """
 
+from __future__ import annotations
+
 import atexit
 import os
 import re
@@ -18,12 +20,18 @@ from typing import Any, TextIO
 from ansible import context
 from ansible.errors import AnsibleError
 from ansible.executor.stats import AggregateStats
-from ansible.executor.task_result import CallbackTaskResult
 from ansible.playbook.play import Play
 from ansible.playbook.task import Task
 from ansible.playbook.task_include import TaskInclude
 from ansible.plugins.callback.default import CallbackModule as AnsibleOutput
 from ansible.utils.display import Display
+
+try:
+    from ansible.executor.task_result import CallbackTaskResult
+
+    IS_SUPPORTED = True
+except ImportError:  # vars_plugins/lab_defaults.py rejects this version before the first task, and names the fix
+    IS_SUPPORTED = False
 
 HAS_RICH = find_spec("rich") is not None  # an Ansible that was installed apart from the lab may lack it
 if HAS_RICH:
@@ -44,7 +52,8 @@ OUTPUT = Path("build/output.log")  # what a long task writes here is streamed to
 POLL_S = 0.2
 COLUMNS = 80  # used if there is no terminal and COLUMNS is not set
 NO_TASK = "No task matched, so nothing was done. Check --tags, --skip-tags and --limit."
-COMMAND_ROW = re.compile(r" {4}\w+( \w+)+ {2,}\S")  # an indented label and a command, as in "Next steps"
+# An indented command, alone or after a label as in "Next steps"
+COMMAND_ROW = re.compile(r" {4}(ansible-playbook |\w+( \w+)+ {2,}\S)")
 # It names no command, because `make lab` without this run's options would delete the data.
 INTERRUPTED = "Interrupted. To try again, run the same command with the same options."
 DEBUG_ACTIONS = ("debug", "ansible.builtin.debug", "ansible.legacy.debug")
@@ -76,7 +85,7 @@ class CallbackModule(AnsibleOutput):
         self._error = ""
         self._is_check = bool(context.CLIARGS.get("check"))
         self._ran_a_task = False
-        if self._display.verbosity == 0 and HAS_RICH:
+        if self._display.verbosity == 0 and HAS_RICH and IS_SUPPORTED:
             self._display = LogFile(LOG)
             self._screen = Screen(self._is_check)
             atexit.register(self._screen.interrupt)  # Ansible sends no event after Ctrl-C
@@ -101,6 +110,8 @@ class CallbackModule(AnsibleOutput):
             self._ran_a_task = True
             if self._screen:
                 self._screen.has_work = True
+                facts = result.result.get("ansible_facts", {})
+                self._screen.in_background = facts.get("kind_cluster_in_background", self._screen.in_background)
                 if result.task.action in DEBUG_ACTIONS:
                     self._screen.messages.extend(self._debug_messages(result))
                     if result.task.vars.get("lab_show_at_once"):  # it announces a deletion
@@ -180,6 +191,7 @@ class Screen:
         self.has_work = False
         self.has_failed = False
         self.after_interruption = ""  # what the step leaves behind
+        self.in_background = ""  # what continues after any failure, even that of a later step
         self.messages: list[str] = []
 
     def start_step(self, name: str) -> None:
@@ -220,6 +232,8 @@ class Screen:
         self.show_messages()
         if error:
             self.print(error, "red")
+            if self.in_background:
+                self.print(self.in_background)
             self._console.print(f"\nThe output of all tasks is in {LOG}.")
 
     def show_messages(self) -> None:

@@ -55,6 +55,17 @@ def restore_command(changed: Settings) -> str:
     return _command("ansible-playbook playbooks/restore.yml", settings, uses_make=False)
 
 
+def release_command(playbooks: str, context: Mapping[str, Any], release: str, changed: Settings) -> str:
+    """The command for a release that the user has installed. `context` is an entry of the kubeconfig."""
+    helms_namespace = context["context"].get("namespace") or "default"
+    settings = {
+        "kube_context": context["name"],
+        "lab_namespace": changed.get("lab_namespace", helms_namespace),
+        "lab_release": release,
+    }
+    return _command(f"ansible-playbook {playbooks}", settings, uses_make=False)
+
+
 def _command(program: str, settings: Settings, uses_make: bool) -> str:
     option = _make_variable if uses_make else _extra_variable
     return " ".join([program, *(option(name, _text(value)) for name, value in settings.items())])
@@ -84,4 +95,5 @@ class FilterModule:
             "lab_start_over_command": start_over_command,
             "lab_destroy_command": destroy_command,
             "lab_restore_command": restore_command,
+            "lab_release_command": release_command,
         }

@@ -77,6 +77,18 @@ def test_images_must_build(refusal, tags):
     assert "expected linux/amd64 or linux/arm64" in said
 
 
+@pytest.mark.parametrize(("tags", "is_left"), [("cluster,build", True), ("cluster", False)])
+def test_failure_names_a_cluster_that_was_left_to_boot(refusal, tmp_path, tags, is_left):
+    """The build fails before the run waits for kind. Without the build, the run sees kind fail."""
+    cases = '"docker ps"*"--filter=label"*) ;; "kind create"*) exit 1 ;;'
+    environment = {"ANSIBLE_STDOUT_CALLBACK": "lab", "ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg"}
+    options = {"checkout": tmp_path, "environment": environment, "images_platform": "linux/s390x"}
+
+    said, _ = refusal(f"{ROOT}/site.yml", f"--tags={tags}", cases=cases, **options)
+
+    assert ("raft-lab was started in the background" in said) == is_left
+
+
 def test_images_of_a_server_must_build(refusal, tmp_path):
     (tmp_path / "mine").mkdir()
     (tmp_path / "mine" / "Dockerfile").touch()

@@ -12,6 +12,13 @@
       - --config={{ kind_cluster_config_file }}
       - "{{ '--image=' ~ kind_cluster_node_image if kind_cluster_node_image else '' }}"
 
+- name: Note that kind outlives this run  # the `lab` callback plugin shows this after a failure or Ctrl-C
+  ansible.builtin.set_fact:
+    kind_cluster_in_background: >-
+      The kind cluster {{ kind_cluster_name }} was started in the background, and keeps booting or running.
+      `{{ kind_cluster_destroy_command }}` removes it.
+  when: not ansible_check_mode
+
 - name: Describe the change
   ansible.builtin.debug:
     msg: Would create the kind cluster {{ kind_cluster_name }}.

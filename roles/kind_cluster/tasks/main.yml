@@ -19,6 +19,10 @@
       ansible.builtin.command:
         argv: "{{ kind_cluster_select_namespace }}"
       changed_when: true
+  always:
+    - name: Note that kind has exited
+      ansible.builtin.set_fact:
+        kind_cluster_in_background: ""
 
 - name: Connect the registry
   ansible.builtin.import_tasks: registry.yml

@@ -38,10 +38,13 @@ def select_lab(lines: list[str], checkout: str, first_name: str, first_port: int
     }
 
 
+def has_cluster(lines: list[str], name: str) -> bool:
+    return any(_parse(line).cluster == name for line in lines)
+
+
 def lacks_registry(lines: list[str], name: str) -> bool:
     """Whether a kind cluster has this name, but belongs to no lab."""
-    containers = [_parse(line) for line in lines]
-    return any(each.cluster == name for each in containers) and not any(each.name == name for each in containers)
+    return has_cluster(lines, name) and not any(_parse(line).name == name for line in lines)
 
 
 def abandoned_labs(lines: list[str]) -> list[str]:
@@ -57,6 +60,7 @@ class FilterModule:
     def filters(self) -> dict[str, object]:
         return {
             "lab_platform_select_lab": select_lab,
+            "lab_platform_has_cluster": has_cluster,
             "lab_platform_lacks_registry": lacks_registry,
             "lab_platform_abandoned_labs": abandoned_labs,
         }

@@ -132,6 +132,7 @@
   ansible.builtin.set_fact:
     lab_platform_cluster: "{{ lab_platform_lab.name }}"
     lab_platform_port: "{{ lab_platform_lab.port }}"
+    lab_platform_has_cluster: "{{ lab_platform_containers | lab_platform_has_cluster(lab_platform_lab.name) }}"
   vars:
     lab_platform_lab: >-
       {{ lab_platform_containers

@@ -32,7 +32,9 @@ def _steps(lab: Lab) -> Iterator[Step]:
     elif lab["platform"] == "local":
         yield "Start the nodes", "raftctl local up --dir build/local"
 
-    yield "Remove the lab", lab["destroy_command"]
+    collected_from = _read(lab, "evidence.json").get("context", "")
+    if collected_from in ("", lab["context"]):  # otherwise, the release may not be the lab's
+        yield "Remove the lab", lab["destroy_command"]
 
 
 def _read(lab: Lab, name: str) -> Any:

@@ -1,0 +1,74 @@
+"""Collecting and validating the logs of a release on a cluster that is not the lab's."""
+
+import json
+from collections import defaultdict
+
+import pytest
+
+from playbooks.filter_plugins.lab_commands import release_command
+from roles.validate.filter_plugins.validate_filters import next_steps
+from tests.ansible.conftest import ROOT, fake_docker
+
+MINIKUBE = {"name": "minikube", "context": {"cluster": "minikube", "user": "minikube"}}
+
+
+@pytest.fixture
+def refusal(play, tmp_path):
+    """Run a playbook on a machine without a lab. It must fail without a request to any cluster."""
+
+    def refusal(playbook, context, docker="true", **settings):
+        response = f"echo '{json.dumps(context)}'" if context else "exit 1"
+        (tmp_path / "calls").touch()
+        (tmp_path / "kubectl").write_text(f'#!/bin/sh\necho "$1 $2" >>{tmp_path}/calls\n{response}\n')
+        (tmp_path / "kubectl").chmod(0o755)
+        fake_docker(tmp_path, docker)
+
+        settings |= dict.fromkeys(("lab_tools_dir", "lab_build_dir", "lab_artifacts_dir"), str(tmp_path))
+        environment = {"ANSIBLE_STDOUT_CALLBACK": "lab", "ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg", "COLUMNS": "80"}
+        done = play(f"{ROOT}/{playbook}", checkout=tmp_path, environment=environment, lab_platform="auto", **settings)
+
+        assert done.returncode == 2, done.output
+        assert set((tmp_path / "calls").read_text().splitlines()) <= {"config view"}
+        return done.output
+
+    return refusal
+
+
+@pytest.mark.parametrize(
+    ("playbooks", "docker"),
+    [("playbooks/collect_logs.yml playbooks/validate.yml", "true"), ("playbooks/check.yml", "false")],
+)
+def test_command_for_the_current_context_is_on_one_line(refusal, playbooks, docker):
+    said = refusal(playbooks.split()[0], MINIKUBE, docker)
+
+    options = "-e kube_context=minikube -e lab_namespace=default -e lab_release=raft"
+    assert f"\n    ansible-playbook {playbooks} {options}\n" in said
+
+
+@pytest.mark.parametrize("context", [None, {**MINIKUBE, "name": "kind-raft-lab"}], ids=["none", "of a deleted lab"])
+def test_unusable_context_is_not_suggested(refusal, context):
+    assert "-e kube_context=…" in refusal("playbooks/collect_logs.yml", context)
+
+
+def test_empty_context_does_not_select_the_current_one(refusal):
+    assert "kube_context: expected a name" in refusal("playbooks/check.yml", MINIKUBE, kube_context="")
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize(("changed", "namespace"), [({}, "team"), ({"lab_namespace": "shop"}, "shop")])
+def test_namespace_is_the_contexts_unless_the_user_has_set_one(changed, namespace):
+    context = {"name": "prod", "context": {"namespace": "team"}}
+
+    assert f" -e lab_namespace={namespace} " in release_command("check.yml", context, "raft", changed)
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize(
+    ("collected_from", "labs_context", "is_offered"),
+    [("", "", True), ("kind-lab", "kind-lab", True), ("prod", "", False), ("prod", "kind-lab", False)],
+)
+def test_removal_is_offered_only_for_the_labs_logs(tmp_path, collected_from, labs_context, is_offered):
+    (tmp_path / "evidence.json").write_text(json.dumps({"context": collected_from}))
+    lab = defaultdict(str, folder=tmp_path, context=labs_context, destroy_command="make destroy")
+
+    assert ("make destroy" in next_steps(lab)) == is_offered
