@@ -7,26 +7,28 @@
   environment: "{{ lab_environment | default({}) }}"
   tags: preflight
   pre_tasks:
-    - name: Check that this Ansible has the lab's packages
-      ansible.builtin.fail:
-        msg: >-
-          This Ansible runs with {{ ansible_playbook_python }}, which lacks the lab's packages. Run
-          `make .venv && source .venv/bin/activate` in {{ lab_root }}, and try again.
-      when:
-        - lab_later_steps | default([]) | difference(['cluster', 'build']) | length > 0
-        - not 'raftlab' | lab_is_importable
+    - name: Check the packages for all steps, before the first one changes anything
+      ansible.builtin.include_tasks:
+        file: tasks/packages.yml
+        apply:
+          tags: always
+      when: lab_guarded_steps | lab_missing_packages | length > 0
+      vars:
+        lab_guarded_steps: "{{ lab_later_steps | default([]) }}"
       tags: always
 
     - name: Hide the previous run's result
       ansible.builtin.import_role:
         name: ../../roles/logs
         tasks_from: hide_latest
-      when: lab_later_steps | default([]) | intersect(['deploy', 'scenario', 'collect_logs']) | length > 0
+      when: lab_later_steps | default([]) | intersect(['deploy', 'scenario']) | length > 0
       tags: always
 
   tasks:
     - name: Check the settings
       ansible.builtin.import_tasks: tasks/settings.yml
+      vars:
+        lab_step: preflight
 
     - name: Check the tags
       ansible.builtin.assert:

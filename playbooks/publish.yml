@@ -9,6 +9,10 @@
   tasks:
     - name: Check the settings
       ansible.builtin.import_tasks: tasks/settings.yml
+      vars:
+        lab_step: build
+        images_registry: "{{ lab_registry }}"
+        images_platform: "{{ lab_remote_platform }}"
 
     - name: Select the platform
       ansible.builtin.import_tasks: tasks/platform.yml

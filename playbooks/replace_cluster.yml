@@ -9,6 +9,8 @@
   tasks:
     - name: Check the settings
       ansible.builtin.import_tasks: tasks/settings.yml
+      vars:
+        lab_step: cluster
 
     - name: Replace the previous run's cluster  # included, because it sets kind_cluster_plan
       ansible.builtin.include_role:

@@ -9,6 +9,8 @@
   tasks:
     - name: Check the settings
       ansible.builtin.import_tasks: tasks/settings.yml
+      vars:
+        lab_step: upgrade
 
     - name: Select the platform
       ansible.builtin.import_tasks: tasks/platform.yml

@@ -4,12 +4,15 @@ Ansible has no such rank. As group variables, they would outrank the user's `all
 lose to each role's own defaults. So this plugin gives the lab's host the variables that no inventory defines.
 """
 
+from __future__ import annotations  # an old Ansible may run on Python 3.9, and must reach the check of its version
+
 import os
 from functools import cache
 from pathlib import Path
 from typing import Any
 
-from ansible import constants, context
+from ansible import constants, context, release
+from ansible.errors import AnsibleError
 from ansible.inventory.group import Group
 from ansible.inventory.host import Host
 from ansible.parsing.dataloader import DataLoader
@@ -27,6 +30,7 @@ options:
     default: task
 """
 
+_OLDEST_ANSIBLE = (2, 19)
 _PLAYBOOKS = Path(__file__).resolve().parents[1]
 _ROOT = _PLAYBOOKS.parent
 _FOLDER = _ROOT / "inventory" / "group_vars" / "lab"
@@ -48,6 +52,7 @@ class VarsModule(BaseVarsPlugin):
 
     def get_vars(self, loader: DataLoader, path: str, entities: list[Host | Group]) -> dict[str, Any]:
         """Return the defaults that a host of the lab lacks, and the settings in the environment."""
+        _check_ansible_version()
         if self._is_searching or not entities:
             return {}
 
@@ -82,6 +87,16 @@ class VarsModule(BaseVarsPlugin):
             self._is_searching = False
 
         return {name for variables in found for name, value in variables.items() if (name, value) != _COPIED_ROOT}
+
+
+def _check_ansible_version() -> None:
+    """Reject an old Ansible. No task can do this, because every task needs the variables first."""
+    if tuple(map(int, release.__version__.split(".")[:2])) < _OLDEST_ANSIBLE:
+        oldest = ".".join(map(str, _OLDEST_ANSIBLE))
+        raise AnsibleError(
+            f"The lab needs ansible-core {oldest} or newer, but this is {release.__version__}.\n"
+            f"Run `make .venv && source .venv/bin/activate` in {_ROOT}, and try again."
+        )
 
 
 def _runs_the_lab(host: Host) -> bool:

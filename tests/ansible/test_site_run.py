@@ -87,7 +87,13 @@ def test_lab_passes_and_is_removed(host, run_playbook, tmp_path):
 
 @pytest.mark.parametrize(
     ("command", "stays"),
-    [("site.yml", False), ("playbooks/deploy.yml", False), ("site.yml --check", True), ("site.yml -t preflight", True)],
+    [
+        ("site.yml", False),
+        ("playbooks/deploy.yml", False),
+        ("site.yml --check", True),
+        ("site.yml -t preflight", True),
+        ("site.yml -t collect_logs", True),
+    ],
 )
 def test_failed_run_does_not_show_the_previous_result(play, tmp_path, command, stays):
     (tmp_path / "earlier").mkdir()
@@ -98,3 +104,14 @@ def test_failed_run_does_not_show_the_previous_result(play, tmp_path, command, s
     assert done.returncode == 2
     assert (tmp_path / "latest").exists() == stays
     assert (tmp_path / "earlier").exists()
+
+
+def test_failed_collection_keeps_the_previous_result(play, tmp_path):
+    (tmp_path / "earlier").mkdir()
+    (tmp_path / "latest").symlink_to("earlier")
+    folders = {"lab_artifacts_dir": str(tmp_path), "lab_build_dir": str(tmp_path)}
+
+    done = play("playbooks/collect_logs.yml", lab_platform="local", **folders)
+
+    assert "expected the logs of local nodes" in done.error()
+    assert (tmp_path / "latest").exists()

@@ -3,8 +3,9 @@
   ansible.builtin.set_fact:
     logs_dir: "{{ logs_artifacts_dir }}/{{ logs_run_id }}"
 
-- name: Hide the previous run's result
+- name: Hide the previous run's result  # a mere collection tests nothing, so its failure does not outdate that result
   ansible.builtin.import_tasks: hide_latest.yml
+  when: logs_run_client | bool
 
 - name: Check that the directory is unused
   ansible.builtin.import_tasks: check.yml
