@@ -45,8 +45,11 @@
       ansible.builtin.fail:
         msg: >-
           registry: expected a container running {{ registry_images | join(' or ') }} on port {{ registry_port }},
-          found: {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}.
-          {{ 'Free the port or choose another lab_registry_port.' if registry_created is succeeded else '' }}
+          found: {{ registry_error }}.
+          {{ 'Free the port or choose another lab_registry_port.' if registry_error is search(registry_port_in_use)
+             else 'Fix this Docker error, or run the lab without Docker: `make lab LAB_PLATFORM=local`.' }}
+      vars:
+        registry_error: "{{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}"
 
 - name: Check that the registry belongs to this checkout
   ansible.builtin.assert:
