@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.ansible.conftest import Play, write_playbook
+from tests.ansible.conftest import Play, fake_docker, write_playbook
 
 Run = Callable[..., Play]
 
@@ -40,6 +40,18 @@ def test_default_tag_never_names_a_raft_of_the_user(play: Run, sources: Path, tm
     _, own_tag, _ = re.findall(r"^push --quiet any/raft-zmq-server:(\S+)$", said, re.MULTILINE)
     (default_tag,) = re.findall(r"^tag any/raft-zmq-server:(\S+) any/raft-zmq-server:1.2.3$", said, re.MULTILINE)
     assert own_tag.startswith(f"{default_tag}-")
+
+
+def test_first_failed_build_is_the_last(play: Run, tmp_path: Path) -> None:
+    """With the user's Raft, four builds are planned."""
+    docker = fake_docker(tmp_path, 'echo "$1" >> "$0.calls"; exit 1')
+    playbook = write_playbook(tmp_path, [{"ansible.builtin.include_role": {"name": "images"}}])
+    settings = {"lab_build_dir": str(tmp_path), "images_registry": "any", "images_architecture": "amd64"}
+
+    done = play(playbook, environment=docker, lab_raft="examples/my_raft.py", **settings)
+
+    assert done.returncode == 2
+    assert (tmp_path / "docker.calls").read_text().split().count("build") == 1
 
 
 def test_incomplete_raft_is_rejected_before_the_build(play: Run) -> None:

@@ -42,7 +42,11 @@
       loop: "{{ images_targets | images_builds(images_names, images_tags, images_source_tag) }}"
       loop_control:
         label: "{{ item.target }} {{ item.tag }}"
+        index_var: images_build_index
+      register: images_last_build
       changed_when: true
+      # The images share most stages, so a failure would only repeat. Ansible before 2.18 cannot parse `break_when`.
+      when: images_build_index == 0 or images_last_build.rc | default(1) == 0
 
 - name: Describe the change
   ansible.builtin.debug:
