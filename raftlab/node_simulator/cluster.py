@@ -33,6 +33,7 @@ from raftlab.node_simulator.invariants import Invariants
 from raftlab.node_simulator.network import Machine, Network
 from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.processes import Scheduler, Wakeup
+from raftlab.node_simulator.service import Service
 from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload
 from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.violated import violated
@@ -79,6 +80,7 @@ class SimulatedCluster:
         self._ips = (f"127.0.1.{number}" for number in itertools.count(1))  # loopback, in case a real client gets one
 
         self._client_machine = Machine(CLIENTS)
+        self.service: Service | None = None
         self.client_hosts: list[SimulatedHost] = []
         self.client_errors: Counter[str] = Counter()  # workload errors, by class name
         self.workloads: dict[Workload, list[SimulatedHost]] = {}  # with the processes of their clients
@@ -187,6 +189,10 @@ class SimulatedCluster:
 
     # -- clients -------------------------------------------------------------------------------------------------------
 
+    def start_service(self) -> None:
+        """Put the nodes behind a Service. From now on, a new client knows only its address by default."""
+        self.service = Service(next(self._ips), self, self.network, self.random("service"))
+
     def client_host(self) -> SimulatedHost:
         """A new client process. `host.start_thread` runs code in it, and `host.kill` terminates it."""
         host = SimulatedHost(self.network, self._client_machine, self.random(f"client {len(self.client_hosts)}"))
@@ -194,12 +200,14 @@ class SimulatedCluster:
         return host
 
     def client_config(self, *names: str) -> ClientConfig:
-        """A client configuration with the addresses of these nodes (default: all)."""
+        """A client configuration with the addresses of these nodes (default: the Service, or else all)."""
         endpoints = tuple(Endpoint(name, self[name].address) for name in names or self.nodes)
+        if self.service and not names:
+            endpoints = (Endpoint("", self.service.address),)
         return ClientConfig(cluster_id=self._settings.get("cluster_id", "raft"), endpoints=endpoints, keys=None)
 
     def client(self, *names: str, timeout_s: float = DEFAULT_TIMEOUT_S) -> RaftClient:
-        """A real client in its own process, configured with these nodes (default: all)."""
+        """A real client in its own process, configured as by `client_config`."""
         return RaftClient(self.client_config(*names), timeout_s=timeout_s, host=self.client_host())
 
     def start_workload(self, workload: _W) -> _W:

@@ -7,7 +7,7 @@ from random import Random
 
 import msgspec
 
-from raftlab.node_simulator.processes import Scheduler
+from raftlab.node_simulator.processes import Process, Scheduler
 
 RETRANSMIT_S = 0.2  # retransmission interval during a partition
 GIVE_UP_S = 5.0  # after this long the connection is closed, like TCP_MAXRT in raft_zmq/transport/sockets.py
@@ -24,7 +24,7 @@ class Machine:
         self.name = name
         self.powered = True
         self.preempted_share = 0.0  # of the times that a process finds several messages in a listening socket
-        self.listeners: dict[int, Callable[[Stream], bool]] = {}
+        self.listeners: dict[int, Callable[[Stream], None]] = {}
 
 
 class Network:
@@ -36,6 +36,7 @@ class Network:
         self.bytes_per_s = bytes_per_s
         self.latency_s = (0.0001, 0.0005)  # minimum and maximum
         self.routes: dict[str, Machine] = {}
+        self.balancers: dict[str, Callable[[], str | None]] = {}  # by virtual IP; they choose each connection's IP
         self.blocked: set[tuple[str, str]] = set()  # names of sender and receiver
         self.sent_bytes: Counter[tuple[str, str]] = Counter()
         self.links: defaultdict[tuple[str, str], _Link] = defaultdict(lambda: _Link(scheduler))
@@ -60,17 +61,20 @@ class Network:
     def connect(self, machine: Machine, address: str) -> "Stream | None":
         """Connect to "ip:port". Returns the outgoing stream, or None if the connection fails."""
         ip, _, port = address.rpartition(":")
-        other = self.routes.get(ip)
+        chosen_ip = self.balancers[ip]() if ip in self.balancers else ip
+        other = self.routes.get(chosen_ip) if chosen_ip else None
         if other is None or not (self.passes(machine, other) and self.passes(other, machine)):
             return None
 
         accept = other.listeners.get(int(port))
+        if accept is None:
+            return None
+
         there = Stream(self, machine, other)
         back = Stream(self, other, machine)
         there.reverse = back
         back.reverse = there
-        if accept is None or not accept(back):
-            return None
+        accept(back)
 
         self.streams[there] = self.streams[back] = None
         return there
@@ -137,10 +141,11 @@ class _Packet(msgspec.Struct, gc=False):
 class Stream:
     """One direction of a connection. Each message waits for those before it, however small it is.
 
-    The sender sets `on_close`, and `on_receive` for messages from `reverse`.
+    The sender sets `on_close`, and `on_receive` for messages from `reverse`. A listener also sets its `process`.
     """
 
     reverse: "Stream"
+    process: Process
     on_receive: Callable[[Message], None]
     on_close: Callable[[], None]
 

@@ -54,7 +54,7 @@ class Restores(Workload):
             node.new_core = Raft
             node.observers.remove(self._checker._observe)  # noqa: SLF001
 
-        with cluster.client() as client:
+        with cluster.client(*cluster.nodes) as client:  # a Service does not lead to empty nodes
             for _ in range(2):
                 token = _new_token(client)
                 before = client.get_prefix(b"")

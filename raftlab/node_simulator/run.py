@@ -27,7 +27,7 @@ from raftlab.node_simulator.promises.retries import check_retries_are_bounded
 from raftlab.node_simulator.restores import Restores
 from raftlab.node_simulator.situations import Situations
 from raftlab.node_simulator.store_workloads import LockHolders, Transfers, Watchers
-from raftlab.node_simulator.workloads import WORKLOADS, Workload, Writes
+from raftlab.node_simulator.workloads import WORKLOADS, NewClients, Workload, Writes
 from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import Line
 
@@ -37,6 +37,7 @@ FAULTS_S = 3.0  # duration of the faults
 OTHER_FAULTS_S = {"filling": 5.5, "minority": 1.0}  # by load; filling the memory takes 4 s
 CALM_PAUSE_S = 1.0  # after the faults, no client saturates the network, or a node could never catch up
 PREEMPTED_SHARE = 0.1
+SERVICE_SHARE = 0.5  # of the seeds
 DAMAGES = 4  # per seed with small files
 BURST_S = 0.005  # about the duration of a write: all clients start a step within this time before a fault
 _LOAD_WEIGHTS = Counter(light=10, large=5, store=4, minority=3, heavy=1, filling=1)
@@ -98,6 +99,7 @@ class Plan(msgspec.Struct, frozen=True):
     slow_followers: bool = False  # they apply slowly during the faults, so that a new leader starts with a backlog
     promises: tuple[str, ...] = ()  # keys of PROMISES, which are checked after the faults
     cell: Cell | None = None  # of the fairness table, which is checked last
+    has_service: bool = False  # clients know only its address
 
 
 class Result(msgspec.Struct):
@@ -134,8 +136,18 @@ def draw(seed: int, load: str = "") -> Plan:
     shares = FAULT_SHARES | STORE_FAULT_SHARES if load == "store" else FAULT_SHARES
     faults += tuple(kind for kind, share in shares.items() if rng.random() < share)
     cell = rng.choice(PROMISED_CELLS)
+    has_service = rng.random() < SERVICE_SHARE
     return Plan(
-        seed, nodes, load, faults, fault_interval_s, client_timeout_s, settings, promises=tuple(PROMISES), cell=cell
+        seed,
+        nodes,
+        load,
+        faults,
+        fault_interval_s,
+        client_timeout_s,
+        settings,
+        promises=tuple(PROMISES),
+        cell=cell,
+        has_service=has_service,
     )
 
 
@@ -174,10 +186,10 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
 
 
 def check_plan(plan: Plan, ignored: frozenset[str]) -> None:
-    """Run the plan without the promises and the rules with these IDs, and raise its first failure."""
+    """Run the plan without the Service, the promises and the rules with these IDs, and raise its first failure."""
     with _new_cluster(plan) as cluster:
         cluster.ignored = ignored
-        _run(plan, cluster)
+        _run(msgspec.structs.replace(plan, has_service=False), cluster)
 
 
 def _new_cluster(plan: Plan) -> SimulatedCluster:
@@ -193,6 +205,8 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
         node.clock_rate = 1 + faults.rng.uniform(-CLOCK_DRIFT_MAX, CLOCK_DRIFT_MAX)
         node.machine.preempted_share = PREEMPTED_SHARE
     cluster.form()
+    if plan.has_service:
+        cluster.start_service()
 
     for workload in _workloads(plan, checker.model):
         cluster.start_workload(workload)
@@ -241,6 +255,8 @@ def _check_promises(plan: Plan, finished: SimulatedCluster) -> None:
 def _cluster_after(finished: SimulatedCluster, promise: str, *, is_built_in: bool) -> Iterator[CostlyCluster]:
     """A new cluster, whose events continue the trace of the `finished` one."""
     with CostlyCluster(finished.seed, is_built_in) as cluster:
+        if finished.service:
+            cluster.start_service()
         try:
             watch_loop_files(cluster)
             yield cluster
@@ -256,6 +272,8 @@ def _workloads(plan: Plan, model: Model) -> list[Workload]:
         workloads = [Watchers(), Transfers(), LockHolders(model)]
     elif plan.load in WATCHED:
         workloads.insert(0, Observer(model, WATCHED[plan.load]))
+    if plan.has_service:
+        workloads.append(NewClients())
 
     for workload in workloads:
         workload.timeout_s = plan.client_timeout_s

@@ -99,6 +99,20 @@ class RandomOperations(Workload):
         self._keys.update(invocation, output)
 
 
+class NewClients(RandomOperations):
+    """Each operation comes from a new client, which knows only its configuration, as with `raftctl`."""
+
+    clients = 1
+    pause_s = 0.3
+
+    def __init__(self) -> None:
+        super().__init__(tag="new")
+
+    def step(self, client: RaftClient, name: str, rng: Random) -> None:
+        with RaftClient(client.config, timeout_s=self.timeout_s, host=client.host) as new_client:
+            super().step(new_client, name, rng)
+
+
 class Writes(Workload):
     """Clients that write as fast as they can, each to its own keys. No acknowledged write may be lost."""
 

@@ -14,6 +14,7 @@ import zmq
 
 from raftlab.node_simulator.network import Machine, Message, Network, Stream
 from raftlab.node_simulator.processes import Process, Wakeup
+from raftlab.simulator.simulation import Steps
 
 POLL_S = 20e-6  # minimum duration of a poll, so that time advances even in a busy loop
 PREEMPTED_S = 0.003  # longer than a node reads from one socket (raft_zmq/transport/reader.py)
@@ -234,14 +235,12 @@ class Router(Socket):
         while self._streams:
             self._streams.popitem()[1].close()
 
-    def _accept(self, stream: Stream) -> bool:
-        if self.context.process.paused:  # it does not complete the handshake
-            return False
+    def _accept(self, stream: Stream) -> None:
+        stream.process = self.context.process
         routing_id = next(self._numbers).to_bytes(5, "big")
         self._streams[routing_id] = stream
         stream.on_receive = partial(self._receive, [routing_id])
         stream.on_close = partial(self._streams.__delitem__, routing_id)
-        return True
 
 
 class Dealer(Socket):
@@ -251,6 +250,7 @@ class Dealer(Socket):
         super().__init__(context)
         self.events: Monitor | None = None
         self._stream: Stream | None = None
+        self._handshaking: Stream | None = None
         self._waiting: list[Message] = []
         self._address = ""
 
@@ -274,9 +274,9 @@ class Dealer(Socket):
 
     def close(self, linger: int = 0) -> None:
         super().close(linger)
-        if self._stream is not None:
-            self._stream.close()
-            self._stream = None
+        if stream := self._stream or self._handshaking:
+            stream.close()
+        self._stream = self._handshaking = None
 
     def _connect_after(self, delay_s: tuple[float, float]) -> None:
         network = self.context.network
@@ -288,17 +288,42 @@ class Dealer(Socket):
             return
 
         stream = None if context.process.paused else context.network.connect(context.machine, self._address)
-        self._stream = stream
+        self._handshaking = stream
         if stream is None:
             self._connect_after(RECONNECT_S)
             return
 
         stream.on_receive = partial(self._receive, [])
-        stream.on_close = self._lost
+        stream.on_close = self._fail_handshake
         self._report(zmq.EVENT_CONNECTED)
+        context.network.scheduler.play(self._shake_hands(stream))
+
+    def _shake_hands(self, stream: Stream) -> Steps:
+        """Wait for the listening process. While that is paused, only its kernel has accepted the connection."""
+        network = self.context.network
+        until_s = network.scheduler.now_s + self.options[zmq.HANDSHAKE_IVL] / 1000
+        while stream.is_open:
+            if not stream.reverse.process.paused:
+                self._complete_handshake(stream)
+                return
+            if network.scheduler.now_s >= until_s:
+                stream.reset()
+            yield network.rng.uniform(*RECONNECT_S)
+
+    def _complete_handshake(self, stream: Stream) -> None:
+        self._handshaking = None
+        self._stream = stream
+        stream.on_close = self._lost
         self._report(zmq.EVENT_HANDSHAKE_SUCCEEDED)
         while self._waiting:
             stream.send(self._waiting.pop(0))
+
+    def _fail_handshake(self) -> None:
+        self._handshaking = None
+        self._report(zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL)
+        self._report(zmq.EVENT_DISCONNECTED)
+        if not self.get(zmq.RECONNECT_STOP):
+            self._connect_after(RECONNECT_S)
 
     def _lost(self) -> None:
         self._stream = None

@@ -4,6 +4,7 @@ import shutil
 
 import pytest
 
+from raftlab.node_simulator import service
 from tests.chart import api_server
 from tests.chart.api_server import READING, serving
 from tests.chart.conftest import CHART, NAMESPACE, ROOT, read_manifests, template
@@ -62,6 +63,14 @@ def test_neither_a_new_nor_a_stalled_pod_counts_as_unavailable(live):
     assert nodes["minReadySeconds"] == 0
     assert probe["failureThreshold"] * probe["timeoutSeconds"] > 20
     assert probe["failureThreshold"] * probe["periodSeconds"] <= 4
+
+
+def test_simulator_probes_readiness_as_the_chart_does(live):
+    probe = one(live, "StatefulSet")["spec"]["template"]["spec"]["containers"][0]["readinessProbe"]
+
+    assert probe["periodSeconds"] == service.PERIOD_S
+    assert probe["timeoutSeconds"] == service.TIMEOUT_S
+    assert probe["failureThreshold"] == service.FAILURE_THRESHOLD
 
 
 def test_an_upgrade_without_changes_restarts_nothing(live, upgrade):

@@ -68,7 +68,6 @@ def slow_link(connections: int) -> tuple[Network, list[Stream], list[tuple[float
 
     def accept(stream):
         stream.on_receive = lambda message: arrivals.append((round(network.scheduler.now_s, 2), len(message[0])))
-        return True
 
     network.routes["ip"] = Machine("b")
     network.routes["ip"].listeners[1] = accept
