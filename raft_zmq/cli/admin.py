@@ -13,7 +13,7 @@ from raft_zmq.cli.tables import log_table, nodes_table
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.store import needs_upgrade
-from raft_zmq.client.survey import DEFAULT_SURVEY_S, Surveyed
+from raft_zmq.client.survey import Surveyed, surveys_until_one_responds
 from raft_zmq.errors import NotDoneError, SettingsError
 from raft_zmq.events import DISK_FAULTS, NETWORK_FAULTS
 from raft_zmq.observability.health import health, upgrade_state
@@ -49,17 +49,11 @@ def status(control: Control) -> None:
 
 
 def _survey_until_one_responds(client: RaftClient, timeout_s: float) -> list[Surveyed]:
-    """Ask all nodes for their status, doubling the wait each time, until one responds or the timeout expires.
-
-    A node that is down delays the table by only a second. If none responds, this machine or its link may be slow.
-    """
-    until_s, wait_s = client.host.now_s() + timeout_s, DEFAULT_SURVEY_S
+    """Ask all nodes for their status, and meanwhile warn of names that do not resolve."""
     names = UnresolvedNames()
-    nodes = client.survey(timeout_s=min(timeout_s, wait_s))
-    _warn_of_unresolved(client, names)
-    while not any(node.status for node in nodes) and (left_s := until_s - client.host.now_s()) > 0:
-        wait_s *= 2
-        nodes = client.survey(timeout_s=min(left_s, wait_s))
+    nodes: list[Surveyed] = []
+    for surveyed in surveys_until_one_responds(client.engine, timeout_s):
+        nodes = surveyed
         _warn_of_unresolved(client, names)
     return nodes
 

@@ -64,6 +64,11 @@ class Call(msgspec.Struct, eq=False):
             self.resend_after_s += self.hold_s
 
     @property
+    def is_probe(self) -> bool:
+        """Whether the call only asks a node for its status, which is cheap to repeat over another connection."""
+        return type(self.request) is Status
+
+    @property
     def may_take_effect(self) -> bool:
         """Whether an attempt without a response may still change something. A new session changes nothing."""
         request = self.request

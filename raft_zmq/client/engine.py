@@ -6,6 +6,7 @@ responses, and invokes `on_end` for each completed call. Nothing runs between tu
 A request for the leader goes through these steps:
 - It waits until the client knows a leader and is connected to it. To find the leader, the client asks all nodes for
   their status, and uses the response with the highest term.
+- If a Service's address does not respond, the client tries further connections to it meanwhile (race.py).
 - If the client cannot connect to the leader, for example from outside a Kubernetes cluster, another node forwards the
   request.
 - After a redirect, the client searches for the leader again. After a busy response, it backs off before retrying.
@@ -263,6 +264,8 @@ class Engine:
         if link.connected:
             return link, ""
         self._wake_by(self._links.check_at(address))
+        if self.view.may_be_service(address):
+            self._wake_by(self._links.race(address, now))
         forward_at = self._links.missing_since[address] + FORWARD_S
         if now < forward_at:
             self._wake_by(forward_at)
@@ -276,6 +279,8 @@ class Engine:
             wire.Forward(call.request.request_id, forward_to, call.request) if forward_to else call.request
             for call in batch
         ]
+        if link.address in self._links.races and not all(call.is_probe for call in batch):
+            self._links.end_race(link.address)  # these requests would be lost with the link
         if not link.send(requests):
             for call in batch:
                 self._pause(call, now, PAUSE_S)
@@ -399,6 +404,8 @@ class Engine:
         if call.state is CallState.DELAYED:
             self._retry(call)
             return
+        if self.view.may_be_service(call.address) and self._carries_only_probes(call.address):
+            self._links.race(call.address, now)  # the call is due again soon
         silent = not call.address and self._links.heard_at.get(call.sent_to, 0.0) < now - SUSPECT_S
         if silent and self.view.leader in (None, call.leader):
             self._search(now)
@@ -407,6 +414,10 @@ class Engine:
             self._retry(call)
         else:
             call.due_at = max(self._probe_at, now + PROBE_PAUSE_S) if silent else now + SUSPECT_S
+
+    def _carries_only_probes(self, address: str) -> bool:
+        """Whether the link may be replaced. Any other request may be large or slow, and would start over."""
+        return all(call.is_probe for call in self._calls.values() if call.sent_to == address)
 
     # Searching
 
@@ -464,10 +475,23 @@ class Engine:
         else:
             sender, details = "a leader", self.view.describe_responses()
         problem = f"No response from {sender} within {call.timeout_s:.3g} s{details and f' ({details})'}."
-        check = "Check that a majority of the nodes are running and that the configured addresses and keys are correct."
+        check = self._advice(call)
         if call.may_take_effect:
             return OutcomeUnknownError(f"{problem} The request was sent and may still take effect. {check}")
         return NotDoneError(f"{problem} {check}")
+
+    def _advice(self, call: Call) -> str:
+        """Say what to check after a timeout. A client that reaches no node knows nothing about the majority."""
+        settings = "the configured addresses and keys are correct"
+        if not call.address and self.view.reaches_a_node():
+            return f"Check that a majority of the nodes are running and that {settings}."
+
+        if stalled := [address for address in self._links.handshaking() if call.address in ("", address)]:
+            return (
+                f"{', '.join(stalled)} accepted a connection, but did not complete the handshake. "
+                f"Check that no node is stalled or overloaded, and that {settings}."
+            )
+        return f"Check that {'the node is' if call.address else 'the nodes are'} running and that {settings}."
 
 
 def _busy_pause_s(call: Call, retry_after_s: float, host: Host) -> float:

@@ -14,6 +14,8 @@ from raft_zmq.errors import OUTDATED_DATA
 from raft_zmq.transport.families import lookup_problem
 from raft_zmq.wire.client_messages import NodeStatus
 
+_NO_RESPONSE = "no response"
+
 
 class Leader(msgspec.Struct, eq=False):
     """The leader of one term. Objects are compared by identity: a call stores the leader that it was sent to."""
@@ -61,10 +63,18 @@ class ClusterView:
         """Return the id of the member at that address, "" if unknown."""
         return next((name for name, place in (self._address_of | self._named).items() if place == address), "")
 
+    def may_be_service(self, address: str) -> bool:
+        """Whether a new connection to that address may reach another node: it is configured, and is no member's."""
+        return Endpoint("", address) in self.endpoints and not self.name_of(address)
+
+    def reaches_a_node(self) -> bool:
+        """Whether any node has responded to its latest probe."""
+        return any(self._last_responses.get(place, _NO_RESPONSE) != _NO_RESPONSE for place in self.addresses())
+
     def update(self, asked: str, status: NodeStatus | None) -> None:
         """Update the leader from the status of the node at `asked`, which is None if it did not respond."""
         if status is None:
-            self._last_responses[asked] = "no response"
+            self._last_responses[asked] = _NO_RESPONSE
             return
         self._rejections.pop(asked, None)
         self.learn_members(status)
@@ -104,7 +114,7 @@ class ClusterView:
         names = {endpoint.address: str(endpoint) for endpoint in self.endpoints}
         responses = {**self._last_responses, **self._rejections}
         return "; ".join(
-            f"{names.get(place, place)}: {lookup_problem(place) or responses.get(place, 'no response')}"
+            f"{names.get(place, place)}: {lookup_problem(place) or responses.get(place, _NO_RESPONSE)}"
             for place in self.addresses()
         )
 

@@ -1,17 +1,22 @@
 """An engine's connections, which are opened lazily."""
 
+import contextlib
 import math
 from collections.abc import Sequence
 
+import zmq
+
 from raft_zmq.client.config import ClientConfig
+from raft_zmq.client.race import Race
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import Change
 from raft_zmq.transport.poller import Polled, Poller
-from raft_zmq.wire.client_messages import Response
+from raft_zmq.wire.client_messages import Response, Status
 
 GIVEN_UP_S = 1.0  # replace a lost connection after this time, because libzmq may not reconnect
 BROKEN_S = 0.1  # the same after a failed handshake, which libzmq never retries
+_SPARE_PROBE = Status(0)  # no call has this ID
 
 Received = tuple[ClientConnection, list[Response]]
 Changed = tuple[ClientConnection, Change]
@@ -24,6 +29,7 @@ class Links:
         self._host = host
         self._config = config
         self._links: dict[str, ClientConnection] = {}
+        self.races: dict[str, Race] = {}  # by address
         self.heard_at: dict[str, float] = {}  # time of the last response, by address
         self.missing_since: dict[str, float] = {}  # when the connection went missing, by address
         self._by_socket: dict[Polled, ClientConnection] = {}  # each has two sockets
@@ -33,15 +39,11 @@ class Links:
         """Return the link to that address, which connects in the background. Raises ZMQError if it cannot be opened."""
         link = self._links.get(address)
         if link is not None and (now >= self._replace_at(link) or link.uses_wrong_address(now)):
-            self._close(self._links.pop(address))
+            self.drop([address])
             link = None
         if link is None:
-            config, host = self._config, self._host
-            link = ClientConnection(address, config.keys, config.cluster_id, context=host.context(), clock=host.now_s)
+            link = self._open(address)
             self.missing_since.setdefault(address, now)
-            for socket in (link.socket, link.monitor.socket):
-                self._by_socket[socket] = link
-                self._poller.register(socket)
             self._links[address] = link  # last, so that `close` never finds a half-registered link
         self._poller.recheck(link.socket)  # the caller may send on it
         if not link.monitor.accepted:  # then `uses_wrong_address` may have queried the monitor
@@ -53,38 +55,108 @@ class Links:
         link = self._links[address]
         return min(self._replace_at(link), link.check_address_at)
 
+    def race(self, address: str, now: float) -> float:
+        """Start or continue a race for the link to that address. Returns when to call this again.
+
+        If a spare wins, `wait` reports the link as lost.
+        """
+        link = self._links.get(address)
+        if link is None or not link.monitor.accepted:  # libzmq makes new attempts by itself
+            return math.inf
+        if any(other.connected for other in self._links.values() if other is not link):
+            return math.inf  # the client does not depend on this address
+
+        race = self.races.setdefault(address, Race(now))
+        if now < (due_at := race.next_spare_at(link)):
+            return due_at
+
+        self.end_race(address)
+        race = self.races[address] = Race(now, attempts=race.attempts + 1)
+        with contextlib.suppress(zmq.ZMQError):  # such as too many open files; the link may still respond
+            race.spare = self._open(address)
+        return race.next_spare_at(link)
+
+    def end_race(self, address: str) -> None:
+        """Keep the link to that address, and close its spare."""
+        race = self.races.pop(address, None)
+        if race is not None and race.spare is not None:
+            self._close(race.spare)
+
     def wait(self, timeout_s: float) -> tuple[list[Received], list[Changed]]:
         ready = self._poller.poll(None if timeout_s == math.inf else math.ceil(max(0.0, timeout_s) * 1000))
         received: list[Received] = []
         changed: list[Changed] = []
         now = self._host.now_s()
         for socket in ready:
-            link = self._by_socket[socket]
+            link = self._by_socket.get(socket)
+            if link is None:  # it has just lost a race
+                continue
             self._poller.recheck(link.socket)
-            if socket is link.socket:
-                if responses := link.receive():
-                    self.heard_at[link.address] = now
-                    received.append((link, responses))
-            else:
-                self._poller.recheck(link.monitor.socket)
-                changed += [(link, change) for change in link.changes()]
-                if link.connected:
-                    self.missing_since.pop(link.address, None)
-                else:
-                    self.missing_since.setdefault(link.address, now)
+            if socket is not link.socket:
+                changed += self._read_changes(link, now)
+            elif responses := link.receive():
+                self.heard_at[link.address] = now
+                received.append((link, responses))
+                if link.address in self.races:
+                    changed += self._win_race(link, now)
         return received, changed
 
     def connected(self, address: str) -> bool:
         return address in self._links and self._links[address].connected
 
+    def handshaking(self) -> list[str]:
+        """Return the addresses that have accepted a connection, but not completed its handshake."""
+        return [address for address, link in self._links.items() if link.monitor.accepted and not link.connected]
+
     def drop(self, addresses: Sequence[str]) -> None:
         """Close these links. A new link to a Kubernetes Service may reach another pod."""
         for address in sorted(self._links.keys() & set(addresses)):
+            self.end_race(address)
             self._close(self._links.pop(address))
 
     def close(self) -> None:
         for address in list(self._links):
-            self._close(self._links.pop(address))
+            self.drop([address])
+
+    def _read_changes(self, link: ClientConnection, now: float) -> list[Changed]:
+        """Return the changes of a link. A spare reports none, and sends its probe once it is connected."""
+        self._poller.recheck(link.monitor.socket)
+        changes = link.changes()
+        if link is self._links.get(link.address):
+            self._update_missing(link, now)
+            return [(link, change) for change in changes]
+
+        if Change.CONNECTED in changes:
+            link.send([_SPARE_PROBE])
+        return []
+
+    def _update_missing(self, link: ClientConnection, now: float) -> None:
+        if link.connected:
+            self.missing_since.pop(link.address, None)
+        else:
+            self.missing_since.setdefault(link.address, now)
+
+    def _win_race(self, winner: ClientConnection, now: float) -> list[Changed]:
+        """Keep the connection that has responded, and close the other one."""
+        address = winner.address
+        link = self._links[address]
+        if winner is link:
+            self.end_race(address)
+            return []
+
+        del self.races[address]
+        self._links[address] = winner
+        self._update_missing(winner, now)
+        self._close(link)
+        return [(link, Change.LOST)]
+
+    def _open(self, address: str) -> ClientConnection:
+        config, host = self._config, self._host
+        link = ClientConnection(address, config.keys, config.cluster_id, context=host.context(), clock=host.now_s)
+        for socket in (link.socket, link.monitor.socket):
+            self._by_socket[socket] = link
+            self._poller.register(socket)
+        return link
 
     def _replace_at(self, link: ClientConnection) -> float:
         """When to replace the link; infinity while libzmq connects."""

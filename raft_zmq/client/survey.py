@@ -1,5 +1,7 @@
 """Ask all nodes of a cluster for their state, starting with the known ones."""
 
+from collections.abc import Iterator
+
 import msgspec
 
 from raft_zmq.client.calls import Call
@@ -43,6 +45,24 @@ def survey(engine: Engine, timeout_s: float) -> list[Surveyed]:
         if name or not found:  # an address without a name may belong to a Service
             found.setdefault(name or address, Surveyed(name, address, None))
     return sorted(found.values(), key=lambda node: (node.node_id == "", node.name))
+
+
+def surveys_until_one_responds(
+    engine: Engine, timeout_s: float, first_wait_s: float = DEFAULT_SURVEY_S
+) -> Iterator[list[Surveyed]]:
+    """Yield surveys, doubling the wait each time, until a node responds or the timeout expires.
+
+    A node that is down costs only the first wait. If none responds, the link may be slow, or lead to a stalled node.
+    """
+    until_s = engine.host.now_s() + timeout_s
+    wait_s = min(timeout_s, first_wait_s)
+    while True:
+        nodes = survey(engine, wait_s)
+        yield nodes
+
+        wait_s = min(2 * wait_s, until_s - engine.host.now_s())
+        if wait_s <= 0 or any(node.status for node in nodes):
+            return
 
 
 def _status(engine: Engine, call: Call) -> NodeStatus | None:

@@ -48,7 +48,8 @@ class ConnectionMonitor:
     rejects the key or uses another protocol, or if the socket must not reconnect. If this state persists, the owner
     needs a new socket. `broken_handshakes`: number of handshakes that failed without a reason since the last
     connection. This happens if the other side has a different key than expected. The owner sets it to 0 after changing
-    that key. `broken_at`: when the last one failed.
+    that key. `broken_at`: when the last one failed. `changed_at`: when the last event was read. `connect_s`: how long
+    the first connection took to be accepted. Both are infinity until then.
 
     Call changes() regularly, because events accumulate. A monitor that is dropped without close() closes both sockets.
     """
@@ -63,6 +64,9 @@ class ConnectionMonitor:
         self.given_up_at = math.inf
         self.broken_handshakes = 0
         self.broken_at = -math.inf
+        self.changed_at = math.inf
+        self.connect_s = math.inf
+        self._created_at = clock()
         address = f"inproc://monitor.{next(_numbers)}"
         watched.monitor(address, _EVENTS)
         self.socket: Socket = watched.context.socket(zmq.PAIR)
@@ -103,6 +107,8 @@ class ConnectionMonitor:
         _monitored.pop(self.socket, None)
 
     def _note(self, event: int) -> Change | None:
+        self.changed_at = self._clock()
+        self.connect_s = min(self.connect_s, self.changed_at - self._created_at)
         was_connected = self.connected
         self.connected = event == zmq.EVENT_HANDSHAKE_SUCCEEDED
         self.accepted = self.connected or event == zmq.EVENT_CONNECTED

@@ -138,10 +138,14 @@ def connect_all(*nodes: Node) -> None:
 
 
 class SlowLink:
-    """A proxy for that port that limits the speed in both directions, and sends nothing during `delay_s`."""
+    """A proxy for that port that limits the speed in both directions, and sends nothing during `delay_s`.
+
+    The next connections go to `next_ports` instead, as behind a load balancer.
+    """
 
     def __init__(self, port: int, bytes_per_s: int, delay_s: float) -> None:
         self.connections = 0
+        self.next_ports: list[int] = []
         self._delay_s = delay_s
         self._port = port
         self._bytes_per_s = bytes_per_s
@@ -157,7 +161,8 @@ class SlowLink:
         while True:
             near, _ = self._server.accept()
             self.connections += 1
-            far = socket.create_connection(("127.0.0.1", self._port))
+            port = self.next_ports.pop(0) if self.next_ports else self._port
+            far = socket.create_connection(("127.0.0.1", port))
             self._start(self._carry, near, far)
             self._start(self._carry, far, near)
 
