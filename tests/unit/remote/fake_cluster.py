@@ -91,7 +91,10 @@ class FakeCluster(Release):
                 return ""
             case "get", "configmap", name, *_:
                 return name if name in self.config_maps else ""
+            case "config", "view", *_:
+                return "https://gateway.test/clusters/lab/"
             case "get", raw, _ if raw.startswith("--raw"):
+                assert raw.startswith("--raw=/clusters/lab/api/"), "the gateway's root is another cluster"
                 port = int(raw.rpartition(":")[2].partition("/")[0])
                 raise RaftLabError("EOF" if port in self.listening else REFUSED.format(port))
             case "get", kinds, *_:

@@ -4,6 +4,7 @@ import contextlib
 import json
 import re
 from functools import cache, partial
+from urllib.parse import urlsplit
 
 from raft_zmq.errors import RaftLabError
 from raftlab.remote.kubernetes.diagnosis.objects import Objects
@@ -77,6 +78,12 @@ def _lacks(release: Release, kind: str, name: str) -> bool:
     return False
 
 
+def _server_path(release: Release) -> str:
+    """The path in the URL of the kubeconfig's server. It selects the cluster behind a gateway, but `--raw` drops it."""
+    server = release.kubectl("config", "view", "--minify", "--output=jsonpath={.clusters[0].cluster.server}")
+    return urlsplit(server).path.rstrip("/")
+
+
 def _refuses(release: Release, pod: str, port: int) -> bool | None:
     """Whether the pod refuses connections on this port; None if that is unknown.
 
@@ -84,7 +91,7 @@ def _refuses(release: Release, pod: str, port: int) -> bool | None:
     """
     path = f"/api/v1/namespaces/{release.namespace}/pods/{pod}:{port}/proxy/"
     try:
-        release.kubectl("get", f"--raw={path}", f"--request-timeout={CONNECT_S}s")
+        release.kubectl("get", f"--raw={_server_path(release)}{path}", f"--request-timeout={CONNECT_S}s")
     except RaftLabError as error:
         if f":{port}: connect: connection refused" in str(error):
             return True
