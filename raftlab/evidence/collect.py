@@ -74,7 +74,7 @@ def collect(
     standings = [with_diagnosis(release, node, findings) for node in standings]
     standings += [node for found in sets for node in without_pods(release, found, pods, standings, findings)]
 
-    readable = {container: output for container, output in zip(containers, outputs, strict=True) if output}
+    readable = {container: output for container, output in outputs if output}
     scenarios = [source / FAULTS_FOLDER for source in kept]
     manifest = Manifest(
         context=release.context,

@@ -7,7 +7,7 @@ from raftlab.evidence.container_log import Output, read_outputs
 from raftlab.evidence.containers import Container, former_container
 from raftlab.evidence.journals import installed_at, read_journal, read_journal_from_volume
 from raftlab.evidence.node_logs import read_saved
-from raftlab.evidence.stretches import Stretch, merge
+from raftlab.evidence.stretches import Stretch, ends_with_stop, merge
 from raftlab.remote.kubernetes.objects import Object, is_pod_of
 from raftlab.remote.kubernetes.release import Release
 
@@ -31,15 +31,34 @@ class ReleaseLogs:
         others = (self._saved.keys() | self._down) - covered
         return [*current, *map(former_container, sorted(others))]
 
-    def read(self, container: Container) -> list[Output]:
+    def read(self, container: Container) -> tuple[Container, list[Output]]:
+        """Return the lines, and whose they are. Kubernetes may still list a container that has stopped and is gone."""
         if container.role != "node":
-            return read_outputs(self._release, container, [])
+            return container, read_outputs(self._release, container, [])
 
-        saved = read_saved(self._saved[container.pod]) if container.pod in self._saved else []
-        return read_outputs(self._release, container, merge(saved, self._read_journal(container)))
+        journal = self._read_journal(container)
+        outputs = self._read_node(container, journal)
+        if outputs and outputs[-1].error and container.state != "deleted":
+            journal = journal or self._read_volume(container.pod)
+            if journal and ends_with_stop(journal[-1]):
+                container = former_container(container.pod)
+                outputs = self._read_node(container, journal)
+        return container, outputs
+
+    def _read_node(self, node: Container, journal: list[Stretch]) -> list[Output]:
+        saved = read_saved(self._saved[node.pod]) if node.pod in self._saved else []
+        outputs = read_outputs(self._release, node, merge(saved, journal))
+
+        may_have_run_since = node.state == "deleted" and node.pod in self._down and not journal
+        if saved and may_have_run_since:
+            outputs.append(Output(None, [], "the node has no container, and its journal cannot be read"))
+        return outputs
 
     def _read_journal(self, node: Container) -> list[Stretch]:
-        owner = next((nodes for nodes in self._sets if is_pod_of(nodes, node.pod)), None)
         if node.state == "running":
-            return read_journal(self._release, node.pod, installed_at(owner) if owner else "")
-        return read_journal_from_volume(self._release, owner, node.pod) if owner and node.pod in self._down else []
+            return read_journal(self._release, node.pod, max(map(installed_at, self._sets), default=""))
+        return self._read_volume(node.pod) if node.pod in self._down else []
+
+    def _read_volume(self, pod: str) -> list[Stretch]:
+        owner = next((nodes for nodes in self._sets if is_pod_of(nodes, pod)), None)
+        return read_journal_from_volume(self._release, owner, pod) if owner else []

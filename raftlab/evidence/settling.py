@@ -12,7 +12,7 @@ from raftlab.remote.kubernetes.pods import list_nodes
 from raftlab.remote.kubernetes.release import Release
 
 ROLLOUT_S = 120
-CONTROLLER_S = 10  # a StatefulSet acts at once, unless something like a quota prevents it
+CONTROLLER_S = 10  # Kubernetes acts at once, unless something like a quota prevents it
 JOIN_S = 40  # a started node waits up to 35 s for its peers before it is ready
 _POLL_S = 1.0
 _STARTING = ("ContainerCreating", "PodInitializing")  # any other reason to wait is an error
@@ -72,16 +72,25 @@ class Settling:
 
 
 def _changes(sets: list[Object], pods: list[Object]) -> Iterator[_Change]:
-    staying = [pod for pod in pods if "deletionTimestamp" not in pod["metadata"]]
+    deleted = [pod for pod in pods if "deletionTimestamp" in pod["metadata"]]
     for pod in pods:
-        if pod not in staying:
+        if pod in deleted and not _is_overdue(pod):
             yield _Change(f"{name_of(pod)} is stopping.")
-        elif _is_starting(pod):
+        elif pod not in deleted and _is_starting(pod):
             yield _Change(f"{name_of(pod)} is starting.")
 
-    for nodes in sets if staying == pods else ():
+    if deleted:  # a StatefulSet waits for them too
+        return
+
+    for nodes in sets:
         if _has_next_step(nodes, pods):
-            yield _Change(f"The StatefulSet {name_of(nodes)} has pods to create or delete.", CONTROLLER_S)
+            timeout_s = CONTROLLER_S + nodes["spec"].get("minReadySeconds", 0)
+            yield _Change(f"The StatefulSet {name_of(nodes)} has pods to create or delete.", timeout_s)
+
+
+def _is_overdue(pod: Object) -> bool:
+    """Whether a deleted pod has outlasted its grace period, as it does forever on a machine that is down."""
+    return time.time() >= to_unix_s(pod["metadata"]["deletionTimestamp"]) + CONTROLLER_S
 
 
 def _has_next_step(nodes: Object, pods: list[Object]) -> bool:
@@ -119,4 +128,7 @@ def _cannot_start(status: Object) -> bool:
     """
     if waiting := field_of(status, "state", "waiting"):
         return waiting.get("reason") not in _STARTING
-    return bool(field_of(status, "state", "terminated", "exitCode") and status.get("restartCount"))
+
+    end = field_of(status, "state", "terminated") or {}
+    has_crashed = end.get("exitCode") and end.get("reason") != "Unknown"  # as after a restart of the machine
+    return bool(has_crashed and status.get("restartCount"))

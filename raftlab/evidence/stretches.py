@@ -10,7 +10,7 @@ from itertools import chain
 
 import msgspec
 
-from raft_zmq.events import ClusterRecovered, Event, NodeStarted, StorageRepaired, name_of
+from raft_zmq.events import ClusterRecovered, Event, NodeStarted, NodeStopped, StorageRepaired, name_of
 from raftlab.checker.formats.node_events import Line, decode_line
 from raftlab.checker.node_logs.empty_disks import index_held
 from raftlab.checker.node_logs.gaps import has_run_between
@@ -41,6 +41,11 @@ def continuing_events(stretches: list[Stretch]) -> set[str]:
 
 def begins_with_start(lines: Stretch) -> bool:
     return _is_start(_decode(first_event(lines)))
+
+
+def ends_with_stop(lines: Stretch) -> bool:
+    last = _decode(first_event(reversed(lines)))
+    return last is not None and isinstance(last.event, NodeStopped)
 
 
 def split_journal(text: str) -> list[Stretch]:

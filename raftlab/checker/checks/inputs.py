@@ -152,13 +152,13 @@ def _missing_parts(run: Run) -> Iterator[_Missing]:
 
 
 def _may_return(run: Run, node: str, gap: Gap) -> bool:
-    """Whether the node's journal may still fill the gap. The lines of a deleted pod have come from that journal."""
+    """Whether the node's journal may still fill the gap, because it was not read or has yet to be continued."""
     file = run.manifest.file_of(node) if run.manifest else None
     if not file or not file.runs:
         return False
-    if file.state == "deleted":
-        return not gap.end
-    return file.state != "running" or bool(file.runs[-1].error)
+    if file.runs[-1].error:
+        return True
+    return not gap.end if file.state == "deleted" else file.state != "running"
 
 
 def _missing_log(run: Run, node: str, place: str, begin: str) -> _Missing:
@@ -166,7 +166,7 @@ def _missing_log(run: Run, node: str, place: str, begin: str) -> _Missing:
     if run.manifest and removed:
         return _of_removed_node(run, node, removed.ts, begin)
     if run.manifest and _has_no_container(run.manifest, node):
-        return _Missing(f"{node} is unchecked: it has no container, and its journal is out of reach.", may_return=True)
+        return _Missing(f"{node} is unchecked: it has no container, and its journal cannot be read.", may_return=True)
     return _Missing(f"{node}.log is missing, although {place} lists {node} as a member.")
 
 

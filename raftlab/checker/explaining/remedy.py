@@ -32,8 +32,7 @@ def remedies(run: Run, ending: Ending | None, *, lines_may_return: bool) -> tupl
         if run.altered_files:
             return (Remedy("Restore the files, or collect them again", _repeat_check(run.manifest)),)
         if not run.manifest.directory and lines_may_return and not run.period:
-            again = Remedy("Once all pods can start, collect the logs again", _repeat_check(run.manifest))
-            return (*_for_nodes(run.manifest), again)
+            return _for_unread_lines(run.manifest)
         if not run.manifest.directory:
             return _for_release(run.manifest, repeat)
     if repeat:
@@ -77,15 +76,27 @@ def _for_repair(manifest: Manifest) -> list[Remedy]:
 def _raftctl(manifest: Manifest, node: str, *arguments: str) -> str:
     if manifest.directory:
         return shlex.join(["raftctl", f"--config={manifest.directory}/client.yaml", *arguments])
+    return _kubectl(manifest, "exec", node, "--", "raftctl", *arguments)
 
-    kubectl = ["kubectl", f"--context={manifest.context}", f"--namespace={manifest.namespace}"]
-    return shlex.join([*kubectl, "exec", node, "--", "raftctl", *arguments])
+
+def _kubectl(manifest: Manifest, *arguments: str) -> str:
+    return shlex.join(["kubectl", f"--context={manifest.context}", f"--namespace={manifest.namespace}", *arguments])
 
 
 def _repeat_check(manifest: Manifest) -> str:
     if manifest.directory:
         return f"{COLLECT} -e lab_platform=local"
     return check_command(manifest.context, manifest.namespace, manifest.release, CHECK if manifest.period else COLLECT)
+
+
+def _for_unread_lines(manifest: Manifest) -> tuple[Remedy, ...]:
+    release = manifest.context, manifest.namespace, manifest.release
+    look = Remedy("Find out which pod or machine is away", _kubectl(manifest, "get", "pods,nodes", "--output=wide"))
+    return (
+        *(_for_nodes(manifest) or [look]),
+        Remedy("Once all pods can start, collect the logs again", check_command(*release, COLLECT)),
+        Remedy("If lines are still missing then, check with new evidence", check_command(*release)),
+    )
 
 
 def _for_release(manifest: Manifest, repeat: str) -> tuple[Remedy, ...]:

@@ -194,9 +194,10 @@ def _after_last_line(file: LogFile, events: list[Line[Event]], end: str) -> Iter
     if not file.runs:
         return
     last = file.runs[-1]
-    if last.error:
+    if file.state == "deleted":
+        if last.error or not (events and isinstance(events[-1].event, NodeStopped)):
+            yield Gap(end, "", POD_GONE)
+    elif last.error:
         yield Gap(end, "", f"kubectl: {last.error}")
-    elif file.state != "deleted" and not last.lines:
+    elif not last.lines:
         yield Gap(end, "", "the container's log is empty")
-    elif file.state == "deleted" and not (events and isinstance(events[-1].event, NodeStopped)):
-        yield Gap(end, "", POD_GONE)

@@ -91,13 +91,13 @@ def _times_connected_s(log: NodeLog, peer: str) -> Iterator[float]:
 
 
 def _ends_a_broken_run(run: Run, log: NodeLog) -> bool:
-    """Whether the fault scenario found a violation, and this log ends with the node's shutdown.
+    """Whether the fault scenario found a violation, and this log was collected or ends with a shutdown.
 
-    After a violation, a node may never get the acknowledged writes. Its log is whole if it shows the node's stop.
+    After a violation, a node may never get the acknowledged writes.
     """
     scenario = run.fault_scenario
     is_broken = scenario is not None and bool(scenario.violations or scenario.seen_in_logs)
-    return is_broken and has(log.events[-1], NodeStopped)
+    return is_broken and (run.manifest is not None or has(log.events[-1], NodeStopped))
 
 
 def _highest_applied(log: NodeLog) -> int:

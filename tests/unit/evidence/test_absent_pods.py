@@ -13,7 +13,7 @@ cd "${0%/*}"
 echo "$*" >>calls
 tar -cf - events.jsonl
 """
-UNCHECKED = "raft-2 is unchecked: it has no container, and its journal is out of reach."
+UNCHECKED = "raft-2 is unchecked: it has no container, and its journal cannot be read."
 
 
 @pytest.fixture(params=["scaled away", "unschedulable", "without its image"])
@@ -59,19 +59,36 @@ def test_violation_in_its_journal_fails(release):
     assert release.verdict().result == "failed"
 
 
-@pytest.mark.parametrize(("kept", "advice"), [(slice(-1), COLLECT), (slice(-3, None), CHECK)])
+@pytest.mark.parametrize(("kept", "advice"), [(slice(-1), [COLLECT, CHECK]), (slice(-3, None), [CHECK])])
 def test_journal_without_its_end_or_its_beginning_does_not_pass(release, kept, advice):
     write_journal(release, release.sample.logs["raft-2"][kept])
 
     verdict = release.verdict()
 
-    assert (verdict.result, playbooks(verdict)) == ("inconclusive", [advice])
+    assert (verdict.result, playbooks(verdict)) == ("inconclusive", advice)
 
 
 def test_missing_journal_does_not_pass(release, tmp_path):
     (tmp_path / "events.jsonl").unlink()
 
     assert missing_evidence(release.verdict()) == [("Node logs", UNCHECKED)]
+
+
+def test_saved_shutdown_does_not_show_that_the_node_never_ran_again(release):
+    release.context = "prod"
+    release.save_removed("raft-2", release.sample.logs["raft-2"])
+
+    assert missing_evidence(release.verdict())[0][1].endswith("(its pod is gone).")
+
+
+@pytest.mark.parametrize("release", ["scaled away"], indirect=True)
+@pytest.mark.parametrize(("kept", "result"), [(slice(None), "passed"), (slice(-1), "inconclusive")])
+def test_pod_on_a_stopped_machine_needs_the_shutdown_in_its_journal(release, kept, result):
+    release.add_pod("raft-2", "server", raft=None)  # Kubernetes still says that it runs
+    release.statuses["raft-2"] = "error dialing backend: no route to host"
+    write_journal(release, release.sample.logs["raft-2"][kept])
+
+    assert release.verdict().result == result
 
 
 def test_journal_of_an_earlier_data_directory_does_not_count(release):
@@ -89,5 +106,5 @@ def test_elsewhere_the_verdict_first_says_that_the_cluster_works(release, tmp_pa
     printed = " ".join(capsys.readouterr().out.split())
     assert printed.startswith("The cluster works.")
     assert printed.index("raft-0 led term 2") < printed.index(UNCHECKED) < printed.index("kubectl")
-    assert (verdict.result, playbooks(verdict)) == ("inconclusive", [COLLECT])
+    assert (verdict.result, playbooks(verdict)) == ("inconclusive", [COLLECT, CHECK])
     assert not (tmp_path / "calls").exists()

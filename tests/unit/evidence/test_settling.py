@@ -9,6 +9,7 @@ from tests.unit.fake_release import UNSCHEDULABLE, use_clock
 
 JUST_STARTED = {"running": {"startedAt": "1970-01-01T00:00:00Z"}}  # when the test's clock begins
 LONG_RUNNING = {"running": {"startedAt": "1969-12-31T00:00:00Z"}}
+GRACE_S = 30
 EXITED = {"terminated": {"exitCode": 137}}
 
 
@@ -55,7 +56,7 @@ class Cluster:
 
 HEALTHY = pod(ready=True)
 OUTDATED = pod(ready=True, revision="old")
-STOPPING = pod(ready=True, metadata={"deletionTimestamp": "1970-01-01T00:00:30Z"})
+STOPPING = pod(ready=True, metadata={"deletionTimestamp": f"1970-01-01T00:00:{GRACE_S}Z"})
 
 
 @pytest.mark.parametrize(
@@ -82,7 +83,8 @@ def test_pod_that_works_or_needs_help_is_not_awaited(monkeypatch, settled):
 @pytest.mark.parametrize(
     ("pods", "waited_s"),
     [
-        ([STOPPING], ROLLOUT_S),
+        ([STOPPING], GRACE_S + CONTROLLER_S),
+        ([pod({"terminated": {"exitCode": 255, "reason": "Unknown"}}, restartCount=3)], ROLLOUT_S),
         ([pod() | {"status": {"phase": "Pending"}}], ROLLOUT_S),
         ([pod(waiting("ContainerCreating"))], ROLLOUT_S),
         ([pod(waiting("PodInitializing"), init=LONG_RUNNING)], ROLLOUT_S),
@@ -109,6 +111,13 @@ def test_change_that_the_controller_has_not_seen_is_awaited(monkeypatch):
     cluster.settling.wait()
 
     assert cluster.now_s == CONTROLLER_S
+
+
+def test_pause_between_the_pods_of_a_rollout_is_awaited(monkeypatch):
+    cluster = Cluster(monkeypatch, *[[OUTDATED]] * 30, [HEALTHY])
+    cluster.nodes["spec"]["minReadySeconds"] = 30
+
+    assert cluster.settling.wait() == [HEALTHY]
 
 
 def test_rollout_is_awaited_to_its_end_and_each_stage_is_shown_once(monkeypatch):
