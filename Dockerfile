@@ -1,16 +1,13 @@
-# Two images from one file: `server` (a Raft node and raftctl) and `client` (the test client and raftctl).
+# Two images from one file:
 #
-# The build needs no network. First prepare its dependencies on the host. For an arm64 image, replace x86_64 by aarch64:
+#   docker build --tag raft-zmq-server:dev .                    # a Raft node and raftctl; also --target server
+#   docker build --tag raft-zmq-client:dev --target client .    # the test client and raftctl
 #
-#   pip wheel --no-deps --wheel-dir build/wheelhouse .
+# To build without a network, first download the libraries, as the lab does. For ARM, replace x86_64 with aarch64:
+#
 #   pip download --only-binary=:all: --python-version 3.13 --implementation cp \
 #     --platform manylinux_2_28_x86_64 --platform manylinux2014_x86_64 \
-#     --dest build/wheelhouse build/wheelhouse/raft_zmq-*.whl
-#
-# Then build the images. The chart expects its own version as the tag:
-#
-#   docker build --target server --tag localhost:5001/raft-zmq-server:VERSION .
-#   docker build --target client --tag localhost:5001/raft-zmq-client:VERSION .
+#     --dest build/wheelhouse --requirement <(python3 tools/image.py requirements)
 
 ARG BASE_IMAGE=python:3.13-slim
 
@@ -23,37 +20,35 @@ RUN python -m compileall -q -j0 --invalidation-mode unchecked-hash \
  && install -d -o 10001 -g 10001 /var/lib/raft
 
 # ---------------------------------------------------------------------------------------------------------------------
-# The wheels of the libraries and their list, apart from the project's wheel. An edit of our code leaves them unchanged,
-# so the builder reuses the next stage. The classic builder keeps an image of each stage, which `playbooks/destroy.yml`
-# finds by the label.
-FROM base AS wheels
-LABEL org.opencontainers.image.title="raft-zmq-build"
-COPY build/wheelhouse /wheelhouse
-RUN mkdir /project \
- && mv /wheelhouse/raft_zmq-*.whl /project \
- && PYTHONPATH=$(echo /project/*.whl) \
-    python -c 'from importlib.metadata import requires; print(*requires("raft-zmq"), sep="\n")' > /wheelhouse/needed.txt
-
-# The virtual environment of both images, without pip. Nothing in a container reads Excel files or highlights source code.
+# The pinned libraries, in a virtual environment without pip. The classic builder keeps an image of each stage, which
+# `playbooks/destroy.yml` finds by the label.
 FROM base AS libraries
 LABEL org.opencontainers.image.title="raft-zmq-build"
-COPY --from=wheels /wheelhouse /wheelhouse
-ENV INSTALL="python -m pip --python /opt/raft/bin/python install --no-cache-dir --no-compile --no-index \
-      --disable-pip-version-check --root-user-action=ignore"
+WORKDIR /src
+# The brackets make the wheelhouse optional, because a pattern need not match.
+COPY pyproject.toml requirements.txt tools/image.py buil[d]/wheelhous[e] ./
+# pip takes the pinned versions from the wheelhouse, or else from the package index. If both fail, it accepts newer ones
+# from the wheelhouse. The other lines remove what no container uses, such as the libraries for Excel and highlighting.
 RUN python -m venv --without-pip /opt/raft \
- && $INSTALL --find-links /wheelhouse --requirement /wheelhouse/needed.txt \
+ && python image.py requirements > pinned.txt \
+ && sed 's/==/>=/' pinned.txt > newer.txt \
+ && install="python -m pip --python /opt/raft/bin/python install --find-links . \
+      --no-cache-dir --no-compile --disable-pip-version-check --root-user-action=ignore" \
+ && ($install -r pinned.txt --no-index 2>/dev/null || $install -r pinned.txt || $install -r newer.txt --no-index) \
  && (cd /opt/raft/lib/python*/site-packages && rm -r openpyxl* et_xmlfile* pygments*) \
  && find /opt/raft -type d \( -name tests -o -name test \) -prune -exec rm -rf {} + \
  && find /opt/raft -type f \( -name '*.pyi' -o -name '*.pyx' -o -name '*.pxd' -o -name '*.h' \) -delete \
  && python -m compileall -q -j0 --invalidation-mode unchecked-hash /opt/raft/lib
 
-# Our code, below /code. Nothing in a container runs playbooks. A checkout made under umask 027 has files that only their
-# owner may read.
+# Our code, always from the sources, below /code. A checkout made under umask 027 has files that only their owner may read.
 FROM libraries AS code
-COPY --from=wheels /project /project
+COPY chart chart
+COPY examples examples
+COPY experiments experiments
 COPY client /code/app/client
-RUN $INSTALL --no-deps --root /code /project/*.whl \
- && (cd /code/opt/raft/lib/python*/site-packages && rm -r raftlab/lab_files raftlab/site/docs) \
+COPY raftlab raftlab
+COPY raft_zmq raft_zmq
+RUN /opt/raft/bin/python image.py install /code \
  && find /code -type d -name tests -prune -exec rm -rf {} + \
  && chmod -R a+rX /code \
  && python -m compileall -q -j0 --invalidation-mode unchecked-hash -s /code -p / /code
@@ -92,10 +87,14 @@ EXPOSE 8081
 ENTRYPOINT ["python", "-m", "client"]
 CMD ["run"]
 
-# The server with the user's own Raft, for `make lab RAFT=FILE`. It is the last stage, because the classic builder also
-# runs all stages before the chosen one.
+# The server with the user's own Raft, for `make lab RAFT=FILE`. The classic builder also runs this stage on its way to
+# the last one, so without RAFT, it copies a file that always exists.
 FROM server AS server-own-raft
 ARG RAFT
 ARG REVISION
-COPY build/raft/${REVISION} /opt/own/
+ARG RAFT_FOLDER=${RAFT:+build/raft/$REVISION}
+COPY ${RAFT_FOLDER:-pyproject.toml} /opt/own/
 ENV RAFT_IMPLEMENTATION=/opt/own/${RAFT}
+
+# The last stage is the default target.
+FROM server

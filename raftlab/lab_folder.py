@@ -17,7 +17,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.version import ROOT
 
 _PACKAGED_PROJECT = Path(__file__).with_name("lab_files") / "pyproject.toml"
-_LAB_MODULES = ("ansible", "hatchling", "pip")  # from the extra `lab`
+_LAB_MODULES = ("ansible", "pip")  # from the extra `lab`
 
 
 @click.command()

@@ -5,7 +5,7 @@ from importlib.util import find_spec
 from typing import Any, NamedTuple
 
 LAB = {"raftlab", "msgspec"}  # with `python -m ansible`, raftlab alone is found in the working directory
-BUILD_TOOLS = {"hatchling", "pip"}
+BUILD_TOOLS = {"pip"}
 
 
 class Situation(NamedTuple):

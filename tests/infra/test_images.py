@@ -1,13 +1,13 @@
 """The images, as the engine describes them and as their containers behave."""
 
-import json
 import shutil
 import subprocess
+import sys
 
 import pytest
 
 from raft_zmq import version
-from tests.ansible.conftest import PLAYBOOK_COMMAND, write_playbook
+from tests.ansible.wheelhouse import prepare_wheelhouse
 from tests.infra.conftest import run
 
 pytestmark = pytest.mark.kind
@@ -105,29 +105,47 @@ def test_image_has_the_versions_of_the_wheel(container):
     assert done.succeeded, done.stderr
 
 
-def prepare_wheelhouse(folder):
-    """The checkout has none if the lab's images already existed."""
-    task = {"ansible.builtin.include_role": {"name": "images", "tasks_from": "wheelhouse"}}
-    architecture = run("docker", "version", "--format={{.Server.Arch}}").strip()
-    settings = {"lab_build_dir": str(folder / "build"), "images_architecture": architecture}
+@pytest.fixture(scope="module")
+def used_checkout(tmp_path_factory):
+    """Sources with an edit, secret keys and an old wheel. As under umask 027, other users may not read them."""
+    folder = tmp_path_factory.mktemp("checkout")
+    run(sys.executable, "-m", "raftlab", "init", str(folder))
+    shutil.copy(version.ROOT / "tests/released/raft_zmq-0.8.0-py3-none-any.whl", prepare_wheelhouse(folder))
+    (folder / "raft_zmq/edited.py").write_text("print('edited')\n")
+    for name in ("client.yaml", "cluster.secret"):
+        (folder / "examples" / name).touch()
 
-    run(PLAYBOOK_COMMAND, write_playbook(folder, [task]), f"--extra-vars={json.dumps(settings)}", text="")
-
-
-@pytest.mark.timeout(300)
-@pytest.mark.slow
-def test_client_image_of_private_checkout_is_readable(tmp_path):
-    """Under umask 027 a checkout has files that only their owner may read; the container's user is another one."""
-    root = version.ROOT
-    shutil.copytree(root / "client", tmp_path / "client", ignore=shutil.ignore_patterns("__pycache__"))
-    prepare_wheelhouse(tmp_path)
-    shutil.copy(root / "Dockerfile", tmp_path)
-    for path in tmp_path.rglob("*"):
+    for path in folder.rglob("*"):
         path.chmod(0o750 if path.is_dir() else 0o640)
-    image = "raft-test-private-checkout"
-    run("docker", "build", f"--tag={image}", "--target=client", str(tmp_path), timeout_s=280)
+    return folder
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("buildkit", ["1", "0"], ids=["BuildKit", "classic"])
+@pytest.mark.parametrize(("options", "program"), [([], "raft-node"), (["--target=client"], "python -m client")])
+def test_used_checkout_builds_its_sources_without_a_network(used_checkout, monkeypatch, buildkit, options, program):
+    monkeypatch.setenv("DOCKER_BUILDKIT", buildkit)
+    image = "raft-test-used-checkout"
+    shell = ("docker", "run", "--rm", "--entrypoint=sh", image, "-c")
+
+    run("docker", "build", "--network=none", f"--tag={image}", *options, str(used_checkout), timeout_s=280)
+
     try:
-        look = ["docker", "run", "--rm", "--network=none", "--entrypoint=cat", image, "/app/client/cli.py"]
-        assert subprocess.run(look, capture_output=True, text=True, timeout=180).returncode == 0
+        assert f"Usage: {program}" in run("docker", "run", "--rm", image, "--help")
+        assert run(*shell, "python -m raft_zmq.edited") == "edited\n"
+        assert run(*shell, "find /opt -name client.yaml -o -name cluster.secret -o -path /opt/own") == ""
     finally:
-        subprocess.run(["docker", "image", "rm", image], capture_output=True, timeout=180)
+        run("docker", "image", "rm", image)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("pin", "builds"), [("8.2.0", True), ("99", False)])
+def test_without_a_network_a_library_may_be_newer_than_its_pin_but_not_older(used_checkout, tmp_path, pin, builds):
+    """A wheelhouse that was downloaded for the project's wheel has the newest versions."""
+    checkout = shutil.copytree(used_checkout, tmp_path / "checkout")
+    (checkout / "requirements.txt").write_text(f"click=={pin}\n")
+
+    command = ["docker", "build", "--network=none", "--target=libraries", checkout]
+    done = subprocess.run(command, capture_output=True, text=True)
+
+    assert (done.returncode == 0) == builds, done.stderr

@@ -1,25 +1,17 @@
 ---
-# The wheelhouse holds the wheels of the project and its libraries, for the images' Python version and architecture.
-- name: Build the project's wheel
-  ansible.builtin.shell:
-    cmd: |
-      set -e
-      wheels={{ images_wheelhouse_dir | quote }}
-      rm -f "$wheels"/raft_zmq-*.whl
-      {{ ansible_playbook_python | quote }} -m hatchling build --target=wheel --directory="$wheels"
-    chdir: "{{ images_source_dir }}"
-  changed_when: true
-
+# The wheelhouse holds the libraries for the images' Python version and architecture. They are downloaded on the host,
+# where the user's proxy and mirror work.
 - name: Download the libraries  # pip skips existing wheels
   ansible.builtin.shell:
     cmd: |
       set -e
       wheels={{ images_wheelhouse_dir | quote }}
-      grep == requirements.txt > "$wheels"/constraints.txt
+      mkdir -p "$wheels"
+      {{ ansible_playbook_python | quote }} tools/image.py requirements > "$wheels"/libraries.txt
       {{ ansible_playbook_python | quote }} -m pip download --disable-pip-version-check --only-binary=:all: \
         --implementation=cp --python-version={{ images_base_python | quote }} \
         --platform=manylinux_2_28_{{ images_machine }} --platform=manylinux2014_{{ images_machine }} \
-        --constraint="$wheels"/constraints.txt --find-links="$wheels" --dest="$wheels" "$wheels"/raft_zmq-*.whl
+        --requirement="$wheels"/libraries.txt --find-links="$wheels" --dest="$wheels"
       echo {{ images_libraries_hash }} > {{ images_stamp | quote }}
     chdir: "{{ images_source_dir }}"
   changed_when: true

@@ -10,7 +10,7 @@ images_target_architecture: "{{ images_platform.split('/')[1] if images_platform
 # Every file and directory on which the images depend. Their hash is the tag, because Kubernetes may keep running an old
 # image if the tag stays the same.
 images_sources:
-  [raft_zmq, raftlab, experiments, client, Dockerfile, .dockerignore, pyproject.toml, requirements.txt, README.md]
+  [raft_zmq, raftlab, experiments, client, Dockerfile, .dockerignore, pyproject.toml, requirements.txt, tools/image.py]
 
 # The user's Raft, with the modules that it imports from its folder
 images_raft_sources: "{{ images_raft | images_sources_of if images_raft else {'folder': '', 'names': []} }}"

@@ -1,0 +1,56 @@
+"""tools/image.py gives the images what pip would install from the wheel."""
+
+import os
+import subprocess
+import sys
+import zipfile
+from importlib.metadata import distributions
+
+import pytest
+from packaging.requirements import Requirement
+
+from raft_zmq.version import ROOT, release
+
+NOT_IN_IMAGES = ("raftlab/lab_files/", "raftlab/site/docs/", f"raft_zmq-{release()}.dist-info/WHEEL")
+
+
+def python(*arguments):
+    return subprocess.check_output([sys.executable, *arguments], cwd=ROOT, text=True)
+
+
+@pytest.fixture(scope="module")
+def root(tmp_path_factory):
+    root = tmp_path_factory.mktemp("image")
+    python("tools/image.py", "install", root)
+    return root
+
+
+def test_every_library_is_pinned():
+    requirements = [Requirement(line) for line in python("tools/image.py", "requirements").splitlines()]
+    pinned = {requirement.name for requirement in requirements if "==" in str(requirement.specifier)}
+
+    assert pinned == {requirement.name for requirement in requirements}
+    assert "pyzmq" in pinned
+    assert "ansible-core" not in pinned
+
+
+def test_installed_command_knows_its_version(root):
+    (command,), (packages,) = root.rglob("bin/raft-node"), root.rglob("site-packages")
+    environment = os.environ | {"PYTHONPATH": str(packages)}
+
+    assert release() in subprocess.check_output([sys.executable, command, "--version"], env=environment, text=True)
+
+
+@pytest.mark.slow
+def test_installation_has_the_files_and_entry_points_of_the_wheel(root, tmp_path):
+    python("-m", "hatchling", "build", "--target=wheel", f"--directory={tmp_path}")
+    (archive,) = tmp_path.glob("*.whl")
+    with zipfile.ZipFile(archive) as opened:
+        opened.extractall(tmp_path)
+
+    (wheel,) = distributions(path=[str(tmp_path)])
+    (installed,) = distributions(path=map(str, root.rglob("site-packages")))
+
+    assert (installed.name, installed.version) == (wheel.name, wheel.version)
+    assert set(installed.entry_points) == set(wheel.entry_points)
+    assert {file for file in wheel.files if not str(file).startswith(NOT_IN_IMAGES)} <= set(installed.files)
