@@ -28,24 +28,27 @@
       vars:
         tools_only: [helm]
 
-    - name: Build the images
-      ansible.builtin.import_role:
-        name: ../../roles/images
-      vars: &registry
-        images_registry: "{{ lab_registry }}"
-        images_platform: "{{ lab_remote_platform }}"
+    - name: Publish the images
+      tags: images  # a release skips this, and its chart then uses the version as the images' tag
+      block:
+        - name: Build the images
+          ansible.builtin.import_role:
+            name: ../../roles/images
+          vars: &registry
+            images_registry: "{{ lab_registry }}"
+            images_platform: "{{ lab_remote_platform }}"
 
-    - name: Push the images
-      ansible.builtin.import_role:
-        name: ../../roles/images
-        tasks_from: push
-      vars: *registry
+        - name: Push the images
+          ansible.builtin.import_role:
+            name: ../../roles/images
+            tasks_from: push
+          vars: *registry
 
-    - name: Show the platform
-      ansible.builtin.debug:
-        msg: >-
-          The images are for {{ lab_remote_platform or 'linux/' ~ lab_platform_architecture }}.
-          DOCKER_DEFAULT_PLATFORM selects another platform.
+        - name: Show the platform
+          ansible.builtin.debug:
+            msg: >-
+              The images are for {{ lab_remote_platform or 'linux/' ~ lab_platform_architecture }}.
+              DOCKER_DEFAULT_PLATFORM selects another platform.
 
     - name: Package the chart
       ansible.builtin.import_role:

@@ -10,16 +10,54 @@ permissions:
   packages: write
 
 jobs:
-  test-on-kind:
+  test:
     strategy:
       matrix:
-        target: [test-kind, test-kind-more]
+        target: [test, test-kind, test-kind-more]
     uses: ./.github/workflows/make.yml
     with:
       target: ${{ matrix.target }}
 
+  images:  # each architecture on its own runner, because an emulated build takes many times as long
+    needs: test
+    strategy:
+      matrix:
+        include:
+          - {architecture: amd64, system: ubuntu-latest}
+          - {architecture: arm64, system: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 30
+    env:
+      GH_TOKEN: ${{ github.token }}
+      ARCHITECTURE: ${{ matrix.architecture }}
+    steps:
+      - uses: actions/checkout@v5
+      - name: Check that the tag is the chart's version
+        run: |
+          version=$(awk '$1 == "version:" {print $3}' chart/Chart.yaml)
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "Expected the tag v$version, found $GITHUB_REF_NAME. Set the version in chart/Chart.yaml first."
+            exit 1
+          fi
+      - &log-in
+        name: Log in  # the name of an image must be in lowercase
+        run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          echo "HELM_REGISTRY_CONFIG=$HOME/.docker/config.json" >>"$GITHUB_ENV"
+          echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"
+      - name: Push the images of one architecture
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          for target in server client; do
+            image=$REGISTRY/raft-zmq-$target:$version-$ARCHITECTURE
+            docker build --target "$target" --tag "$image" \
+              --build-arg VERSION="$version" --build-arg REVISION="$GITHUB_SHA" .
+            docker run --rm "$image" --help
+            docker push "$image"
+          done
+
   publish:
-    needs: test-on-kind
+    needs: images
     runs-on: ubuntu-latest
     timeout-minutes: 30
     env:
@@ -29,21 +67,16 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.13"
-      - name: Check that the tag is the chart's version
+      - *log-in
+      - name: Join the architectures under one tag
         run: |
-          version=$(awk '$1 == "version:" {print $3}' chart/Chart.yaml)
-          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
-            echo "Expected the tag v$version, found $GITHUB_REF_NAME. Set the version in chart/Chart.yaml first."
-            exit 1
-          fi
-      - name: Log in  # the name of an image must be in lowercase
+          for target in server client; do
+            image=$REGISTRY/raft-zmq-$target:${GITHUB_REF_NAME#v}
+            docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
+          done
+      - name: Publish the chart
         run: |
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          echo "HELM_REGISTRY_CONFIG=$HOME/.docker/config.json" >>"$GITHUB_ENV"
-          echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"
-      - name: Publish the images and the chart
-        run: |
-          make publish REGISTRY="$REGISTRY"
+          ANSIBLE_SKIP_TAGS=images make publish REGISTRY="$REGISTRY"
           PATH="$PWD/.venv/bin:$PATH" helm push "build/raft-${GITHUB_REF_NAME#v}.tgz" "oci://$REGISTRY"
       - name: Build the wheel
         run: .venv/bin/python -m pip wheel --no-deps --wheel-dir build/release .
@@ -53,6 +86,6 @@ jobs:
             gh release upload "$GITHUB_REF_NAME" build/release/*.whl --clobber
           else
             install="helm install raft oci://$REGISTRY/raft --version ${GITHUB_REF_NAME#v}"
-            printf -v notes 'On a Kubernetes cluster with x86-64 machines:\n\n    %s' "$install"
+            printf -v notes 'On a Kubernetes cluster with x86-64 or ARM machines:\n\n    %s' "$install"
             gh release create "$GITHUB_REF_NAME" build/release/*.whl --verify-tag --notes "$notes"
           fi

@@ -15,6 +15,12 @@ jobs:
     with:
       target: test-kind-more
 
+  lab-on-arm:
+    uses: ./.github/workflows/make.yml
+    with:
+      target: lab LAB_PLATFORM=kind
+      system: ubuntu-24.04-arm
+
   test:
     name: ${{ matrix.name }}
     runs-on: ubuntu-latest

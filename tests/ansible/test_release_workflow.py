@@ -10,11 +10,14 @@ import yaml
 
 from raftlab.foreign.description.github_workflow import TEMPLATE
 from tests.ansible.conftest import ROOT
+from tests.ansible.wheelhouse import engine_architecture, prepare_wheelhouse
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import run
 
 WORKFLOWS = ROOT / ".github" / "workflows"
-STEPS = yaml.safe_load((WORKFLOWS / "release.yml").read_text())["jobs"]["publish"]["steps"]
+JOBS = yaml.safe_load((WORKFLOWS / "release.yml").read_text())["jobs"]
+STEPS = JOBS["images"]["steps"] + JOBS["publish"]["steps"]
+ARCHITECTURES = {runner["architecture"] for runner in JOBS["images"]["strategy"]["matrix"]["include"]}
 VERSION = yaml.safe_load((ROOT / "chart" / "Chart.yaml").read_text())["version"]
 NAMESPACE = "raft-test-released"
 INSIDE = "localhost:5001/released"  # the lab's registry has this port inside the cluster
@@ -70,6 +73,15 @@ def registry():
         run("docker", "image", "rm", image)
 
 
+def push_empty_images(registry, architecture, folder):
+    """Stand in for the runner of another architecture."""
+    (folder / "Dockerfile").write_text("FROM scratch\nCOPY Dockerfile /\n")
+    for target in ("server", "client"):
+        image = f"{registry}/raft-zmq-{target}:{VERSION}-{architecture}"
+        run("docker", "buildx", "build", "--load", f"--platform=linux/{architecture}", f"--tag={image}", str(folder))
+        run("docker", "push", image)
+
+
 @pytest.mark.kind
 @pytest.mark.timeout(600)
 def test_release_can_be_installed_from_its_registry(registry, tmp_path: Path):
@@ -77,11 +89,21 @@ def test_release_can_be_installed_from_its_registry(registry, tmp_path: Path):
     (tmp_path / "plain-http.sh").write_text('helm() { command helm "$@" --plain-http; }\n')
     variables = {"REGISTRY": registry, "PATH": path_with_gh(tmp_path, release_exists=False)}
     shutil.rmtree(ROOT / "build" / "release", ignore_errors=True)
+    prepare_wheelhouse(ROOT)
 
-    for name in ("Publish the images and the chart", "Build the wheel", "Create the release"):
+    variables |= {"ARCHITECTURE": engine_architecture(), "GITHUB_SHA": "1234567"}
+    (other_architecture,) = ARCHITECTURES - {variables["ARCHITECTURE"]}
+    push_empty_images(registry, other_architecture, tmp_path)
+
+    names = [step["name"] for step in STEPS if "run" in step and step["name"] != "Log in"]
+    for name in names:
         done = run_step(name, BASH_ENV=str(tmp_path / "plain-http.sh"), **variables)
         assert done.returncode == 0, done.stdout + done.stderr
     assert f"release create v{VERSION} build/release/raft_zmq-{VERSION}-py3-none-any.whl" in done.stdout
+
+    for target in ("server", "client"):
+        index = run("docker", "buildx", "imagetools", "inspect", f"{registry}/raft-zmq-{target}:{VERSION}")
+        assert {"linux/amd64", "linux/arm64"} <= set(index.split())
 
     install = done.stdout.splitlines()[-1].split()
     options = [f"--kube-context={LAB_CONTEXT}", f"--namespace={NAMESPACE}", "--create-namespace", "--plain-http"]
@@ -91,4 +113,4 @@ def test_release_can_be_installed_from_its_registry(registry, tmp_path: Path):
 
     image = ("get", "pod", "client", "--output=jsonpath={.status.phase} {.spec.containers[0].image}")
     found = run("kubectl", f"--context={LAB_CONTEXT}", f"--namespace={NAMESPACE}", *image)
-    assert found.startswith(f"Succeeded {INSIDE}/raft-zmq-client:src-")
+    assert found == f"Succeeded {INSIDE}/raft-zmq-client:{VERSION}"
