@@ -63,8 +63,8 @@ class Replica:
     def _run_process(self, run_node, host, recovers):
         self.processes.append([])
         run_node(host, recovers)
-        if self.node.error:
-            self._print(f"raft-node: {self.node.error}")
+        if self.node.error:  # the number keeps a lost line apart from the same error of a later start
+            self._print(f"raft-node: {self.node.error} (start {len(self.processes)})")
 
     def _log(self, node, event):
         if isinstance(event, events.NodeStarted | events.StorageRepaired):

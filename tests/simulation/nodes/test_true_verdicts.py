@@ -34,7 +34,7 @@ def judge(seed, folder):
         release.use()
         collected = release.verdict(folder / "collected")
         lost_lines = set().union(*(set(each.printed) - release.readable_lines(each) for each in replicas))
-        with_gaps = [replica.name for replica in replicas if shows_gap(release, replica)]
+        with_gaps = [replica.name for replica in replicas if is_named(release, replica) and shows_gap(release, replica)]
 
         release.keeps_all_lines = True
         whole = release.verdict(folder / "whole")
@@ -70,6 +70,12 @@ def promises(release, keys, verdict, lost_lines):
         yield LOST, not verdict.ok
     if release.forgetful_disks and is_whole:
         yield FORGETFUL, not verdict.ok
+
+
+def is_named(release, replica):
+    """Whether a pod or a readable line shows that the node has existed. A rollback of the disks can erase that."""
+    lines = (line for each in release.replicas.values() for line in release.readable_lines(each))
+    return replica.containers is not None or any(replica.name in line for line in lines)
 
 
 def shows_gap(release, replica):
