@@ -34,6 +34,7 @@ def judge(seed, folder):
         release.use()
         collected = release.verdict(folder / "collected")
         lost_lines = set().union(*(set(each.printed) - release.readable_lines(each) for each in replicas))
+        is_provable = not any(map(has_open_end, replicas))
         with_gaps = [replica.name for replica in replicas if is_named(release, replica) and shows_gap(release, replica)]
 
         release.keeps_all_lines = True
@@ -45,7 +46,7 @@ def judge(seed, folder):
         release.terminate(*replicas)
         stopped = release.verdict(folder / "stopped")
 
-    kept = list(promises(release, keys, collected, lost_lines))
+    kept = [found for found in promises(release, keys, collected, lost_lines) if is_provable or found[0] != HEALTHY]
     if has_running_node or not has_stopped_node:  # otherwise it was shut down as a whole
         kept += promises(release, keys, whole, set())
     if keys or not has_stopped_node:  # otherwise the shutdown may have begun while it worked
@@ -70,6 +71,13 @@ def promises(release, keys, verdict, lost_lines):
         yield LOST, not verdict.ok
     if release.forgetful_disks and is_whole:
         yield FORGETFUL, not verdict.ok
+
+
+def has_open_end(replica):
+    """Whether only the journal has the end of a node that was killed. Nothing then shows that no line is missing."""
+    if replica.is_running or not replica.journal or "node_stopped" in replica.journal[-1]:
+        return False
+    return not replica.containers or replica.journal[-1] not in replica.containers[-1]
 
 
 def is_named(release, replica):
