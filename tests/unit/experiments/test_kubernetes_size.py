@@ -24,6 +24,7 @@ class Cluster:
     """Stands in for a Release and for the Control of its nodes. A quota allows four pods, which join at once."""
 
     command = ()
+    is_on_kind = False
     proxy = None
     proxied = nullcontext
     context = namespace = name = ""
