@@ -56,7 +56,9 @@ def _write_metadata(packages: Path) -> None:
     (version,) = re.findall(HATCH["version"]["pattern"], chart, re.MULTILINE)
     folder = packages / f"raft_zmq-{version}.dist-info"
     folder.mkdir()
-    _write_lines(folder / "METADATA", ["Metadata-Version: 2.1", f"Name: {PROJECT['name']}", f"Version: {version}"])
+    fields = ["Metadata-Version: 2.1", f"Name: {PROJECT['name']}", f"Version: {version}"]
+    fields += [f"Requires-Dist: {dependency}" for dependency in PROJECT["dependencies"]]
+    _write_lines(folder / "METADATA", fields)
 
     entry_points = []
     for group, targets in {"console_scripts": PROJECT["scripts"], **PROJECT["entry-points"]}.items():

@@ -52,5 +52,7 @@ def test_installation_has_the_files_and_entry_points_of_the_wheel(root, tmp_path
     (installed,) = distributions(path=map(str, root.rglob("site-packages")))
 
     assert (installed.name, installed.version) == (wheel.name, wheel.version)
+    needed = {Requirement(text) for text in wheel.requires if "extra ==" not in text}
+    assert set(map(Requirement, installed.requires)) == needed
     assert set(installed.entry_points) == set(wheel.entry_points)
     assert {file for file in wheel.files if not str(file).startswith(NOT_IN_IMAGES)} <= set(installed.files)
