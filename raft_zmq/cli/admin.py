@@ -9,6 +9,7 @@ import click
 import msgspec
 
 from raft_zmq.cli.context import Control, json_option, pass_control, show_table
+from raft_zmq.cli.node_address import find_address
 from raft_zmq.cli.tables import log_table, nodes_table
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.client import RaftClient
@@ -142,7 +143,7 @@ def log(control: Control, node: str, first_index: int | None, limit: int) -> Non
     Two nodes hold the same entry if its term and checksum match.
     """
     client = control.client()
-    address = client.address_of(node)
+    address = find_address(client, node)
     if first_index is None:
         first_index = max(1, client.status(address).last_log_index - limit + 1)
     entries = client.log(address, first_index, limit)
@@ -159,7 +160,7 @@ def snapshot(control: Control, node: str) -> None:
     Prints the index of the last entry in the snapshot.
     """
     client = control.client()
-    index = client.snapshot(client.address_of(node))
+    index = client.snapshot(find_address(client, node))
     control.show({"index": index}, f"snapshot up to index {index}")
 
 
@@ -224,7 +225,7 @@ def fault(control: Control, /, node: str, kind: str, duration_s: float | None, *
     client = control.client()
     if duration_s is None:
         duration_s = 0.0 if kind in PROCESS_FAULTS and kind != "pause" else FAULT_S
-    client.fault(client.address_of(node), kind, duration_s=duration_s, **options)
+    client.fault(find_address(client, node), kind, duration_s=duration_s, **options)
     if kind == "clear":
         click.echo("Cleared all faults.")
     elif kind in PROCESS_FAULTS:

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from raft_zmq.cli.node_address import find_address
 from raft_zmq.client.calls import Call
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.engine import Engine
@@ -185,7 +186,7 @@ def _ask(engine: Engine, source: _Source, on_end: Callable[[Call], None]) -> Non
 def _sources(client: RaftClient, node: str) -> tuple[list[_Source], int]:
     """The nodes to ask, and the index that their snapshot must include. The leader is last, to keep load off it."""
     if node:
-        return [_Source(client.address_of(node), CopyData)], 0
+        return [_Source(find_address(client, node), CopyData)], 0
 
     try:
         leader = _confirmed_leader(client)

@@ -26,7 +26,7 @@ from raft_zmq.client.pool import Pool
 from raft_zmq.client.session import NONCE_BYTES, Session, opening
 from raft_zmq.client.steps import Steps, run
 from raft_zmq.client.store import CLOSE_S, ScanCursor, Store, Values
-from raft_zmq.client.survey import DEFAULT_SURVEY_S, Surveyed, survey, surveys_until_one_responds
+from raft_zmq.client.survey import DEFAULT_SURVEY_S, Surveyed, survey
 from raft_zmq.client.threads import Claim, LockBlock, Scope, Watch
 from raft_zmq.client.watch import WatchCursor
 from raft_zmq.core.membership import Member
@@ -349,8 +349,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
     def address_of(self, node: str, *, timeout_s: float = DEFAULT_SURVEY_S) -> str:
         """Return the address of a node, given as "host:port", as an id, or as "" for the leader.
 
-        `timeout_s` is how long to wait for the nodes to respond if the ID is unknown. If none responds, the client
-        keeps asking until its own timeout.
+        `timeout_s` is how long to wait for the nodes to respond if the ID is unknown.
         """
         if not node:
             return self.find_leader()
@@ -359,8 +358,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         address = self.engine.view.resolve(node, "")
         if address:
             return address
-        with self._free_engine() as engine:
-            *_, nodes = surveys_until_one_responds(engine, max(timeout_s, self.timeout_s), first_wait_s=timeout_s)
+        nodes = self.survey(timeout_s=timeout_s)
         for found in nodes:
             if found.node_id == node:
                 return found.address

@@ -30,6 +30,7 @@ class Links:
         self._config = config
         self._links: dict[str, ClientConnection] = {}
         self.races: dict[str, Race] = {}  # by address
+        self._spares: dict[str, int] = {}  # opened since the last response, by address; it outlasts a replaced link
         self.heard_at: dict[str, float] = {}  # time of the last response, by address
         self.missing_since: dict[str, float] = {}  # when the connection went missing, by address
         self._by_socket: dict[Polled, ClientConnection] = {}  # each has two sockets
@@ -66,12 +67,13 @@ class Links:
         if any(other.connected for other in self._links.values() if other is not link):
             return math.inf  # the client does not depend on this address
 
-        race = self.races.setdefault(address, Race(now))
+        race = self.races.setdefault(address, Race(now, attempts=self._spares.get(address, 0)))
         if now < (due_at := race.next_spare_at(link)):
             return due_at
 
         self.end_race(address)
         race = self.races[address] = Race(now, attempts=race.attempts + 1)
+        self._spares[address] = race.attempts
         with contextlib.suppress(zmq.ZMQError):  # such as too many open files; the link may still respond
             race.spare = self._open(address)
         return race.next_spare_at(link)
@@ -96,6 +98,7 @@ class Links:
                 changed += self._read_changes(link, now)
             elif responses := link.receive():
                 self.heard_at[link.address] = now
+                self._spares.pop(link.address, None)
                 received.append((link, responses))
                 if link.address in self.races:
                     changed += self._win_race(link, now)

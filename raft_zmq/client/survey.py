@@ -47,15 +47,13 @@ def survey(engine: Engine, timeout_s: float) -> list[Surveyed]:
     return sorted(found.values(), key=lambda node: (node.node_id == "", node.name))
 
 
-def surveys_until_one_responds(
-    engine: Engine, timeout_s: float, first_wait_s: float = DEFAULT_SURVEY_S
-) -> Iterator[list[Surveyed]]:
+def surveys_until_one_responds(engine: Engine, timeout_s: float) -> Iterator[list[Surveyed]]:
     """Yield surveys, doubling the wait each time, until a node responds or the timeout expires.
 
     A node that is down costs only the first wait. If none responds, the link may be slow, or lead to a stalled node.
     """
     until_s = engine.host.now_s() + timeout_s
-    wait_s = min(timeout_s, first_wait_s)
+    wait_s = min(timeout_s, DEFAULT_SURVEY_S)
     while True:
         nodes = survey(engine, wait_s)
         yield nodes

@@ -1,8 +1,11 @@
 """Clients that know only the Service, which leads each new connection to a random ready node."""
 
+from unittest.mock import Mock
+
 import pytest
 
 from raft_zmq import NotDoneError
+from raft_zmq.errors import SettingsError
 from raft_zmq.observability.probe import GRACE_S
 from raftlab.node_simulator.cluster import CLIENTS
 from raftlab.node_simulator.service import PERIOD_S
@@ -180,6 +183,29 @@ def test_spares_become_rare_in_a_long_stall(cluster):
         cluster.client(timeout_s=10).get(b"color")
 
     assert cluster.service.connections < 15  # every 0.5 s, there would be 20
+
+
+def test_spares_stay_rare_after_the_first_handshake_has_timed_out(cluster):
+    lead_connections_to(cluster, "n1")
+    cluster["n1"].pause()
+    (service_ip,) = cluster.network.balancers
+    balancer = cluster.network.balancers[service_ip] = Mock(wraps=cluster.network.balancers[service_ip])
+
+    with pytest.raises(NotDoneError):
+        cluster.client(timeout_s=60).get(b"color")
+
+    assert balancer.call_count < 45  # if the backoff began again every 10 s, there would be about 70
+
+
+def test_search_for_an_unknown_node_ends_at_the_given_timeout(cluster):
+    for node in cluster:
+        node.pause()
+    began_s = cluster.now_s
+
+    with pytest.raises(SettingsError):
+        cluster.client().address_of("n1", timeout_s=0.5)
+
+    assert cluster.now_s - began_s < 1
 
 
 def test_connection_with_a_large_response_is_kept(cluster):
