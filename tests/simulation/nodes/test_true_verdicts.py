@@ -81,9 +81,10 @@ def has_open_end(replica):
 
 
 def is_named(release, replica):
-    """Whether a pod or a readable line shows that the node has existed. A rollback of the disks can erase that."""
+    """Whether the chart, a pod or a readable line names the node. A rollback of the disks can erase an added one."""
+    is_initial = replica.node.member in replica.node.settings["members"].split(",")
     lines = (line for each in release.replicas.values() for line in release.readable_lines(each))
-    return replica.containers is not None or any(replica.name in line for line in lines)
+    return is_initial or replica.containers is not None or any(replica.name in line for line in lines)
 
 
 def shows_gap(release, replica):
