@@ -417,7 +417,8 @@ class Engine:
 
     def _carries_only_probes(self, address: str) -> bool:
         """Whether the link may be replaced. Any other request may be large or slow, and would start over."""
-        return all(call.is_probe for call in self._calls.values() if call.sent_to == address)
+        in_flight = (call for call in self._calls.values() if call.state is CallState.SENT)
+        return all(call.is_probe for call in in_flight if call.sent_to == address)
 
     # Searching
 

@@ -176,6 +176,22 @@ def test_slow_request_is_not_lost_to_an_earlier_spare(cluster):
     assert cluster.client(timeout_s=30).snapshot(cluster.service.address) > 0
 
 
+def test_request_of_a_lost_connection_does_not_prevent_spares(simulate):
+    cluster = simulate(5)
+    cluster.start_service()
+    hide_nodes(cluster)
+    lost, stalled, healthy, _ = cluster.followers()
+    hang_disk(cluster[stalled])
+    lead_connections_to(cluster, lost, *[stalled] * 4, healthy)
+    client = cluster.client()
+    client.put(b"color", b"red")
+
+    cluster[lost].pause()
+    cluster.scheduler.at(0.05, cluster[lost].kill)
+
+    assert client.get(b"color") == b"red"
+
+
 def test_spares_become_rare_in_a_long_stall(cluster):
     for node in cluster:
         node.pause()
