@@ -34,7 +34,9 @@ RUN python -m venv --without-pip /opt/raft \
  && sed 's/==/>=/' pinned.txt > newer.txt \
  && install="python -m pip --python /opt/raft/bin/python install --find-links . \
       --no-cache-dir --no-compile --disable-pip-version-check --root-user-action=ignore" \
- && ($install -r pinned.txt --no-index 2>/dev/null || $install -r pinned.txt || $install -r newer.txt --no-index) \
+ && ($install -r pinned.txt --no-index 2>/dev/null \
+     || $install -r pinned.txt \
+     || ($install -r newer.txt --no-index && echo 'WARNING: using unpinned libraries from build/wheelhouse.')) \
  && (cd /opt/raft/lib/python*/site-packages && rm -r openpyxl* et_xmlfile* pygments*) \
  && find /opt/raft -type d \( -name tests -o -name test \) -prune -exec rm -rf {} + \
  && find /opt/raft -type f \( -name '*.pyi' -o -name '*.pyx' -o -name '*.pxd' -o -name '*.h' \) -delete \
