@@ -24,7 +24,7 @@ from raftlab.evidence.survey import after_any_election
 from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.objects import Object
-from raftlab.remote.kubernetes.pods import list_nodes, node_pods, own_objects
+from raftlab.remote.kubernetes.pods import list_nodes, node_pods, own_objects, releases_in_cluster
 from raftlab.remote.kubernetes.release import Release
 from raftlab.remote.kubernetes.release_diagnosis import diagnose_nodes
 
@@ -96,9 +96,17 @@ def _select_objects(release: Release, sets: list[Object]) -> str:
     if not nodes:
         raise SettingsError(
             f"expected pods of the release {release.name} in namespace {release.namespace} of {release.context}, found "
-            f"none. {SELECT_RELEASE}, or install it with `ansible-playbook playbooks/deploy.yml`."
+            f"none. {_other_releases(release)}"
         )
     return own_objects(release, nodes[0])
+
+
+def _other_releases(release: Release) -> str:
+    """Say how to select a release that exists."""
+    options = [f"-e lab_namespace={space} -e lab_release={name}" for space, name in releases_in_cluster(release)]
+    if options:
+        return "\n  ".join(["To select a release that this cluster has, add:", *options])
+    return f"{SELECT_RELEASE}, or install it with `ansible-playbook playbooks/deploy.yml`."
 
 
 def _down(release: Release, sets: list[Object], pods: list[Object], standings: list[Standing]) -> set[str]:

@@ -58,6 +58,15 @@ def list_nodes(release: Release, selector: str = NODES) -> list[Object]:
     return list(filter(is_chart_statefulset, found))
 
 
+def releases_in_cluster(release: Release) -> list[tuple[str, str]]:
+    """The namespace and name of each release of our chart in this context; none if the user may not list them."""
+    try:
+        found = json.loads(release.kubectl("get", "statefulsets", NODES, "--all-namespaces", "--output=json"))["items"]
+    except RaftLabError:
+        return []
+    return [(nodes["metadata"]["namespace"], name_of_release(nodes)) for nodes in found if is_chart_statefulset(nodes)]
+
+
 def node_pods(release: Release) -> list[Object]:
     return list(filter(_has_node, get_pods(release, of_release(release))))
 

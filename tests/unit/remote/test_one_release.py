@@ -69,7 +69,7 @@ OWN_VALUES |= {"client": {"args": ["s3cret"]}, "livenessProbe": {"httpGet": {"ht
 def pod(name, release, product):
     labels = {"instance": release, "name": product, "component": "server"}
     metadata = {"name": name, "uid": name, "labels": {f"app.kubernetes.io/{key}": labels[key] for key in labels}}
-    metadata["annotations"] = {"token": "s3cret"}
+    metadata |= {"namespace": "raft", "annotations": {"token": "s3cret"}}
     return {"kind": "Pod", "metadata": metadata, "spec": {"containers": [{"name": product, **CONTAINER}]}}
 
 
@@ -105,6 +105,13 @@ def test_nodes_are_found_by_release_and_never_guessed(namespace):
     assert find_nodes(Release(name="demo"))["metadata"]["name"] == "raft"
     with pytest.raises(SettingsError, match=r"found neighbor, demo\. Choose one with --release"):
         find_nodes(Release())
+
+
+def test_absent_release_gets_the_options_for_those_that_exist(namespace):
+    with pytest.raises(SettingsError, match="-e lab_namespace=raft -e lab_release=demo") as raised:
+        collect(Release("prod"), "typo", namespace / "run", namespace / "removed")
+
+    assert "deploy.yml" not in str(raised.value)
 
 
 def test_run_folder_has_no_secret_and_no_other_workload(namespace):
