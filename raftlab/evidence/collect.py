@@ -103,9 +103,9 @@ def _select_objects(release: Release, sets: list[Object]) -> str:
 
 def _other_releases(release: Release) -> str:
     """Say how to select a release that exists."""
-    options = [f"-e lab_namespace={space} -e lab_release={name}" for space, name in releases_in_cluster(release)]
+    options = [f"`-e lab_namespace={space} -e lab_release={name}`" for space, name in releases_in_cluster(release)]
     if options:
-        return "\n  ".join(["To select a release that this cluster has, add:", *options])
+        return f"To select a release that this cluster has, add {' or '.join(options)}."
     return f"{SELECT_RELEASE}, or install it with `ansible-playbook playbooks/deploy.yml`."
 
 
