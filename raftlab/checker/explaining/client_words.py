@@ -30,20 +30,26 @@ FOUND_NOTHING = {  # for a response of null or false
     "delete": "deleted a key that did not exist",
     "incr": "could not add {value}",
 }
+# A `cas` that expects no value: as a request, once it has succeeded, and for a response of false.
+CREATION = (
+    "create the key with {value}",
+    "created the key with {value}",
+    "found that the key exists, so it did not write {value}",
+)
 
 
 def describe(operation: Operation) -> str:
     """What the client did, without the key: "client c1 read 'x'"."""
-    request, done = DONE[operation.op]
+    request, done, in_vain = _templates(operation)
     if operation.result != "ok":
         done = request
     elif operation.output is None or operation.output is False:
-        done = FOUND_NOTHING.get(operation.op, done)
+        done = in_vain
 
     text = Text(
         done,
         value=operation.value if operation.op == "incr" else short(operation.value),
-        expected="the missing key" if operation.expected is None else short(operation.expected),
+        expected=short(operation.expected),
         output=short(operation.output) if operation.op == "get" else operation.output,
     )
 
@@ -57,6 +63,15 @@ def describe(operation: Operation) -> str:
     if operation.node:
         return Text("client {0} {1} at {2}", operation.client, text, operation.node)
     return Text("client {0} {1}", operation.client, text)
+
+
+def _templates(operation: Operation) -> tuple[str, str, str]:
+    """The words for the request, for its success, and for a response of null or false."""
+    if operation.op == "cas" and operation.expected is None:
+        return CREATION
+
+    request, done = DONE[operation.op]
+    return request, done, FOUND_NOTHING.get(operation.op, done)
 
 
 def short(value: object) -> str:

@@ -123,3 +123,18 @@ def test_explainable_write_is_not_reported() -> None:
 def test_operation_without_response_has_no_result():
     assert describe(operation("c1", 1, "get", 0, None)) == "client c1 asked to read the key, no response"
     assert describe(operation("c1", 1, "get", 0, 1)) == "client c1 read that the key does not exist"
+
+
+@pytest.mark.parametrize(
+    ("expected", "end", "output", "words"),
+    [
+        (None, 1, False, "found that the key exists, so it did not write 'b'"),
+        (None, 1, True, "created the key with 'b'"),
+        (None, None, None, "asked to create the key with 'b', no response"),
+        ("", 1, False, "did not find '', so it did not write 'b'"),
+    ],
+)
+def test_cas_that_expects_no_value_creates_the_key(expected, end, output, words):
+    cas = operation("c1", 1, "cas", 0, end, expected=expected, value="b", output=output)
+
+    assert describe(cas) == f"client c1 {words}"

@@ -15,7 +15,7 @@ from raft_zmq.events import EVENTS
 from raft_zmq.sentences import DELETION_WORDS, REASONS
 from raftlab import rules, texts
 from raftlab.actions import ACTIONS
-from raftlab.checker.explaining.client_words import DONE, FOUND_NOTHING, GAVE
+from raftlab.checker.explaining.client_words import CREATION, DONE, FOUND_NOTHING, GAVE
 from raftlab.learning.lessons.grade import LESSONS, SERVICE_LESSON
 from raftlab.playground.code_line import QUESTIONS as CODE_QUESTIONS
 from raftlab.playground.recording import EVENTS as SHOWN
@@ -73,7 +73,7 @@ def of_data() -> Iterator[str]:
     yield from (reason.replace("_", " ") for reason in (*REASONS, "removed", "transferred"))
     yield from (text for texts in (*DONE.values(), FOUND_NOTHING.values(), GAVE.values()) for text in texts)
     yield from DELETION_WORDS.values()
-    yield "the missing key"
+    yield from CREATION
     yield from (text for texts in CODE_QUESTIONS.values() for text in texts)
 
 
