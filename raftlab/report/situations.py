@@ -158,13 +158,11 @@ class _Narrator:
             outcome = " ".join([outcome, *account.sentences]).strip()
             quotes = sorted([*quotes, *account.quotes], key=lambda quote: quote.at)
 
-        has_deletion = any(has(line, LogTruncated) for claim in claims for line in claim.lines)
-        is_about_logs = chapter.title in ABOUT_LOGS if self._run.fault_scenario else has_deletion
         return story._replace(
             outcome=outcome,
             picture=draw(self._timeline, shown, quotes, None),
             quotes=tuple(quotes),
-            logs=reported_logs.before_and_after(self._run, self._verdict, begin, end) if is_about_logs else (),
+            logs=self._logs(chapter, claims),
             gaps=self._in_run_time(self._gaps(begin, end)),
             relevance=outcomes.relevance(scene, self._tried.name),
         )
@@ -252,6 +250,18 @@ class _Narrator:
         """Return the experiment's lesson, or the checks for a system under test, which need not work as Raft does."""
         claims = (check.claim for check in self._verdict.checks if check.rule_id != rules.EXPECTATION.id)
         return self._tried.lesson or _RAFTS_DUTY if self._run.logs else " ".join(claims)
+
+    def _logs(self, chapter: Chapter, claims: Sequence[Claim]) -> tuple[Table, ...]:
+        """Draw the Raft logs before and after what the story tells, if it is about them."""
+        for claim in claims:
+            if claim.logs_until:
+                return reported_logs.before_and_after(self._run, self._verdict, claim.ts, claim.logs_until)
+
+        has_deletion = any(has(line, LogTruncated) for claim in claims for line in claim.lines)
+        is_about_logs = chapter.title in ABOUT_LOGS if self._run.fault_scenario else has_deletion
+        if not is_about_logs:
+            return ()
+        return reported_logs.before_and_after(self._run, self._verdict, chapter.begin, chapter.end)
 
     def _gaps(self, begin: str, end: str) -> str:
         return " ".join(

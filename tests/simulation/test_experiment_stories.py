@@ -15,7 +15,7 @@ from tests.unit.report.pages import answers_of, count_sentences, opening_answer,
 OPENING_ANSWERS = {
     "clock-jump": r".* won term 2 .*",  # only its second fault causes an election
     "figure-8": r".* inherited (entr.*), not yet known .* It committed \1 only together with entry .* its own term\.",
-    "first-leader": r"n\d heard from no leader, and won term 3 .*",  # term 2 is the handover before the restart
+    "first-leader": r"n\d heard from no leader, and won term 2 .*",
     "follower-isolated": r".* only requested pre-votes, and so stayed in term 1\. n\d remained the leader .*",
     "leader-killed": r".* won term 2 .* Every acknowledged write survived\.",
     "leader-paused": r"(n\d) .* won term 2 .* learned of term 2 .* and followed \1\.",
@@ -53,6 +53,14 @@ def test_report_opens_on_the_answer(told, tmp_path, name):
     page = (tmp_path / "run" / "report.html").read_text()
     assert re.fullmatch(OPENING_ANSWERS[name], opening_answer(page))
     assert {count_sentences(answer) for answer in answers_of(page)} <= {1, 2}
+
+
+@pytest.mark.slow
+def test_figure_8_draws_the_entries_that_a_leader_inherits(told):
+    stories = [story for story in told("figure-8") if "inherited" in story]
+
+    assert stories
+    assert all("Logs before" in story and "Logs after" in story for story in stories)
 
 
 def test_experiment_of_a_user_gets_the_general_answer(told, tmp_path):

@@ -8,6 +8,7 @@ from raftlab.checker.explaining.episodes.episode import Claim, as_logged, claim
 from raftlab.checker.explaining.episodes.restarts import how_it_ended
 from raftlab.checker.explaining.episodes.writes import last_agreement
 from raftlab.checker.facts import Note
+from raftlab.checker.formats.node_events import Line
 from raftlab.checker.words import clock, entry, in_order, listed
 
 
@@ -46,8 +47,20 @@ def inherited_entries(scene: Scene) -> Iterator[Claim]:
             how = "only together with" if scene.record.run.simulated and own is commits[0] else "and"
             inherited = f"{won.node} won term {won.term}, and inherited {old}, not yet known to be committed."
             log = f"had a log up to {entry(last, won.event.last_log_term)}, and the commit index {known}"
-            yield Claim(won.ts, inherited, (won,), (Note(won.ts, won.node, log),))
+            notes = (Note(won.ts, won.node, log),)
+            yield Claim(won.ts, inherited, (won,), notes, logs_until=_applied_by_majority_ts(scene, own))
             yield claim(f"It committed {old} {how} entry {last + 1}, the first of its own term.", own)
+
+
+def _applied_by_majority_ts(scene: Scene, commit: Line[events.Applied]) -> str:
+    """When a majority had logged that it applied the leader's commit; the time of the commit if it never did."""
+    nodes = set()
+    for line in scene.of(events.Applied):
+        if line.event.index >= commit.event.index:
+            nodes.add(line.node)
+        if 2 * len(nodes) > len(scene.record.run.logs):
+            return line.ts
+    return commit.ts
 
 
 def _entries(first: int, last: int) -> str:

@@ -17,6 +17,7 @@ class Claim(NamedTuple):
     text: str
     lines: tuple[Line[Event], ...]
     notes: tuple[Note, ...] = ()
+    logs_until: str = ""  # if set, a report draws the Raft logs at `ts` and at this time
 
 
 class Episode(NamedTuple):
