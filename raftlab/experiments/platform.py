@@ -8,7 +8,7 @@ determine which actions the platform supports.
 import math
 import time
 from abc import abstractmethod
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, ClassVar, Protocol, Self
@@ -21,7 +21,6 @@ from raftlab.experiments.plan.experiment_format import Experiment, Step
 from raftlab.experiments.plan.targets import Effect, Fault
 from raftlab.experiments.steps import Cluster
 from raftlab.history import Operation, decode
-from raftlab.learning.runtime.adapter import LACKS
 from raftlab.remote.linux.own_stalls import Lateness
 
 CONTROL = "control"  # the part of the lab that starts nodes and injects faults
@@ -60,6 +59,7 @@ class Platform(Cluster):
     is_raft = True  # whether Raft's rules apply to the nodes
     formed_s: float | None = 0.0  # from when all nodes count as voters; None if unknown
     histories: Histories | None = None  # the client history, if it has already been checked
+    _excluded: Mapping[str, str] = {}
 
     def __enter__(self) -> Self:
         self.running = ExitStack()  # resources released with the platform or its current cluster
@@ -68,17 +68,22 @@ class Platform(Cluster):
     def __exit__(self, *error: Any) -> None:
         self.running.__exit__(*error)
 
+    def exclude(self, reasons: Mapping[str, str]) -> None:
+        """Mark these actions and situations as impossible with the nodes under test."""
+        self._excluded = reasons
+        self.actions = self.actions.difference(reasons)
+
     def lacks(self, action: str) -> str:
         """Why an action is unsupported; "" if listing the platforms that support it is enough."""
-        return f"{action} requires the built-in Raft. Remove --raft." if action in LACKS else ""
+        return self._excluded.get(action, "")
 
     def forbids(self, step: Step) -> str:  # noqa: ARG002
         """Why this kind of server cannot survive a step that the platform supports; "" if it can."""
         return ""
 
-    def cannot_reach(self, situation: str) -> str:  # noqa: ARG002
+    def cannot_reach(self, situation: str) -> str:
         """Why this situation is unreachable; "" if it is reachable."""
-        return ""
+        return self._excluded.get(situation, "")
 
     def untested(self) -> list[str]:
         """Gaps in coverage with these nodes, other than situations."""

@@ -1,7 +1,6 @@
 """The scenarios for a Raft of your own: the scripts for Figure 2, the lessons' scenarios, and random runs."""
 
 import contextlib
-import math
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from pathlib import Path
@@ -12,10 +11,10 @@ import msgspec
 from raft_zmq.core.interface import RaftFactory
 from raft_zmq.errors import RaftLabError
 from raftlab import rules
-from raftlab.learning.lessons import attempts, explain, lab
+from raftlab.learning.lessons import explain, lab
 from raftlab.learning.lessons.cluster import Cluster
+from raftlab.learning.lessons.features import FEATURES, MEMBERSHIP, SNAPSHOTS, absent_in, with_usual_timeouts
 from raftlab.learning.lessons.grade import LESSONS
-from raftlab.learning.lessons.solo import Solo
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.failure import RuleBrokenError, StalledError
 from raftlab.learning.runtime.languages import built
@@ -45,16 +44,10 @@ from raftlab.simulator.violated import violated
 from raftlab.simulator.world import World
 from raftlab.texts import said
 
-USUAL_TIMEOUT_S = 0.375  # the scenarios are written for election timeouts of 0.25 to 0.5 s
-TIMEOUT_S_MAX = 60.0
-TIMEOUT_SAMPLES = 4
 # Figure 2's own formula can lower a commit index, and the node still applies each entry once.
 HARMLESS = NOT_SAFETY | {rules.COMMIT_INDEX_NEVER_GOES_BACK.id}
 IGNORED = HARMLESS | lab.REWRITES
 COUNTS = (rules.WON_BY_A_MAJORITY, rules.COMMITTED_IS_DURABLE)
-
-READS, SNAPSHOTS, MEMBERSHIP = 5, 6, 7  # the lessons about optional features
-FEATURES = {READS: "reads that bypass the log", SNAPSHOTS: "snapshots", MEMBERSHIP: "membership changes"}
 
 
 class OwnRaft:
@@ -65,15 +58,10 @@ class OwnRaft:
         self._file = file
         executable = built(file)
         self._host = Host(executable, is_class=not is_program(executable), scratch=scratch)
-        scale = USUAL_TIMEOUT_S / _election_timeout_s(self._host.program)
-        self._program: Any = type("Scaled", (Checked, self._host.program), {"timer_scale": scale})
+        scaled = with_usual_timeouts(self._host.program)
+        self._program: Any = type("CheckedServer", (Checked, scaled), {})
 
-        has = {
-            READS: hasattr(self._program, "on_read"),
-            SNAPSHOTS: hasattr(self._program, "on_snapshot"),
-            MEMBERSHIP: self._changes_members(),
-        }
-        self._absent = [lesson for lesson in FEATURES if not has[lesson]]
+        self._absent = absent_in(scaled)
         self._host.failures = 0  # a scenario will run into the same problem, and report it
 
     def close(self) -> None:
@@ -167,16 +155,10 @@ class OwnRaft:
             error = explain.error_in(scenario, fixtures)
             printed = fixtures.program.record.printed()
             if error and fixtures.made and isinstance(cluster := fixtures.made[-1], Cluster):
-                return Recording(printed, cluster.world, cluster.faults)
+                return Recording(printed, cluster.world)
             return Recording(printed)
 
         return Scenario(scenario.name, partial(self._attempt, lesson, scenario), is_search, record)
-
-    def _changes_members(self) -> bool:
-        fixtures = lab.Lab(self._program, MEMBERSHIP, LESSONS[MEMBERSHIP - 1].probe())
-        with contextlib.suppress(ProgramError, RuleBrokenError, ViolationError):
-            return attempts.reconfigures(fixtures)
-        return False
 
     def _simulate(self, run: Callable[[RaftFactory], None], *, is_cluster: bool) -> None:
         try:
@@ -247,17 +229,3 @@ class OwnRaft:
 
 def _play(script: Callable[[figure_2.Stage], None], make_raft: RaftFactory) -> None:
     figure_2.Stage(make_raft, Options(), IGNORED).play(script)
-
-
-def _election_timeout_s(program: Any) -> float:
-    """The average time until a lone server first sends something; the usual timeout if it never does."""
-    server = Solo(program.with_record(), save_always=True, starts_timer=False)
-    times_s = []
-    with contextlib.suppress(ProgramError, RuleBrokenError):  # the scenarios report these
-        for _ in range(TIMEOUT_SAMPLES):
-            server.sent = []
-            began_s = server.now_s
-            server.start()
-            if server.wait(TIMEOUT_S_MAX, lambda: server.sent):
-                times_s.append(server.now_s - began_s)
-    return math.fsum(times_s) / len(times_s) if any(times_s) else USUAL_TIMEOUT_S

@@ -4,11 +4,11 @@ from collections import Counter, defaultdict
 
 import pytest
 
+from raftlab.learning.lessons.features import MEMBERSHIP
 from raftlab.learning.lessons.lab import Lab, Scenario
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
 from raftlab.safety.mixed_faults import SEEDS, MixedFaults
-from raftlab.safety.own_raft import MEMBERSHIP
 from raftlab.simulator.liveness import COMMIT_S_MAX
 from tests.simulation import designs, generated_designs
 

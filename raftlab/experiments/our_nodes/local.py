@@ -22,9 +22,9 @@ from raft_zmq.waiting import wait
 from raftlab.checker.formats.lines import event_time
 from raftlab.experiments.fault_injectors import DiskFaults, ProcessFaults, breaks_disks
 from raftlab.experiments.our_nodes.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNodes
+from raftlab.experiments.our_nodes.unsupported import unsupported_by
 from raftlab.experiments.plan.experiment_format import Experiment, seconds
 from raftlab.experiments.plan.targets import Fault
-from raftlab.learning.runtime.adapter import LACKS
 from raftlab.remote import processes
 from raftlab.remote.connection import start_process
 from raftlab.remote.linux import system_calls
@@ -48,7 +48,7 @@ class Local(RaftNodes):
 
     def __init__(self, *, raft: Path | None = None) -> None:
         if raft:
-            self.actions = self.actions - LACKS
+            self.exclude(unsupported_by(raft))
         if not system_calls.is_possible():
             self.actions = self.actions & NodeFaults.actions
         self._settings: dict[str, Setting] = {**SETTINGS, "implementation": str(raft.resolve()) if raft else ""}
@@ -57,9 +57,6 @@ class Local(RaftNodes):
         if action in DiskFaults.actions:
             return f"{action} is unavailable: {system_calls.problem()}"
         return super().lacks(action)
-
-    def cannot_reach(self, situation: str) -> str:
-        return self.lacks("snapshot") if situation == "snapshot_catch_up" and "snapshot" not in self.actions else ""
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         """Replace the previous cluster with a new one."""

@@ -12,9 +12,9 @@ from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.judging.situations import Seen
 from raftlab.experiments.minimize import smallest
 from raftlab.experiments.our_nodes.simulated_faults import SimulatedFaults, evidence_of
+from raftlab.experiments.our_nodes.unsupported import unsupported_by
 from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.experiments.platform import Platform
-from raftlab.learning.runtime.adapter import LACKS
 from raftlab.learning.runtime.load import load_factory
 from raftlab.simulator.failure import explain
 from raftlab.simulator.known_bugs import BUGS
@@ -46,11 +46,8 @@ class Simulator(Platform):
         self._make_raft = load_factory(raft) if raft else Raft
         self._limits = {} if raft else ENTRY_BY_ENTRY
         if raft:
-            self.actions = self.actions - LACKS
+            self.exclude(unsupported_by(raft))
         self._bug = bug
-
-    def cannot_reach(self, situation: str) -> str:
-        return self.lacks("snapshot") if situation == "snapshot_catch_up" and "snapshot" not in self.actions else ""
 
     def __enter__(self) -> Self:
         super().__enter__()

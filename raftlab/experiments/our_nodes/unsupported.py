@@ -1,0 +1,20 @@
+"""What experiments cannot do with a student's Raft, on any platform."""
+
+from pathlib import Path
+
+from raftlab.learning.lessons.features import FEATURES, MEMBERSHIP, SNAPSHOTS, absent_in_file
+from raftlab.learning.runtime.adapter import LACKS
+
+# The lesson that an action or a situation needs. The node serves reads and writes snapshots without the class's help.
+NEEDED_LESSONS = {"add_member": MEMBERSHIP, "remove_member": MEMBERSHIP, "snapshot_catch_up": SNAPSHOTS}
+
+
+def unsupported_by(raft: Path) -> dict[str, str]:
+    """Return the actions and situations that are impossible with the Raft in this file, each with its reason."""
+    reasons = {action: f"{action} requires the built-in Raft. Remove --raft." for action in LACKS}
+
+    absent = absent_in_file(raft)
+    for name, lesson in NEEDED_LESSONS.items():
+        if lesson in absent:
+            reasons[name] = f"{raft.name} does not implement {FEATURES[lesson]} (lesson {lesson})."
+    return reasons
