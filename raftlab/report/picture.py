@@ -94,7 +94,7 @@ def draw(
     return Picture(
         ticks=_ticks(scale, zero, label),
         rows=rows,
-        faults=faults[:FAULTS_MAX],
+        faults=faults[:FAULTS_MAX] if violated is None else faults[-FAULTS_MAX:],
         more_faults=len(faults[FAULTS_MAX:]),
         served=_served(timeline, scale) if _has_clients(timeline, scale) else None,
         violation=None if violated is None else scale.left(violated),

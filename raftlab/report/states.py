@@ -73,10 +73,11 @@ def states_of(log: NodeLog, kills: Sequence[tuple[str, str]], begin_s: float, ga
 
         last, until = states[-1], unix_s(following) - begin_s if following else math.inf
         earliest = started if following else last.at - TOLERANCE_S  # a restart proves that the process had ended
-        killed = [at for at in ends if earliest <= at < until]
+        killed = [at for at in ends if earliest <= at <= until]
         started = until
         if killed and last.role != "stopped":
             states.append(msgspec.structs.replace(last, at=max(killed[0], last.at), role="down", leader=""))
+            ends.remove(killed[0])  # the next simulated process can start at the same instant
         elif following and last.role != "stopped":  # nothing shows when the process ended
             states.append(NodeState(at=last.at, role="unknown"))
     return states

@@ -10,6 +10,7 @@ from raftlab.checker.safety_tests import SafetyTests
 from raftlab.checker.words import counted
 from raftlab.safety.run import replay, run_tests
 from raftlab.safety.summary import summary
+from raftlab.simulator.fault_record import recorded_faults
 from raftlab.simulator.trace import utc
 
 RUNS = Path("artifacts") / "safety"
@@ -52,7 +53,7 @@ def _show_with_replay(tests: SafetyTests, file: Path, only: str) -> None:
 
     if tests.violations and (world := recording.world):
         in_this_run = msgspec.structs.replace(tests.violations[0], ts=utc(world.now_s), simulated=False)
-        show_page(run_page.write(RUNS / file.stem / name, world, recording.faults, in_this_run))
+        show_page(run_page.write(RUNS / file.stem / name, world, recorded_faults(world), in_this_run))
 
 
 def _show(tests: SafetyTests) -> None:

@@ -140,7 +140,7 @@ class MixedFaults:
 
         for _ in range(OLD_MESSAGES if by_kind else 0):
             old = self._rng.choice(self._rng.choice(list(by_kind.values())))
-            self.world.at(self._rng.choice(PAUSES_S), self.world.servers[name].deliver, old)
+            self.world.at(self._rng.choice(PAUSES_S), self.world.network.repeat, name, old)
 
     # -- faults --------------------------------------------------------------------------------------------------------
 

@@ -3,14 +3,13 @@
 import ast
 import contextlib
 import traceback
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from pathlib import Path
 
 import msgspec
 
 from raft_zmq.errors import InvariantError, RaftLabError
 from raftlab import rules
-from raftlab.checker.facts import Fault
 from raftlab.checker.verdict import Violation
 from raftlab.learning.runtime.failure import NotApplicableError, SlowServerError, TooManyMessagesError
 from raftlab.simulator.checker import ViolationError
@@ -52,7 +51,6 @@ class Recording(msgspec.Struct, frozen=True):
 
     printed: list[str]
     world: World | None = None
-    faults: Sequence[Fault] = ()
 
 
 class Scenario(msgspec.Struct, frozen=True):

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from raftlab.checker.reading.gather import gather
 from raftlab.cli import raftlab
 from raftlab.learning.runtime.limits import PRINTED_LINES_MAX
 from tests.simulation.mistakes import EXAMPLE, named
@@ -60,6 +61,26 @@ def test_failed_cluster_has_a_report_and_printed_lines_with_times(mistake, scena
     assert "0.00 s  n1: note 0\n" in result.output
     assert str(report) in result.output
     assert "within 30 s" in report.read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("scenario", "actions"),
+    [
+        ("HealthyMajority3", {"kill"}),
+        ("BareMajority1", {"partition", "drop"}),
+        ("MixedFaults1", {"partition", "duplicate"}),
+        ("LostEntries4", {"partition", "duplicate"}),
+    ],
+)
+def test_report_of_each_kind_of_scenario_has_its_faults(scenario, actions):
+    first_entry = 'self.append_as_leader(b"")'
+    fails_in_term_3 = EXAMPLE.replace(first_entry, f"assert self.current_term < 3; {first_entry}")
+
+    run("safety", fails_in_term_3, "--only", scenario)
+
+    faults = gather(Path("artifacts/safety/my_raft", scenario)).faults
+    assert {fault.action for fault in faults} >= actions
 
 
 @pytest.mark.slow

@@ -14,6 +14,7 @@ from raftlab.history import Operation
 
 FAULTS_MAX = 3  # the most recent faults shown for a violation
 RECENT_S = 30.0  # an older crash may belong to an earlier run on the same cluster
+JUST_ENDED_S = 0.2  # the nodes need a few heartbeats to learn what they missed
 
 SHAPES = {  # partition topologies
     "ring": "Each node could reach only its two neighbors",
@@ -46,14 +47,16 @@ def faults_before(run: Run, ts: str) -> list[str]:
     """Describe the faults active at this time, or else the most recent earlier ones, in chronological order.
 
     The last crash is included if it was recent, because the data that it lost may be missed only during a later fault.
+    So is the last fault that has only just ended.
     """
     # A run can stop before the planned end of a fault.
     begun = [replace(fault, end_ts="") if fault.end_ts > ts else fault for fault in faults_of(run) if fault.ts <= ts]
     acting = [fault for fault in begun if not fault.end_ts]
     recent = [fault for fault in begun if to_unix_s(ts) - to_unix_s(fault.ts) < RECENT_S]
     crashes = [fault for fault in recent if action_named(fault.action).ends_process]
+    just_ended = [fault for fault in begun if fault.end_ts and to_unix_s(ts) - to_unix_s(fault.end_ts) < JUST_ENDED_S]
 
-    shown = [*(acting or begun)[-FAULTS_MAX:], *crashes[-1:]]
+    shown = [*(acting or begun)[-FAULTS_MAX:], *crashes[-1:], *just_ended[-1:]]
     return [describe(fault) for fault in begun if fault in shown]
 
 
@@ -78,7 +81,9 @@ def describe(fault: Fault) -> str:
 
     if fault.action in ("kill", "lose_disk"):
         time = f"at {clock(fault.ts)}"
-        if fault.end_ts:
+        if fault.end_ts == fault.ts:
+            time += " and restarted immediately"
+        elif fault.end_ts:
             time += f" and restarted at {clock(fault.end_ts)}"
     were = "was" if len(fault.nodes) == 1 else "were"
     return f"{listed(fault.nodes)} {were} {action_named(fault.action).done} {time}."

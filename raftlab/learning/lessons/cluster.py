@@ -1,10 +1,7 @@
 """A simulated cluster with the operations of the MIT 6.5840 tester. Raft's invariants are checked after every step."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable
 from typing import Any
-
-import msgspec
 
 from raft_zmq.core.interface import RaftFactory, Role
 from raft_zmq.core.membership import Member
@@ -19,11 +16,11 @@ from raftlab.learning.runtime.failure import (
     expect,
     expect_progress,
 )
+from raftlab.simulator.fault_record import recorded_faults
 from raftlab.simulator.liveness import diagnose
 from raftlab.simulator.network import Conditions, one_way, split
 from raftlab.simulator.run import check_linearizable, final_reads
 from raftlab.simulator.server import Server
-from raftlab.simulator.trace import utc
 from raftlab.simulator.world import World, noop_command
 from raftlab.texts import Text
 
@@ -99,7 +96,6 @@ class Cluster(BaseCluster):
 
     def __init__(self, servers: int, seed: int = 0, make_raft: RaftFactory = Raft, **options: Any) -> None:
         super().__init__(servers)
-        self.faults: list[Fault] = []  # servers that were disconnected or crashed, named as in docs/lab/experiments.md
         self.world = World.cluster(servers, seed=seed, make_raft=make_raft, **options)
         self.world.checker.counts_votes_at_once = False  # a class may handle its messages with the next tick
         self.rng = self.world.rng
@@ -122,18 +118,11 @@ class Cluster(BaseCluster):
 
     # -- faults --------------------------------------------------------------------------------------------------------
 
-    def _begin(self, action: str, name: str) -> None:
-        self.faults.append(Fault(utc(self.world.now_s), action, name, (name,)))
-
-    def _end(self, action: str, names: Iterable[str]) -> None:
-        for place, fault in enumerate(self.faults):
-            if fault.action == action and fault.target in names and not fault.end_ts:
-                self.faults[place] = msgspec.structs.replace(fault, end_ts=utc(self.world.now_s))
+    @property
+    def faults(self) -> list[Fault]:
+        return recorded_faults(self.world)
 
     def _set_connected(self, names: set[str]) -> None:
-        for name in sorted(self.connected - names):
-            self._begin("partition", name)
-        self._end("partition", names)
         self.connected = names
         isolated = [[name] for name in self.names if name not in names]
         self.world.network.cut(split([sorted(names), *isolated]))
@@ -153,14 +142,12 @@ class Cluster(BaseCluster):
         for name in names:
             if self.world.servers[name].up:
                 self.note(Text("crash {0}", name))
-                self._begin("kill", name)
                 self.world.crash(name)
 
     def restart(self, *names: str) -> None:
         """Restart and reconnect these servers."""
         for name in names:
             self.world.restart(name)
-        self._end("kill", names)
         self.connect(*names)
 
     # -- elections -----------------------------------------------------------------------------------------------------

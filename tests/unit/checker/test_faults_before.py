@@ -22,3 +22,12 @@ def test_crash_of_an_earlier_run_is_no_evidence():
     (shown,) = faults_before(Run(faults=[crash, pause]), utc(301))
 
     assert "paused" in shown
+
+
+def test_fault_that_has_only_just_ended_is_shown():
+    healed = Fault(utc(5), "partition", nodes=("n3",), end_ts=utc(9.98))
+    active = Fault(utc(9.98), "partition", nodes=("n2",))
+    run = Run(faults=[healed, active])
+
+    assert [text[:2] for text in faults_before(run, utc(10))] == ["n3", "n2"]
+    assert [text[:2] for text in faults_before(run, utc(11))] == ["n2"]

@@ -51,7 +51,8 @@ class Scene:
         fault = chapter.fault
         self.nodes = fault.nodes if fault else tuple(log.node for log in record.run.logs)
         self.fault_end = min(fault.end_ts or NEVER, chapter.end) if fault else chapter.end
-        self.next_fault = min((later.ts for later in record.faults if later.ts >= self.fault_end), default=NEVER)
+        others = (other for other in record.faults if other != fault)  # a simulated restart can take no time
+        self.next_fault = min((other.ts for other in others if other.ts >= self.fault_end), default=NEVER)
         self._lines = [line for line in record.lines if self._includes(line)]
 
         gaps = (gap for node in record.verdict.coverage.nodes for gap in node.gaps)
