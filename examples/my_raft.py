@@ -130,7 +130,7 @@ class MyRaft:
     # -- log replication: followers (§5.3) -----------------------------------------------------------------------------
 
     def on_append_entries(self, leader: str, request: AppendEntries) -> None:
-        """AppendEntries RPC, receiver implementation."""
+        """AppendEntries RPC, receiver implementation. A round from an older term is not echoed (§8)."""
         if request.term < self.current_term:
             self.node.send(leader, AppendReply(self.current_term, False, 0))
             return

@@ -50,7 +50,7 @@ class AppendEntries(msgspec.Struct, frozen=True, tag=True):
     prev_log_term: Natural
     entries: tuple[Entry, ...]
     leader_commit: Natural
-    round: Natural = 0  # echoed in the reply; used in lesson 5
+    round: Natural = 0  # for lesson 5; the reply echoes it, unless the request is from an older term
 
 
 class AppendReply(msgspec.Struct, frozen=True, tag=True):
@@ -109,4 +109,7 @@ class LearnerRaft(Protocol):
         """Called when a message arrives from another server."""
 
     def on_command(self, command: bytes | Configuration) -> bool:
-        """Called when a client submits a command. Return False if this server is not the leader."""
+        """Called when a client submits a command. Return False if this server is not the leader.
+
+        In lesson 7, also return False for a membership change that is not safe yet.
+        """

@@ -4,8 +4,11 @@ Add one rule at a time; the grader tells you which one is next. Each RPC in Figu
 
     RequestVote(term, last_log_index, last_log_term)
     VoteReply(term, vote_granted)
-    AppendEntries(term, prev_log_index, prev_log_term, entries, leader_commit)
-    AppendReply(term, success, match_index)  # match_index: the last index at which the logs match
+    AppendEntries(term, prev_log_index, prev_log_term, entries, leader_commit, round)
+    AppendReply(term, success, match_index, round)
+
+match_index is the last index at which the logs match. You can omit round until lesson 5. From then on, a reply echoes
+it, unless the request is from an older term.
 
 A log entry is Entry(index, term, command). See raftlab.learning for these types and the node's methods.
 """
@@ -36,7 +39,7 @@ class MyRaft:
         self.log = log or [Entry(0, 0)]  # log[0] is a sentinel; real entries start at log[1]
 
         # Figure 2, volatile state on all servers. The node applies the entries up to commit_index.
-        self.commit_index = 0
+        self.commit_index = self.log[0].index  # 0 until there are snapshots
 
     def on_timer(self) -> None:
         """Called when the timer set by node.set_timer expires (Figure 2, Rules for Servers; §5.2)."""
