@@ -4,16 +4,12 @@ from collections.abc import Iterator
 from typing import Any
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from raftlab import rules
 from raftlab.learning import AppendEntries, Entry, Message
-from raftlab.learning.runtime.program import Program, RespondToRead, Send, SendSnapshot
+from raftlab.learning.lessons.every_read import CheckedReads
 from raftlab.rules import Rule
-from raftlab.safety.every_read import PendingRead, latest_members
 from raftlab.simulator.violated import violated
-
-UNCONFIRMED_READ = replace(rules.READ_IS_FRESH, failure="a read can return a stale value")
 
 
 class State(Struct, frozen=True):
@@ -32,62 +28,26 @@ class State(Struct, frozen=True):
         return position >= len(self.log) or (position >= 0 and self.log[position].term != entry.term)
 
 
-class Checked(Program):
+class Checked(CheckedReads):
     """A server that raises ViolationError from the call that breaks a rule."""
 
     def __init__(self, me: str, *arguments: Any, **state: Any) -> None:
-        self._me = me
         self._leaders: dict[int, str] = {}  # by term
-        self._reads: dict[int, PendingRead] = {}
         super().__init__(me, *arguments, **state)
 
     def on_message(self, sender: str, message: Message) -> None:
-        for read in self._reads.values():
-            read.received_from(sender)
         if isinstance(message, AppendEntries):
             self._leaders[message.term] = sender
         super().on_message(sender, message)
 
     def _ask(self, event: str, **fields: Any) -> Any:
-        if event == "read":
-            self._reads[fields["read"]] = PendingRead(self._me)
-        self._note_members()
-
         before = self._state()  # at the start, this is what the disk has
         response = super()._ask(event, **fields)
 
         check = broken_by_start if event == "start" else broken_by_call
         for rule, what in check(before, self._state()):
             raise violated(rule, f"{self._me} {what}.")
-        if self._reads:
-            self._check_reads(response.actions)
         return response
-
-    def _note_members(self) -> None:
-        if self._reads:
-            members = latest_members(self.log)
-            for read in self._reads.values():
-                read.uses(members)
-
-    def _check_reads(self, actions: list[object]) -> None:
-        self._note_members()
-        for action in actions:
-            if isinstance(action, Send | SendSnapshot):
-                for read in self._reads.values():
-                    read.sent_to(action.to)
-            elif isinstance(action, RespondToRead) and action.read in self._reads:
-                self._check_served(self._reads.pop(action.read))
-
-        if self.role != "leader":
-            self._reads.clear()  # the node rejects them
-
-    def _check_served(self, read: PendingRead) -> None:
-        if not read.is_confirmed():
-            raise violated(
-                UNCONFIRMED_READ,
-                f"{self._me} served a read, but only {', '.join(sorted(read.confirmed_by))} had confirmed its "
-                f"leadership since the read arrived. The members are {', '.join(sorted(latest_members(self.log)))}.",
-            )
 
     def _state(self) -> State:
         term = self.current_term

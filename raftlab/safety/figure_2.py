@@ -128,7 +128,8 @@ def newer_terms(stage: Stage) -> None:
         peers.run_for(HEARTBEAT_S if role == "leader" else 0)
         send(peers, term + 2)
 
-        # A leader may ignore elections (§6), and an ignored reply is no worse than a lost one.
+        # A leader may ignore elections (§6), and an ignored reply is no worse than a lost one. The lessons'
+        # ConfirmLeadership goes on to the read that such a reply must not confirm.
         if peers.is_leader and kind in ("a heartbeat", "entries"):
             raise violated(rules.NEWER_TERM_IS_ADOPTED, f"n1 remains the leader after {kind} from term {term + 2}.")
         if role == "candidate":

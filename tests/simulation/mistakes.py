@@ -38,6 +38,7 @@ SAVES_LATE = generated_designs.source({"LEADER_SAVES": "on its heartbeat", "FOLL
 
 UP_TO_DATE = "(request.last_log_term, request.last_log_index) >= (self.log[-1].term, self.log[-1].index)"
 COMMIT_QUORUM = "self.is_majority({self.me} | {peer for peer, match in self.match_index.items() if match >= index})"
+READ_QUORUM = "self.is_majority({self.me} | {peer for peer, last in self.last_round.items() if last >= round_})"
 REJECTION = "            self.node.send(leader, AppendReply(self.current_term, False, 0))\n            return\n"
 
 
@@ -715,6 +716,12 @@ MISTAKES = (
             ),
         ),
     ),
+    Mistake(
+        "records a vote that it refuses",
+        "        if granted:\n            self.voted_for = candidate\n",
+        "        self.voted_for = candidate\n        if granted:\n",
+        InLesson(1, "at most one candidate", is_unsafe=True),
+    ),
     # -- reads
     Mistake(
         "serves reads without confirming its leadership",
@@ -776,6 +783,58 @@ MISTAKES = (
         "self.reads[read] = self.round",
         "self.reads = {read: self.round}",
         InLesson(5, "§8"),
+    ),
+    Mistake(
+        "echoes the round of a request from an older term",
+        "False, 0))",
+        "False, 0, request.round))",
+        InLesson(5, "current term", is_unsafe=True),
+        InSafetyTests(rules.READ_IS_FRESH, says="with round 0", prefix="ReplyBeforeTheRead", is_slow=False),
+    ),
+    Mistake(
+        "lets a rejection from a newer term confirm a read",
+        '"leader" or reply.term != self',
+        '"leader" or reply.term < self',
+        InLesson(5, "current term", is_unsafe=True),
+        more=(
+            ("if message.term >", "if not isinstance(message, AppendReply) and message.term >"),
+            ("False, 0))", "False, 0, request.round))"),
+        ),
+    ),
+    Mistake(
+        "keeps the confirmed rounds of an earlier term",
+        "            self.last_round = {}\n",
+        "            self.round = 0\n",
+        InLesson(5, "current term", is_unsafe=True),
+    ),
+    Mistake(
+        "lets a read join the round of a pending one",
+        "self.reads[read] = self.round",
+        "self.reads[read] = max(self.reads.values(), default=self.round)",
+        InLesson(5, "after the read arrived", is_unsafe=True),
+    ),
+    Mistake(
+        "confirms a read with a single reply",
+        READ_QUORUM,
+        "any(last >= round_ for last in self.last_round.values())",
+        InLesson(5, "with a majority", is_unsafe=True),
+    ),
+    Mistake(
+        "handles reads as a follower",
+        'still the leader."""\n        if self.role == "leader":',
+        'still the leader."""\n        if True:',
+        InLesson(5, "only the leader", is_unsafe=True),
+    ),
+    Mistake(
+        "serves reads at once after it has led for a second",
+        "            self.reads[read] = self.round\n",
+        "            self.reads[read] = self.round\n"
+        "            if self.beats > 14:\n                self.node.answer_read(read)\n",
+        InLesson(5, "§8"),
+        more=(
+            ("self.last_round = {}\n", "self.last_round, self.beats = {}, 0\n"),
+            ("self.send_to_all()\n        else:", "self.send_to_all()\n            self.beats += 1\n        else:"),
+        ),
     ),
     # -- snapshots
     Mistake(
@@ -944,6 +1003,27 @@ MISTAKES = (
         "        self.log = whole\n        self.restart_election_timer()\n",
         InLesson(7, "§6", is_unsafe=True),
         InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="In __init__", prefix="LatestConfiguration"),
+    ),
+    Mistake(
+        "keeps counting a server whose addition was overwritten",
+        "self.log[0].index :]\n            self.use_latest_configuration()\n",
+        "self.log[0].index :]\n            before = self.members\n            self.use_latest_configuration()\n"
+        "            self.members |= before\n            self.peers = sorted(self.members - {self.me})\n",
+        InLesson(7, "only if they are from members", is_unsafe=True),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="RemovedConfiguration", is_slow=False),
+    ),
+    Mistake(
+        "confirms its own reads while it removes itself",
+        READ_QUORUM,
+        "2 * (1 + sum(self.last_round.get(peer, 0) >= round_ for peer in self.peers)) > len(self.members)",
+        InLesson(7, "§8"),
+        InSafetyTests(rules.READ_IS_FRESH, prefix="ChangeEveryServer"),
+    ),
+    Mistake(
+        "ignores requests from servers outside its configuration",
+        "        match message:\n",
+        "        if sender not in self.peers:\n            return\n        match message:\n",
+        InLesson(7, "outside its configuration"),
     ),
     # -- for the random runs that mix all features, and for their rules about messages
     Mistake(

@@ -5,11 +5,11 @@ from msgspec.structs import replace
 
 from raftlab import rules
 from raftlab.learning import Entry
+from raftlab.learning.lessons.every_read import PendingRead
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.failure import expect
 from raftlab.safety import from_lessons, own_raft
 from raftlab.safety.every_call import State, broken_by_call, broken_by_start
-from raftlab.safety.every_read import PendingRead
 from raftlab.safety.run import run_tests
 from tests.simulation.designs import SOLUTION
 from tests.simulation.mistakes import Mistake

@@ -40,7 +40,7 @@ ANNOUNCES_COMMIT = (
 )
 ECHOES_ROUND = (
     "§8: only replies to requests sent after the read arrived can confirm leadership.",
-    "Copy `round` from each AppendEntries into its reply.",
+    "Copy `round` from an AppendEntries into its reply, unless the request is from an older term.",
 )
 SENDS_ENTRIES = (
     "Rules for Servers, Leaders (§5.3): append each client command to the log and replicate it to the followers.",
@@ -51,9 +51,18 @@ NO_LEASE = (
     "For each read, send AppendEntries to all peers, and wait until a majority has replied. A lease is safe only with "
     "a clock that keeps running while the process is paused, and your class has none.",
 )
+ONLY_LEADERS_READ = (
+    "§8: only the leader handles reads.",
+    "Return from on_read unless this server is the leader.",
+)
 NEW_ROUND = (
     ECHOES_ROUND[0],
     "Never reuse a round number within a term, because the network can delay or duplicate a reply.",
+)
+ROUND_OF_THIS_TERM = (
+    "§8: only a request and its reply from the leader's current term can confirm leadership.",
+    "Reject a request from an older term with round 0. As the leader, count only replies from your current term, and "
+    "forget the confirmed rounds after each election.",
 )
 FOLLOWS_HINT = (
     "§7: a leader must be able to replicate to a follower that has compacted its log.",
@@ -75,6 +84,14 @@ CAMPAIGNS_UNTIL_REMOVED = (
 ONLY_MEMBERS_VOTES = (
     "Thesis 4.2.2: a candidate counts its own vote only if it is in its latest configuration.",
     "Count only votes from members of the latest configuration, which may not include the candidate.",
+)
+ONLY_MEMBERS_COUNT = (
+    "§6: votes and replicas count only if they are from members of the latest configuration.",
+    "Take the members from the log again whenever you append or delete a configuration, and after a snapshot.",
+)
+SERVES_NON_MEMBERS = (
+    "Thesis 4.1: a server handles requests from servers outside its configuration.",
+    "Do not check the sender of a request against `peers`, because your configuration may be outdated.",
 )
 ONE_SERVER = (
     "Thesis 4.1: a membership change adds or removes only one server.",

@@ -60,6 +60,7 @@ class Lesson(msgspec.Struct, frozen=True):
     faults: Random | RandomLog
     is_attempted: Callable[[Lab], bool]
     teaches: tuple[rules.Rule, ...] = ()  # the simulator's safety rules that this lesson teaches
+    extends: tuple[rules.Rule, ...] = ()  # rules of earlier lessons that its feature can break again
     premature: tuple[rules.Rule, ...] = ()  # rules that this lesson does not check yet
     kind: Kind = RAFT  # the kind of class under test
     basics: tuple[str, ...] = ()  # clusters without faults; failing them all costs as much as being unsafe
@@ -94,7 +95,8 @@ class Lesson(msgspec.Struct, frozen=True):
         def run(lab: Lab) -> None:
             expect(self.is_attempted(lab), NOT_ATTEMPTED)
 
-        return Scenario("Attempted", "", "", run, helped=frozenset(range(1, self.number)), brief=True)
+        helped = frozenset(range(1, self.number))
+        return Scenario("Attempted", "", "", run, helped=helped, brief=True, ignored=_ids([rules.READ_IS_FRESH]))
 
 
 def _scenarios(lesson: ModuleType) -> tuple[Callable[[Lab], None], ...]:
@@ -171,6 +173,7 @@ LESSONS = (
         Random(NETWORK + COMMANDS + CRASHES + GROWTH),
         attempts.reconfigures,
         teaches=(rules.ONE_CHANGE_AT_A_TIME, rules.MAJORITIES_OVERLAP),
+        extends=(*COMMITMENT, rules.ELECTION_SAFETY, rules.WON_BY_A_MAJORITY, rules.READ_IS_FRESH),
     ),
 )
 SERVICE_LESSON = Lesson(8, "The service above Raft", _scenarios(services), RandomLog(), attempts.applies, kind=SERVICE)
@@ -268,7 +271,7 @@ class _Grading:
             if not failure.alone and _has_unsafe(failures):
                 failure.unsafe = False  # a cluster of unsafe servers can violate any rule
             elif failure.invariant:
-                failure.unsafe = failure.invariant in _ids(lesson.teaches)
+                failure.unsafe = failure.invariant in _ids(lesson.teaches + lesson.extends)
         return result
 
     def _failures_of(self, lesson: Lesson) -> list[Failure]:

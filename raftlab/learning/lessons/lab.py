@@ -13,6 +13,7 @@ from raft_zmq.core.stored import Stored
 from raftlab.learning import Message, Node
 from raftlab.learning.lessons.cluster import AGREE_S, Cluster
 from raftlab.learning.lessons.disguise import Disguise
+from raftlab.learning.lessons.every_read import UNCONFIRMED_READ, CheckedReads
 from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import REACTION_S, TIMER_S, Solo
 from raftlab.learning.runtime.adapter import Adapter
@@ -24,6 +25,7 @@ from raftlab.rules import COMMITTED_ENTRIES_STAY, SNAPSHOT_KEEPS_WHAT_MATCHES, T
 ELECTION_LESSON = 1
 COMMAND_LESSON = 2
 SAVE_LESSON = 3
+READ_LESSON = 5
 TIMER_S_MAX = 10.0  # a longer timer is assumed to be in milliseconds
 JITTER_S = 0.15  # added to election timeouts if lesson 1 failed
 # Only single servers check these rules: on disk, deleting a conflict without appending rewrites the entry before it,
@@ -106,6 +108,7 @@ class Lab:
         self._starts_timer = lesson > ELECTION_LESSON
         self._replicates = lesson >= COMMAND_LESSON
         self._save_always = lesson < SAVE_LESSON or SAVE_LESSON in scenario.helped
+        self._checks_reads = lesson >= READ_LESSON and UNCONFIRMED_READ.id not in scenario.ignored
 
     @property
     def has_cluster(self) -> bool:
@@ -117,7 +120,8 @@ class Lab:
             vars(self.made.pop()).pop("raft", None)
 
     def _program(self, *variants: type[Program]) -> Any:
-        return type("Server", (Forgiving, *variants, self.program), {"milliseconds": self.milliseconds})
+        checks = [CheckedReads] if self._checks_reads else []
+        return type("Server", (Forgiving, *variants, self.program, *checks), {"milliseconds": self.milliseconds})
 
     def server(self, *terms: int, has_leader: bool = False, **state: Any) -> Solo:
         """A single server; see `Solo.start`. Unless it restarts, it receives its log in messages if it can."""

@@ -19,10 +19,12 @@ from raftlab.learning import (
 )
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import MESSAGES_PER_S_MAX, too_many_messages
+from raftlab.learning.lessons.every_read import UNCONFIRMED_READ
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.failure import RuleBrokenError, SlowServerError, expect, expect_progress
 from raftlab.rules import PROMISE_IS_DURABLE
+from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.invariants import is_pre_vote
 from raftlab.texts import Text
 
@@ -346,7 +348,7 @@ class Solo:
             reply = arguments[-1]
             self.has_counted = isinstance(reply, VoteReply | AppendReply) and reply.term <= self.raft.current_term
 
-        result: object = getattr(self.raft, method)(*arguments)
+        result = self._call(method, *arguments)
         if len(self.sent) - before > MESSAGES_PER_S_MAX:
             raise too_many_messages()
 
@@ -355,6 +357,15 @@ class Solo:
             receivers.setdefault(show(message), []).append(to)
         self.events += [Text("n1 sends {0} to {1}", message, ", ".join(names)) for message, names in receivers.items()]
         return result
+
+    def _call(self, method: str, *arguments: object) -> object:
+        """Call the class. An unconfirmed read fails like a check of the scenario, which then adds its advice."""
+        try:
+            return getattr(self.raft, method)(*arguments)
+        except ViolationError as error:
+            if error.rule is not UNCONFIRMED_READ:
+                raise
+            raise RuleBrokenError(error.violation.what, "response", unsafe=True) from None
 
     # -- time ----------------------------------------------------------------------------------------------------------
 

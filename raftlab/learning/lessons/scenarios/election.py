@@ -136,6 +136,10 @@ def _keeps_vote(server: Solo, case: Case) -> None:
     server.receive("n3", RIVAL)
     server.refuses_vote(because)
 
+    if server.raft.voted_for == "n3":  # it has recorded the refused vote, which a copy of the request could collect
+        server.receive("n3", RIVAL)
+        server.refuses_vote(because)
+
 
 def election_timer(lab: Lab) -> None:
     """Rules for Servers, Followers (§5.2): reset the election timer on hearing from the leader or granting a vote.

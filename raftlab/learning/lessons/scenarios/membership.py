@@ -1,11 +1,16 @@
 """Lesson 7: membership changes, one server at a time (§6; Ongaro's thesis, chapter 4)."""
 
+from raft_zmq.core.interface import Role
 from raftlab.learning import AppendEntries, Configuration, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
+from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import REACTION_S, Solo, append
+from raftlab.learning.lessons.scenarios.reads import QUERY
+from raftlab.learning.lessons.solo import HEARTBEAT_S, ME, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import expect, expect_progress
 from raftlab.texts import Text
+
+REPLICATION_S = 0.2  # time for a few round trips, but not for an election
 
 
 def _configuration(*numbers: int) -> Configuration:
@@ -13,10 +18,41 @@ def _configuration(*numbers: int) -> Configuration:
 
 
 def _has_peers(server: Solo, because: str, *names: str) -> None:
-    """Check the list of peers, ignoring its order. An extra peer proves no harm, because it may not be counted."""
+    """Check the list of peers, ignoring its order. An extra peer is unsafe only if it is counted."""
     found = sorted(server.raft.peers)
     problem = Text("{0} is {1}; expected {2}, because {3}.", "peers", found, list(names), because)
     server.becomes(lambda: sorted(server.raft.peers) == list(names), problem, "peers", may_lag=set(names) < set(found))
+
+
+def _counts_only_members(server: Solo, members: Configuration) -> None:
+    """Let half of the members and all other peers vote for n1, and later acknowledge its command."""
+    others = [name for name in members.members if name != ME]
+    half = others[: len(members.members) // 2 - (ME in members.members)]
+    supporters = [*half, *sorted(set(server.raft.peers) - set(others))]
+    because = Text("the members are {0}, and no majority of them has replied", ", ".join(members.members))
+
+    server.time_out()
+    if server.raft.role != "candidate":
+        return
+    asked = {name for name in server.raft.peers if server.messages(name, RequestVote)}
+    _vote(server, asked & set(supporters))
+    server.is_now(because, role="candidate")
+
+    _vote(server, asked - set(supporters))
+    before = server.raft.commit_index
+    if not server.command():
+        return  # lesson 1 or 2 reports why
+    server.heartbeat()
+    for name in [name for name in supporters if server.messages(name, AppendEntries)]:
+        server.acknowledge(name, server.raft.log[-1].index)
+    server.wait(HEARTBEAT_S, lambda: server.raft.commit_index > before)
+    server.is_now(because, commit_index=before)
+
+
+def _vote(server: Solo, voters: set[str]) -> None:
+    for name in sorted(voters):
+        server.receive(name, VoteReply(server.raft.current_term, True))
+    server.wait(REACTION_S)
 
 
 def latest_configuration(lab: Lab) -> None:
@@ -39,6 +75,19 @@ def latest_configuration(lab: Lab) -> None:
 
     with advice.checking(advice.RESTORES_CONFIGURATION):
         _restart_keeps_configuration(lab)
+    with advice.checking(advice.SERVES_NON_MEMBERS):
+        _follows_unknown_server(lab)
+
+
+def _follows_unknown_server(lab: Lab) -> None:
+    server = lab.server(1, term=1)
+    server.time_out()  # until then, a follower may ignore all candidates (§6)
+    term = server.raft.current_term + 1
+
+    problem = "n1 does not vote for n4, which was added while n1 was disconnected."
+    expect_progress(server.grants_vote("n4", RequestVote(term, 2, 1)), problem)
+    server.receive("n4", AppendEntries(term, 1, 1, (Entry(2, 1, _configuration(1, 2, 3, 4)),), 0))
+    server.replies("n4 was added while n1 was disconnected", success=True)
 
 
 def _restart_keeps_configuration(lab: Lab) -> None:
@@ -61,6 +110,9 @@ def removed_configuration(lab: Lab) -> None:
 
     Hint: After deleting entries, search the log again for the latest configuration. log[0] always contains one.
     """
+    with advice.checking(advice.ONLY_MEMBERS_COUNT):
+        _former_member_counts_for_nothing(lab)
+
     server = lab.server(1, term=1, servers=5)
     server.receive("n2", AppendEntries(1, 1, 1, (Entry(2, 1, _configuration(1, 2, 3, 4)),), 0))
     server.receive("n3", append(2, (1, 1), 2))
@@ -79,6 +131,29 @@ def removed_configuration(lab: Lab) -> None:
 
     server.receive("n3", append(2, (1, 1), 2))
     _has_peers(server, "the entry that added n4 was overwritten", "n2", "n3")
+
+
+def _former_member_counts_for_nothing(lab: Lab) -> None:
+    """n5 leaves the configuration in each possible way. Three of five servers would include only two of four."""
+    members = _configuration(1, 2, 3, 4)
+
+    server = lab.server(1, term=1, servers=4)
+    server.receive("n2", AppendEntries(1, 1, 1, (Entry(2, 1, _configuration(1, 2, 3, 4, 5)),), 1))
+    server.receive("n3", append(2, (1, 1), 2))
+    server.wait(REACTION_S)
+    if server.raft.log[-1].term == 2:  # otherwise, lesson 2 reports why
+        _counts_only_members(server, members)
+
+    server = lab.server(1, term=1, servers=5)
+    server.receive("n2", AppendEntries(1, 1, 1, (Entry(2, 1, members),), 2))
+    server.wait(REACTION_S)
+    _counts_only_members(server, members)
+
+    server = lab.server(1, term=1, servers=5)
+    if hasattr(server.raft, "on_snapshot"):
+        server.install(Entry(5, 3, members))
+    if server.raft.log[0].index:  # otherwise, lesson 6 is missing
+        _counts_only_members(server, members)
 
 
 def one_change_at_a_time(lab: Lab) -> None:
@@ -110,6 +185,8 @@ def remove_leader(lab: Lab) -> None:
     """
     _commit_own_removal(lab)
     _restart_before_removal_commits(lab)
+    with advice.checking(advice.ONLY_MEMBERS_VOTES):
+        _counts_only_members(_commit_own_removal(lab), _configuration(2, 3))
 
     server = _commit_own_removal(lab)  # last, so that a harmless failure hides no violation
     problem = "n1 is still the leader even though its removal is committed."
@@ -165,8 +242,12 @@ def returning_server(lab: Lab) -> None:
     Hint: Discard a server's match_index and next_index when it is removed, and ignore its late replies.
     """
     server = lab.server(servers=5).lead("n2", "n3", "n4")
+    server.command()
+    deliver_late_reply = server.delay_acknowledgment("n3", server.raft.log[-1].index)
     server.command(_configuration(1, 2, 4, 5))
     server.commit("n2", "n4")
+    deliver_late_reply()
+    server.wait(REACTION_S)
 
     server.command(_configuration(1, 2, 3, 4, 5))
     server.follow("n3", terms=())
@@ -182,6 +263,9 @@ def change_every_server(lab: Lab) -> None:
     Hint: The leader sends its whole log to a new server. A server still starts elections until its removal is
     committed, but does not count its own vote (thesis 4.2.2).
     """
+    for changed in ("leader", "follower", "newcomer"):
+        _change_during_partitions(lab, changed)
+
     cluster = lab.cluster(3)
     cluster.one(3)
     names = ["n1", "n2", "n3"]
@@ -197,3 +281,50 @@ def change_every_server(lab: Lab) -> None:
         cluster.names.remove(old)
         cluster.connected.discard(old)
         cluster.one(3)
+
+
+def _change_during_partitions(lab: Lab, changed: str) -> None:
+    """Send reads and commands in each phase of a change, while the leader reaches too few of the new members.
+
+    No progress is due, so only the safety rules judge this run.
+    """
+    cluster = lab.cluster(4)
+    cluster.one(4)
+    leader = cluster.leader()
+    follower = cluster.others(leader)[0]
+    old_members = set(cluster.names)
+    name = {"leader": leader, "follower": follower}.get(changed) or cluster.add_server()
+    members = sorted(old_members ^ {name})
+    minority = [leader, follower if name == leader else name]
+    majority = [name for name in cluster.names if name not in minority]
+
+    cluster.disconnect(*majority)
+    _send_requests(cluster, wait_s=0)
+    cluster.note(Text("change the membership to {0}", ", ".join(members)))
+    cluster.propose_members(*members)
+    _send_requests(cluster, wait_s=REPLICATION_S / 2)
+
+    cluster.connect()  # the change commits
+    _send_requests(cluster)
+
+    cluster.disconnect(*majority)
+    _send_requests(cluster)
+
+    cluster.disconnect(*minority)  # a new term begins
+    cluster.connect(*majority)
+    cluster.wait()
+    _send_requests(cluster)
+
+    cluster.connect()
+    _send_requests(cluster)
+
+
+def _send_requests(cluster: Cluster, wait_s: float = REPLICATION_S) -> None:
+    """Send a read and a command to every leader, including deposed ones."""
+    for name, server in cluster.world.servers.items():
+        if server.core.status().role is Role.LEADER:
+            cluster.note(Text("a client reads from {0}", name))
+            server.service.ask_for_client(QUERY, is_read=True, respond=lambda _response: None)
+            if cluster.start(name):
+                cluster.note(Text("{0} accepts a command", name))
+    cluster.wait(wait_s)

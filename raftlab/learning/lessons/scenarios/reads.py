@@ -1,4 +1,9 @@
-"""Lesson 5: linearizable reads that bypass the log (§8), and client retries."""
+"""Lesson 5: linearizable reads that bypass the log (§8), and client retries.
+
+The scenarios only arrange the messages. every_read.py decides whether a read was confirmed.
+"""
+
+from collections.abc import Callable, Iterable
 
 import msgspec
 
@@ -7,26 +12,60 @@ from raft_zmq.wire.commands import Get
 from raftlab.learning import AppendEntries, AppendReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, REACTION_S, Solo
+from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import expect, expect_progress
 from raftlab.texts import Text
 
 QUERY = msgspec.msgpack.encode(Get(b"k"))
+EARLIER_READS = 12  # so that the rounds of one term exceed the first rounds of the next
+FIRST_TERM = 2  # in which a server from `_reader` leads
 
 
-def _reader(lab: Lab, *terms: int) -> Solo:
+def _reader(lab: Lab, *terms: int, servers: int = 3) -> Solo:
     """Start a server, and check that it implements on_read."""
-    server = lab.server(*terms, term=1)
+    server = lab.server(*terms, term=FIRST_TERM - 1, servers=servers)
     problem = "Your class has no on_read(read) method. Without it, the node commits an entry for each read."
     expect(hasattr(server.raft, "on_read"), problem)
     return server
 
 
-def _start_read(server: Solo, read: int) -> None:
-    """Send a read, and check that it waits for the peers."""
+def _start_read(server: Solo, read: int) -> list[AppendEntries]:
+    """Send a read, and return the next requests to n2."""
     server.read(read)
-    problem = "n1 serves the read immediately, but another server may have become leader."
-    expect(read not in server.completed_reads, problem, decided="response", rule=advice.NO_LEASE, unsafe=True)
+    server.wait(HEARTBEAT_S, lambda: server.messages("n2", AppendEntries))
+    return server.messages("n2", AppendEntries)
+
+
+def _serve_read(server: Solo, read: int) -> list[AppendEntries]:
+    """Let n2 confirm a read, and return the requests that it has acknowledged."""
+    server.follow("n2")
+    server.read(read)
+    server.wait(COPY_S, lambda: read in server.completed_reads)
+    server.followers.clear()
+    requests = server.messages("n2", AppendEntries)
+    server.wait(REACTION_S)  # for the last replies
+    return requests
+
+
+def _acknowledgments(requests: Iterable[AppendEntries]) -> list[AppendReply]:
+    return [AppendReply(each.term, True, each.prev_log_index + len(each.entries), each.round) for each in requests]
+
+
+def _rejections(follower: Solo, requests: Iterable[AppendEntries]) -> list[AppendReply]:
+    """The class's own replies to requests from an older term. Its leader need not cope with any others."""
+    replies = []
+    for request in requests:
+        replies += follower.messages("n2", AppendReply)
+        follower.receive("n2", request)
+    follower.wait(REACTION_S)
+    replies += follower.messages("n2", AppendReply)
+    return [reply for reply in dict.fromkeys(replies) if not reply.success]
+
+
+def _deliver(server: Solo, replies: Iterable[AppendReply]) -> None:
+    for reply in replies:
+        server.receive("n2", reply)
+    server.wait(REACTION_S)
 
 
 def confirm_leadership(lab: Lab) -> None:
@@ -34,57 +73,96 @@ def confirm_leadership(lab: Lab) -> None:
 
     Hint: In on_read, send AppendEntries to all peers. Once a majority has replied, call node.answer_read(read).
     """
-    server = _reader(lab, 1).lead()
-    _start_read(server, 1)
+    server = _reader(lab, 1, servers=5).lead()
+    with advice.checking(advice.NO_LEASE):
+        requests = _start_read(server, 1)
+    _deliver(server, _acknowledgments(requests) * 2)  # n1 and n2 are no majority, however often n2 replies
 
+    requests = _start_read(_reader(lab, 1), 1)
+    problem = "n1 sends AppendEntries in term {0}, which it has not won."
+    expect(not requests, problem, FIRST_TERM - 1, decided="sent", rule=advice.ONLY_LEADERS_READ, unsafe=True)
+
+    with advice.checking(advice.ROUND_OF_THIS_TERM):
+        _read_at_deposed_leader(lab)
+
+    server = _reader(lab, 1).lead()
+    server.read(1)
     server.follow("n2", "n3")
     server.wait(COPY_S, lambda: server.completed_reads)
     problem = "n1 does not serve the read even though n2 and n3 have replied and confirmed its leadership."
     expect_progress(server.completed_reads == [1], problem)
 
 
+def _read_at_deposed_leader(lab: Lab) -> None:
+    """A leader that ignores the term of a rejection is still safe, unless the rejection confirms its read."""
+    follower = lab.server(term=FIRST_TERM + 1)
+    server = _reader(lab, 1).lead()
+    _deliver(server, _rejections(follower, _start_read(server, 1)))
+    server.read(2)
+
+
 def reply_before_the_read(lab: Lab) -> None:
     """§8: only replies to requests sent after the read arrived can confirm leadership.
 
-    Hint: Number each round of AppendEntries in the `round` field. The reply echoes that number.
+    Hint: Number each round of AppendEntries in the `round` field. Each read waits for a round that starts after it
+    arrives, even if an earlier read is still pending.
     """
-    server = _reader(lab, 1).lead()
-    server.heartbeat()
-    before = server.message("n2", AppendEntries)
-    _start_read(server, 1)
-    server.receive("n2", _acknowledgment(before))
-    problem = (
-        "n1 serves the read, but n2 was replying to a request sent before the read arrived. n2 may have voted for a "
-        "new leader since then."
-    )
-    expect(not server.completed_reads, problem, decided="response", unsafe=True)
+    _overlap_reads_and_commands(lab)
+    with advice.checking(advice.NEW_ROUND):
+        _repeat_replies_after_second_read(lab)
+    with advice.checking(advice.ROUND_OF_THIS_TERM):
+        _read_in_second_leadership(lab, _restart)
+        _read_in_second_leadership(lab, _depose)
 
-    _repeat_replies_after_second_read(server)
-
+    server = _reader(lab, 1)
     server.receive("n3", AppendEntries(5, 0, 0, (), 0, round=8))
     with advice.checking(advice.ECHOES_ROUND):
         server.replies("a reply must echo the round of its request", round=8)
 
 
-def _repeat_replies_after_second_read(server: Solo) -> None:
-    """Check that copies of the replies that confirmed the pending read do not confirm the next read."""
-    server.follow("n2")
-    if not server.wait(COPY_S, lambda: server.completed_reads):
-        return  # ConfirmLeadership reports why
-    old_requests = server.messages("n2", AppendEntries)
-    server.followers.clear()
+def _overlap_reads_and_commands(lab: Lab) -> None:
+    """Let a read arrive while the replies to a heartbeat, a command or another read are in the network."""
+    for earlier_event in (Solo.heartbeat, Solo.command, lambda server: server.read(1)):
+        server = _reader(lab, 1).lead()
+        earlier_event(server)
+        request = server.message("n2", AppendEntries)
+        _start_read(server, 2)
+        _deliver(server, _acknowledgments([request]))
 
+
+def _repeat_replies_after_second_read(lab: Lab) -> None:
+    server = _reader(lab, 1).lead()
+    replies = _acknowledgments(_serve_read(server, 1))
     _start_read(server, 2)
-    server.wait(HEARTBEAT_S, lambda: server.messages("n2", AppendEntries))
-    for request in old_requests:
-        server.receive("n2", _acknowledgment(request))
+    _deliver(server, replies)
+
+
+def _read_in_second_leadership(lab: Lab, end_leadership: Callable[[Solo], None]) -> None:
+    """Let the requests and replies of n1's first leadership arrive in its second one, before and after a read."""
+    follower = lab.server(term=FIRST_TERM + 2)
+    server = _reader(lab, 1).lead()
+    old_requests = [request for read in range(EARLIER_READS) for request in _serve_read(server, read)]
+
+    end_leadership(server)
+    if server.raft.current_term != FIRST_TERM + 1:
+        return  # lesson 1 or 3 reports why
+    server.lead()
+
+    late_replies = [*_acknowledgments(old_requests), *_rejections(follower, old_requests)]
+    _deliver(server, late_replies)
+    _start_read(server, EARLIER_READS)
+    _deliver(server, late_replies)
+
+
+def _depose(server: Solo) -> None:
+    last = server.raft.log[-1]
+    server.receive("n3", append(FIRST_TERM + 1, (last.index, last.term)))
     server.wait(REACTION_S)
-    problem = "n1 serves the second read, but n2 has replied only to requests sent before that read arrived."
-    expect(2 not in server.completed_reads, problem, decided="response", rule=advice.NEW_ROUND, unsafe=True)
 
 
-def _acknowledgment(request: AppendEntries) -> AppendReply:
-    return AppendReply(request.term, True, request.prev_log_index + len(request.entries), request.round)
+def _restart(server: Solo) -> None:
+    server.reboot(peers=["n2", "n3"])
+    _depose(server)
 
 
 def first_commit_of_the_term(lab: Lab) -> None:

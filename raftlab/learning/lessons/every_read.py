@@ -1,0 +1,111 @@
+"""A read needs a round trip to other members (§8). This finds a shortcut even if the result happens to be fresh."""
+
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftlab import rules
+from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, Message
+from raftlab.learning.runtime.program import Program, RespondToRead, Send, SendSnapshot
+from raftlab.simulator.violated import violated
+from raftlab.texts import Text
+
+UNCONFIRMED_READ = replace(rules.READ_IS_FRESH, failure="a read can return a stale value")
+
+
+class PendingRead:
+    """What a server has learned since a read arrived. A design need not number its requests, so round 0 fits all."""
+
+    def __init__(self, me: str) -> None:
+        self.confirmed_by = {me}
+        self._asked: set[tuple[str, int]] = set()  # peer and round
+        self._configurations: set[frozenset[str]] = set()
+
+    def uses(self, members: frozenset[str]) -> None:
+        self._configurations.add(members)
+
+    def sent_to(self, peer: str, round_: int = 0) -> None:
+        self._asked |= {(peer, round_), (peer, 0)}
+
+    def received_from(self, peer: str, round_: int = 0) -> None:
+        if (peer, round_) in self._asked:
+            self.confirmed_by.add(peer)
+
+    def is_confirmed(self) -> bool:
+        """Whether enough members have confirmed the leader since the read arrived.
+
+        Half of the members are enough, because the other half cannot elect a leader.
+        """
+        return any(2 * len(members & self.confirmed_by) >= len(members) for members in self._configurations)
+
+
+class CheckedReads(Program):
+    """A server that raises ViolationError from the call that serves an unconfirmed read."""
+
+    def __init__(self, me: str, *arguments: Any, **state: Any) -> None:
+        self._me = me
+        self._reads: dict[int, PendingRead] = {}
+        self._replies: set[tuple[str, AppendReply]] = set()
+        super().__init__(me, *arguments, **state)
+
+    def on_message(self, sender: str, message: Message) -> None:
+        if isinstance(message, AppendReply) and message.term == self.current_term:
+            self._count_reply(sender, message)
+        super().on_message(sender, message)
+
+    def _count_reply(self, sender: str, reply: AppendReply) -> None:
+        """A reply that equals an earlier one confirms nothing, because no server can tell it from a copy."""
+        if (sender, reply) not in self._replies:
+            self._replies.add((sender, reply))
+            for read in self._reads.values():
+                read.received_from(sender, reply.round)
+
+    def _ask(self, event: str, **fields: Any) -> Any:
+        if event == "read":
+            self._reads[fields["read"]] = PendingRead(self._me)
+        if not self._reads:
+            return super()._ask(event, **fields)
+
+        self._note_members()
+        response = super()._ask(event, **fields)
+        self._note_members()
+
+        for action in response.actions:
+            self._note_action(action)
+        if self.role != "leader":
+            self._reads.clear()  # the node rejects them
+        return response
+
+    def _note_members(self) -> None:
+        members = latest_members(self.log)
+        for read in self._reads.values():
+            read.uses(members)
+
+    def _note_action(self, action: object) -> None:
+        match action:
+            case Send(to=peer, message=AppendEntries(round=round_)):
+                for read in self._reads.values():
+                    read.sent_to(peer, round_)
+            case SendSnapshot(to=peer):
+                for read in self._reads.values():
+                    read.sent_to(peer)
+            case RespondToRead(read=number) if number in self._reads:
+                self._check_served(self._reads.pop(number))
+            case _:
+                pass
+
+    def _check_served(self, read: PendingRead) -> None:
+        if not read.is_confirmed():
+            problem = Text(
+                "{0} served a read, but only {1} had confirmed its leadership since the read arrived. The members are "
+                "{2}.",
+                self._me,
+                ", ".join(sorted(read.confirmed_by)),
+                ", ".join(sorted(latest_members(self.log))),
+            )
+            raise violated(UNCONFIRMED_READ, problem)
+
+
+def latest_members(log: list[Entry]) -> frozenset[str]:
+    commands = (entry.command for entry in reversed(log))
+    return frozenset(next((command.members for command in commands if isinstance(command, Configuration)), ()))
