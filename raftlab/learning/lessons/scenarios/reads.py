@@ -39,7 +39,8 @@ def _start_read(server: Solo, read: int) -> list[AppendEntries]:
 def _serve_read(server: Solo, read: int) -> list[AppendEntries]:
     """Let n2 confirm a read, and return the requests that it has acknowledged."""
     server.follow("n2")
-    server.read(read)
+    with advice.checking(advice.NO_LEASE):
+        server.read(read)
     server.wait(COPY_S, lambda: read in server.completed_reads)
     server.followers.clear()
     requests = server.messages("n2", AppendEntries)
@@ -124,9 +125,10 @@ def _overlap_reads_and_commands(lab: Lab) -> None:
     """Let a read arrive while the replies to a heartbeat, a command or another read are in the network."""
     for earlier_event in (Solo.heartbeat, Solo.command, lambda server: server.read(1)):
         server = _reader(lab, 1).lead()
-        earlier_event(server)
-        request = server.message("n2", AppendEntries)
-        _start_read(server, 2)
+        with advice.checking(advice.NO_LEASE):
+            earlier_event(server)
+            request = server.message("n2", AppendEntries)
+            _start_read(server, 2)
         _deliver(server, _acknowledgments([request]))
 
 
@@ -150,6 +152,7 @@ def _read_in_second_leadership(lab: Lab, end_leadership: Callable[[Solo], None])
 
     late_replies = [*_acknowledgments(old_requests), *_rejections(follower, old_requests)]
     _deliver(server, late_replies)
+    server.events.append(Text("these were late replies to requests that n1 sent in term {0}", FIRST_TERM))
     _start_read(server, EARLIER_READS)
     _deliver(server, late_replies)
 
