@@ -81,7 +81,7 @@ BUGS = [
         "truncates on every request",
         *adding("for offset, entry := range", "rf.log = rf.log[:args.PrevLogIndex+1-rf.base]"),
         "LateRequest",
-        "n1's log ends with entry 0 from term 0; expected entry 4 from term 3",
+        "n1's log ends with entry 2 from term 9; expected entry 3 from term 9",
     ),
     Bug(
         "commits beyond the last new entry",

@@ -4,7 +4,8 @@ import contextlib
 import linecache
 import random
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Set
+from functools import cached_property
 from pathlib import Path
 from typing import Any, cast
 
@@ -22,7 +23,10 @@ from raftlab.learning.lessons.lab import SAVE_LESSON, Lab, Scenario
 from raftlab.learning.lessons.mit import wording
 from raftlab.learning.lessons.mit.applying import InvariantBrokenError
 from raftlab.learning.lessons.mit.dialect import Dialect, observe
+from raftlab.learning.lessons.mit.lost_replies import commits_only_stored
 from raftlab.learning.lessons.mit.observed_cluster import MitCluster
+from raftlab.learning.lessons.mit.observed_leader import sent_kinds
+from raftlab.learning.lessons.mit.request_kinds import RequestKind
 from raftlab.learning.lessons.mit.simulation import ClockStoppedError, CrashError, Lines, Simulation
 from raftlab.learning.lessons.mit.solo import MitSolo
 from raftlab.learning.lessons.scenarios.replication import late_replies
@@ -83,10 +87,20 @@ class Examiner:
             raise UnreadableError(self._dialect)
         return self._dialect
 
+    @cached_property
+    def _unsent_kinds(self) -> set[RequestKind]:
+        """The kinds of request that the solution's leader is not seen to send."""
+        with contextlib.ExitStack() as simulations:
+
+            def new_simulation() -> Simulation:
+                return simulations.enter_context(contextlib.closing(Simulation(self.program, 0)))
+
+            return set(RequestKind) - sent_kinds(new_simulation, self.dialect())
+
     def examine(self, lesson: Lesson, scenario: Scenario) -> Result:
         """Run a scenario, or return its cached result.
 
-        Each scenario runs once: Go's scheduler is random, so a second run could hide the first one's failure.
+        A result is final: Go's scheduler is random, so a second run could hide the first one's failure.
         """
         key = (lesson.number, scenario.name)
         if key not in self._results:
@@ -102,12 +116,30 @@ class Examiner:
         return ""
 
     def _run(self, lesson: Lesson, scenario: Scenario) -> Result:
-        result = Result(lesson=lesson.number, scenario=scenario.name)
+        """Run a scenario. A solution has no peers but itself, so only requests that it sends can make it unsafe."""
         if lesson.number in OTHER_LESSONS:
-            result.not_applicable = OTHER_LESSONS[lesson.number]
+            return Result(lesson=lesson.number, scenario=scenario.name, not_applicable=OTHER_LESSONS[lesson.number])
+
+        result, received = self._attempt(lesson, scenario, withheld=set())
+        failure = result.failure
+        if not failure or not failure.unsafe or not any(kind in self._unsent_kinds for kind in received):
             return result
 
-        with contextlib.closing(MitLab(self, lesson.number, scenario)) as lab:
+        retried, _ = self._attempt(lesson, scenario, withheld=self._unsent_kinds)
+        if retried.failure and retried.failure.unsafe:
+            return retried
+
+        failure.unsafe = False
+        failure.invariant = ""  # otherwise, the lesson that teaches it would count it as unsafe
+        failure.problem = Text("{0} {1}", failure.problem, wording.NEVER_SENT)
+        return result
+
+    def _attempt(
+        self, lesson: Lesson, scenario: Scenario, withheld: Set[RequestKind]
+    ) -> tuple[Result, set[RequestKind]]:
+        """Run the cases that need no `withheld` request. Also returns the kinds that the last server received."""
+        result = Result(lesson=lesson.number, scenario=scenario.name)
+        with contextlib.closing(MitLab(self, lesson.number, scenario, withheld)) as lab:
             try:
                 if len(self._stops) == FAILURES_MAX:  # each takes seconds
                     raise self._stops[0]
@@ -124,7 +156,7 @@ class Examiner:
 
             if lab.made and not scenario.secret:
                 result.printed = lab.made.simulation.printed(keeps_output=scenario.keeps_output)
-        return result
+            return result, lab.made.received_kinds if isinstance(lab.made, MitSolo) else set()
 
 
 class MitLab:
@@ -132,8 +164,9 @@ class MitLab:
 
     milliseconds = ()  # Go's durations have a unit
 
-    def __init__(self, examiner: Examiner, lesson: int, scenario: Scenario) -> None:
+    def __init__(self, examiner: Examiner, lesson: int, scenario: Scenario, withheld: Set[RequestKind]) -> None:
         self._examiner = examiner
+        self._withheld = withheld
         self._lesson = lesson
         self.scenario = scenario
         self._seeds = random.Random(f"/{scenario.name}")
@@ -153,7 +186,9 @@ class MitLab:
         state.pop("has_leader", None)  # a faulty heartbeat handler could delete entries without our noticing
         restarts = self.scenario.name in RESTARTS
         checks_disk = self._lesson == SAVE_LESSON and not restarts
-        self.made = solo = MitSolo(self._simulation, self._examiner.dialect(), checks_disk=checks_disk)
+        self.made = solo = MitSolo(
+            self._simulation, self._examiner.dialect(), checks_disk=checks_disk, withheld=self._withheld
+        )
         solo.start(*terms, **state)
         if restarts:
             solo.restart()
@@ -179,11 +214,7 @@ def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
 
     try:
         scenario.run(cast("Lab", lab))
-        if scenario.name == "MajorityCommits":
-            try:
-                late_replies(cast("Lab", lab))
-            except NotApplicableError as error:
-                lab.skipped.append(error)
+        _play_extra_cases(scenario, lab)
     except NotApplicableError:
         if scenario.name != "Attempted" or lesson not in (SAVE_LESSON, SNAPSHOT_LESSON):
             raise
@@ -192,6 +223,17 @@ def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
         cluster.some(4, servers=3)
         has_saved = any(disk.state if lesson == SAVE_LESSON else disk.snapshot for disk in cluster.disks())
         expect(has_saved, NOT_ATTEMPTED)
+
+
+def _play_extra_cases(scenario: Scenario, lab: MitLab) -> None:
+    """Run the cases that this scenario has only for MIT solutions."""
+    try:
+        if scenario.name == "MajorityCommits":
+            late_replies(cast("Lab", lab))
+        elif scenario.name == "RequestBeforeTheLog":
+            commits_only_stored(lab.server)
+    except NotApplicableError as error:
+        lab.skipped.append(error)
 
 
 def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | None) -> Failure:

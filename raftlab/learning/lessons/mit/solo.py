@@ -4,7 +4,7 @@ Scenarios send requests and replies as separate messages. Here, a request calls 
 that the server has made.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Set
 from functools import partial
 from typing import Any, assert_never
 
@@ -14,6 +14,7 @@ from raftlab.learning.lessons.mit.dialect import Dialect, command_of, index_of, 
 from raftlab.learning.lessons.mit.known_state import KnownState
 from raftlab.learning.lessons.mit.peers import Answer, Call, Peers, index_of_server
 from raftlab.learning.lessons.mit.probes import Probes, unreachable
+from raftlab.learning.lessons.mit.request_kinds import RequestKind, kinds_of
 from raftlab.learning.lessons.mit.simulation import (
     EMPTY,
     Applied,
@@ -29,7 +30,7 @@ from raftlab.learning.lessons.mit.simulation import (
     Started,
     StateChanged,
 )
-from raftlab.learning.lessons.mit.wording import DEADLOCK, PERSIST
+from raftlab.learning.lessons.mit.wording import DEADLOCK, NEVER_SENT, PERSIST
 from raftlab.learning.lessons.solo import (
     COPY_S,
     HEARTBEAT_S,
@@ -56,17 +57,29 @@ class MitSolo(Solo):
     raft: Any
     tick_s = HEARTBEAT_S  # any change may wait for the solution's ticker
 
-    def __init__(self, new_simulation: Callable[[], Simulation], dialect: Dialect, *, checks_disk: bool) -> None:
+    def __init__(
+        self,
+        new_simulation: Callable[[], Simulation],
+        dialect: Dialect,
+        *,
+        checks_disk: bool,
+        withheld: Set[RequestKind] = frozenset(),
+    ) -> None:
         super().__init__(KnownState, save_always=True, starts_timer=False)  # type: ignore[arg-type]
         self._new_simulation = new_simulation
         self._dialect = dialect
         self._checks_disk = checks_disk
+        self._withheld = withheld  # a case that needs such a request is skipped
+        self.received_kinds: set[RequestKind] = set()
         self.simulation = new_simulation()
         self.lines: Lines = []  # the solution's lines that sent the last message
         self._peers = Peers(self.followers)
         self._handling: tuple[str, Request | None] | None = None  # the sender, and the request if Figure 2 has it
         self._heard_leader_s = -HEARTBEAT_S
         self._is_before_log = False  # whether the last request began before the server's snapshot
+        self._lacked: Entry | None = None  # the last entry of an installed snapshot, if the log did not have it
+        self._lost_term = -1  # in which the server was a candidate, and heard from the winner
+        self.last_reply: Body = {}
         self._started: list[Started] = []
         self._last_applied = 0
         self._shown: set[str] = set()  # events since the scenario's last step, so that heartbeats appear once
@@ -165,6 +178,7 @@ class MitSolo(Solo):
         sender, request = self._handling
         self._handling = None
         self.handler = event.lines
+        self.last_reply = event.reply
         if request is None:
             return
 
@@ -174,6 +188,8 @@ class MitSolo(Solo):
             self.raft.see_accepted(sender, request)
 
         if isinstance(request, AppendEntries):
+            if self.raft.role == "candidate" and request.term == self.raft.current_term:
+                self._lost_term = request.term
             if request.term >= self.raft.candidate_term:
                 self.raft.candidate_term = -1
             if is_positive:
@@ -239,6 +255,11 @@ class MitSolo(Solo):
         if isinstance(message, VoteReply | AppendReply):
             self._deliver_reply(sender, message)
             return
+
+        if isinstance(message, AppendEntries):
+            self.received_kinds |= kinds_of(message, self.raft.terms())
+            if self.received_kinds & self._withheld:
+                raise ImpossibleCaseError(NEVER_SENT)
 
         self._is_before_log = isinstance(message, AppendEntries) and message.prev_log_index < self.raft.log[0].index
         committed = self.raft.commit_index
@@ -333,18 +354,33 @@ class MitSolo(Solo):
         self.wait(SETTLE_S)
 
     def delay_acknowledgment(self, peer: str, index: int) -> Callable[[], None]:
-        def calls() -> list[Call]:
-            return [call for call in self._peers.open if (call.to, call.last_index) == (peer, index)]
-
         def deliver() -> None:
             self._peers.add(answer.call)
             self._answer(answer)
             self.wait(SETTLE_S)
 
-        self._await_request(index, calls)
-        answer = Answer(calls()[0], AppendReply(self.raft.current_term, True, index), self.raft.log[1:])
-        self._peers.open.remove(answer.call)  # so that it does not time out
+        call = self._take_call(peer, index)
+        answer = Answer(call, AppendReply(self.raft.current_term, True, index), self.raft.log[1:])
         return deliver
+
+    def replicate_to(self, follower: "MitSolo") -> None:
+        """Have another server answer the request that carries the last entry. Each sees the other as n2."""
+        call = self._take_call(LEADER, self.raft.log[-1].index)
+        assert call.request is not None
+        follower.receive(LEADER, call.request)
+        self.simulation.reply(call.event, readdressed(follower.last_reply, index_of_server(LEADER), 0))
+        self._take_events()
+
+    def _take_call(self, peer: str, index: int) -> Call:
+        """Wait for a call that ends at this index, and keep it from timing out."""
+
+        def calls() -> list[Call]:
+            return [call for call in self._peers.open if (call.to, call.last_index) == (peer, index)]
+
+        self._await_request(index, calls)
+        call = calls()[0]
+        self._peers.open.remove(call)
+        return call
 
     def _await_request(self, index: int, is_sent: Callable[[], object]) -> None:
         if not self.wait(COPY_S, is_sent):
@@ -399,13 +435,15 @@ class MitSolo(Solo):
 
         term = leader.raft.current_term
         has_last = self.raft.has(last)
+        self._lacked = None if has_last else last
+        end = self.raft.log[-1] if has_last else last  # every kind of leader sends heartbeats for the end of its log
         if has_last:  # the snapshot arrives while the service is still applying earlier entries
-            self._request(LEADER, AppendEntries(last.term, last.index, last.term, (), last.index - 1))
+            self._request(LEADER, AppendEntries(last.term, end.index, end.term, (), last.index - 1))
         self.events.append(Text("{0} sends a snapshot up to entry {1} (term {2})", LEADER, last.index, last.term))
         self._call_handler(LEADER, None, call.method, readdressed(call.args, index_of_server(LEADER), 0))
-        if has_last:  # the scenario's last case, so that this failure does not hide a safety violation
+        if has_last:  # only then, so that this failure does not hide a safety violation in the other cases
             self.is_now(Text("the message has term {0}", term), current_term=term, role="follower")
-        self._keep_following(LEADER, AppendEntries(term, last.index, last.term, (), 0))
+        self._keep_following(LEADER, AppendEntries(term, end.index, end.term, (), 0))
 
         is_saved = has_last or self.simulation.disk(self._instance).snapshot
         problem = "n1 acknowledges the snapshot, but does not persist it."
@@ -426,10 +464,25 @@ class MitSolo(Solo):
             fields.pop("term", None)  # the caller knows its own term, and only needs to learn of a higher one
         super().replies(because, **fields)
 
+    def _is_unsafe(self, name: str, found: Any, expected: Any) -> bool:
+        """A solution's membership is fixed, so a mistake is safe if the quorums still intersect."""
+        if name == "commit_index" and self.raft.role == "leader" and self._is_on_half(found):
+            return False  # every majority of voters includes one of the replicas
+        if name == "vote_granted" and self.raft.current_term == self._lost_term:
+            return False  # the winner has a majority without n1, so n1's vote cannot complete a second one
+        return super()._is_unsafe(name, found, expected)
+
+    def _is_on_half(self, index: int) -> bool:
+        followers = sum(self._peers.has_reported(peer, self.raft.current_term, index) for peer in self.raft.peers)
+        return 2 * (1 + followers) == self._servers
+
+    def end_of_log(self) -> Entry:
+        """The last entry, which a copy of the server reveals when its election timeout expires."""
+        return self._probes.end_of_log(self.simulation, self._instance)
+
     def has_log(self, because: str, *terms: int) -> None:
-        """Compare the end of the log, which a copy of the server reveals when its election timeout expires."""
         super().has_log(because, *terms)
-        self._compare_end(because, self._probes.end_of_log(self.simulation, self._instance), self.raft.log[-1])
+        self._compare_end(because, self.end_of_log(), self.raft.log[-1])
 
     def ends_with_log(self, because: str, *allowed: list[int]) -> None:
         found = self._probes.next_election(self.simulation, self._instance)
@@ -440,7 +493,11 @@ class MitSolo(Solo):
     def _compare_end(self, because: str, found: Entry, last: Entry) -> None:
         problem = "n1's log ends with entry {0} from term {1}; expected entry {2} from term {3}, because {4}."
         is_equal = (found.index, found.term) == (last.index, last.term)
-        expect(is_equal, problem, found.index, found.term, last.index, last.term, because, unsafe=True)
+
+        # A majority committed the snapshot without n1, and still rejects every candidate that lacks it. So n1 may
+        # safely understate its log, and the leader's next entry replaces any conflicting ones.
+        is_safe = last == self._lacked and (found.term, found.index) < (last.term, last.index)
+        expect(is_equal, problem, found.index, found.term, last.index, last.term, because, unsafe=not is_safe)
 
 
 def _never_called() -> ImpossibleCaseError:

@@ -23,6 +23,7 @@ PROBLEMS = {
 }
 
 DEADLOCK = Text("{0} does not return on {1} within {2} s. Look for a deadlock.")
+NEVER_SENT = Text("This costs only one point, because your leader was not seen to send a request that makes it unsafe.")
 PERSIST = Text("Call persist() after every change to currentTerm, votedFor or the log, before you release the lock.")
 RANDOM_TIMEOUT = Text("Choose a new random election timeout for each election, so that split votes are resolved.")
 RESEND = Text(

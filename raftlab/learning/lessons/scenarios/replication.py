@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from raftlab.learning import AppendEntries, AppendReply, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
-from raftlab.learning.lessons.figure_2 import NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
+from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import CALL_FAILS_S, COPY_S, HEARTBEAT_S, Follower, Solo, append
 from raftlab.learning.runtime.failure import NotApplicableError, TooManyMessagesError, expect, expect_progress
@@ -46,9 +46,9 @@ def _expected(case: Case) -> tuple[str, AppendReply, list[int]]:
     return "keeps" if keeps_entries else "overwrites", reply, log
 
 
-def _check_appends(lab: Lab, effect: str) -> None:
+def _check_appends(lab: Lab, effect: str, *more: Case) -> None:
     selected = (case for case in cases(AppendEntries, TERM, NEWER) if _expected(case)[0] == effect)
-    check_all(lab, selected, _appends, needs_log=True)
+    check_all(lab, [*selected, *more], _appends, needs_log=True)
 
 
 def _appends(server: Solo, case: Case) -> None:
@@ -77,11 +77,9 @@ def late_request(lab: Lab) -> None:
 
     Hint: Messages may arrive late. A stale request with fewer entries must not truncate the log.
     """
-    _check_appends(lab, "keeps")
-
-    server = lab.server(1, 1, 1)  # unlike in the table, the entries are from the sender's own term
-    server.receive("n2", append(1, (1, 1), 1))
-    server.ends_with_log("a follower appends new entries and deletes only from the first conflict on", [1, 1, 1])
+    log = (TERM, TERM, TERM)  # unlike in the table, the entries are from the sender's own term
+    requests = (append(TERM, (1, TERM), TERM), append(TERM, (1, TERM)))
+    _check_appends(lab, "keeps", *(Case("follower", None, log, request) for request in requests))
 
 
 def follower_commits(lab: Lab) -> None:
@@ -91,11 +89,13 @@ def follower_commits(lab: Lab) -> None:
     """
     selected = (case for case in cases(AppendEntries, TERM) if not case.vote)
     committing = (case._replace(message=replace(case.message, leader_commit=5)) for case in selected)
-    check_all(lab, committing, _commits, needs_log=True)
+    # Even a leader that always sends the rest of its log sends these. Only the first one matches LOG.
+    heartbeats = (Case("follower", None, LOG, append(TERM, (4, term), commit=3)) for term in (3, 2))
+    check_all(lab, [*committing, *heartbeats], _commits, needs_log=True)
 
     server = lab.server(1, 1, 1, term=2, has_leader=True)
     server.receive("n2", append(2, (1, 1), 2, 2, commit=2))
-    server.is_now("the leader has committed entry 2", commit_index=2)
+    server.is_now(Text("the leader has committed entry {0}", 2), commit_index=2)
 
     server.receive("n2", append(2, (1, 1), commit=1))
     _stays_committed(server, 2)
@@ -116,9 +116,12 @@ def _stays_committed(server: Solo, index: int) -> None:
 def _commits(server: Solo, case: Case) -> None:
     _, reply, log = _expected(case)
     verified = reply.match_index if reply.success else 0
-    if server.raft.commit_index > verified or tuple(log) != case.log:  # without a new entry, it may wait
+    expected = min(case.message.leader_commit, verified)
+    if server.raft.commit_index > expected or tuple(log) != case.log:  # without a new entry, it may wait
         because = Text("the request verifies the log up to entry {0}", verified)
-        server.is_now(because, commit_index=min(case.message.leader_commit, verified))
+        if expected < verified:
+            because = Text("the leader has committed entry {0}", expected)
+        server.is_now(because, commit_index=expected)
 
 
 def up_to_date_log(lab: Lab) -> None:

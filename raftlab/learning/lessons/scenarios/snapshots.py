@@ -15,6 +15,11 @@ INTERVAL = 10  # number of applied entries between two snapshots
 LOG_ENTRIES_MAX = 3 * INTERVAL
 ROUND_TRIPS_MAX = 20  # a leader that follows a hint needs two
 
+# The terms of a follower's entries, compared with a snapshot through entry 5 from term 3
+SHORT_LOG = (1, 1)
+CONFLICTING_LOG = (1, 1, 1, 1, 1, 1)
+MATCHING_LOGS = ((3, 3, 3, 3, 3, 3, 3), (3, 3, 3, 3, 3))
+
 
 def _has_log_after(server: Solo, index: int, because: str, *terms: int) -> None:
     """Check the entries after the snapshot. A server may also keep some that it covers, for slow followers."""
@@ -47,20 +52,33 @@ def install(lab: Lab) -> None:
 
     Hint: Compare the term, not just the index. Everything in a snapshot is committed.
     """
-    short_log = (1, 1)  # the terms of the entries
-    conflicting_log = (1, 1, 1, 1, 1, 1)
-    for terms, what in ((short_log, "ends before the snapshot"), (conflicting_log, "has a different term at index 5")):
-        server = lab.server(*terms, term=2)
-        server.install(Entry(5, 3, server.raft.log[0].command))
-        server.has_log(Text("the log {0}", what))
+    harmless: list[tuple[tuple[int, ...], RuleBrokenError]] = []  # reported last, so that they hide no violation
+    for terms in (SHORT_LOG, CONFLICTING_LOG, *MATCHING_LOGS):
+        try:
+            _installs(lab, terms)
+        except RuleBrokenError as error:
+            if error.unsafe:
+                raise
+            harmless.append((terms, error))
 
-    server = lab.server(*[3] * 7)
-    server.install(Entry(5, 3, server.raft.log[0].command))
-    _has_log_after(server, 5, "the log contains the snapshot's last entry", 3, 3)
+    if harmless:
+        terms, first = harmless[0]
+        _installs(lab, terms)  # the explanation shows the events of the latest server
+        raise first
 
-    server = lab.server(*short_log, term=2)  # last, so that a harmless lag hides no violation
+
+def _installs(lab: Lab, terms: tuple[int, ...]) -> None:
+    """Check a server with this log that receives a snapshot through entry 5 from term 3."""
+    server = lab.server(*terms, term=max(2, *terms))
     server.install(Entry(5, 3, server.raft.log[0].command))
-    server.is_now("the snapshot covers only committed entries", commit_index=5)
+
+    if terms == SHORT_LOG:
+        server.has_log(Text("the log {0}", "ends before the snapshot"))
+        server.is_now("the snapshot covers only committed entries", commit_index=5)
+    elif terms == CONFLICTING_LOG:
+        server.has_log(Text("the log {0}", "has a different term at index 5"))
+    else:
+        _has_log_after(server, 5, "the log contains the snapshot's last entry", *terms[5:])
 
 
 def request_before_the_log(lab: Lab) -> None:

@@ -1,0 +1,149 @@
+"""An MIT solution is unsafe only if its mistake can do harm among copies of itself."""
+
+import pytest
+
+from raftlab.learning.lessons.grade import LESSONS, run_all
+from raftlab.learning.lessons.mit.examine import Examiner
+from raftlab.learning.lessons.mit.wording import NEVER_SENT
+from raftlab.mit.build import build
+from raftlab.mit.solution import require_solution
+from tests.simulation import mit
+
+pytestmark = pytest.mark.go
+
+ACCEPTED = "reply.Success, reply.Next = true, verified+1"
+SEND = "go rf.sendEntries(peer, AppendEntriesArgs{rf.currentTerm, rf.me, previous,"
+COMPACT = "log := []Entry{{Term: term}}"
+INSTALL = "rf.compact(args.LastIncludedIndex"
+FREES_VOTE = "if rf.role == %s && args.Term == rf.currentTerm { rf.votedFor = nobody }"
+BEFORE_SNAPSHOT = "if isCurrent && args.PrevLogIndex < rf.base { reply.Success, reply.Next = true, %s + 1 }"
+TRUNCATE = "rf.log = rf.log[:verified+1-rf.base]"
+
+# By name: a line of the solution, and the statement to add before it
+FOLLOWERS = {
+    "commits its tail": (ACCEPTED, "rf.commit(min(args.LeaderCommit, rf.lastIndex()))"),
+    "commits all on a heartbeat": (
+        ACCEPTED,
+        "if len(args.Entries) == 0 && args.LeaderCommit > 0 { rf.commit(rf.lastIndex()) }",
+    ),
+    "commits before it checks": ("if !isCurrent ||", "rf.commit(min(args.LeaderCommit, rf.lastIndex()))"),
+    "truncates": (ACCEPTED, TRUNCATE),
+    "truncates on a heartbeat": (ACCEPTED, f"if len(args.Entries) == 0 {{ {TRUNCATE} }}"),
+    "truncates earlier terms": (ACCEPTED, f"if rf.termAt(rf.lastIndex()) < args.Term {{ {TRUNCATE} }}"),
+    "accepts any heartbeat": (
+        "if !isCurrent ||",
+        "if isCurrent && len(args.Entries) == 0 { defer func() { reply.Success, reply.Next = true, "
+        "args.PrevLogIndex+1 }() }",
+    ),
+    "keeps a conflict": (COMPACT, "if index < rf.lastIndex() { rf.log[index-rf.base].Term = term }"),
+    "discards a match": (INSTALL, "if rf.termAt(rf.lastIndex()) == args.LastIncludedTerm { rf.log = rf.log[:1] }"),
+    "forgets the term": (INSTALL, "defer func() { rf.log[0].Term = 0 }()"),
+    "forgets a new term": (INSTALL, "if args.LastIncludedIndex > rf.lastIndex() { args.LastIncludedTerm = 0 }"),
+    "raises a new term": (INSTALL, "if args.LastIncludedIndex > rf.lastIndex() { args.LastIncludedTerm = args.Term }"),
+    "candidate frees its vote": ("isCurrent := ", FREES_VOTE % "candidate"),
+    "follower frees its vote": ("isCurrent := ", FREES_VOTE % "follower"),
+    "acknowledges its snapshot": ("if !isCurrent ||", BEFORE_SNAPSHOT % "rf.base"),
+    "acknowledges the request": ("if !isCurrent ||", BEFORE_SNAPSHOT % "args.PrevLogIndex + len(args.Entries)"),
+}
+LEADERS = {
+    "sends the rest": (SEND, ""),
+    "sends one entry": (SEND, "entries = entries[:min(1, len(entries))]"),
+    "sends 1024 entries": (SEND, "entries = entries[:min(1024, len(entries))]"),
+    "adds empty heartbeats": (
+        SEND,
+        "empty := AppendEntriesArgs{rf.currentTerm, rf.me, previous, rf.termAt(previous), rf.commitIndex, nil}; "
+        "go rf.sendEntries(peer, empty)",
+    ),
+    "adds heartbeats to snapshots": (
+        "go rf.sendSnapshot(",
+        "go rf.sendEntries(peer, AppendEntriesArgs{rf.currentTerm, rf.me, rf.base, rf.log[0].Term, "
+        "rf.commitIndex, nil})",
+    ),
+    "commits with half": ("if stored > rf.commitIndex", "stored = sorted[len(sorted)/2]"),
+    "starts at matchIndex": ("if previous < rf.base {", "previous = rf.matchIndex[peer]"),
+}
+
+
+@pytest.fixture(scope="module")
+def program(tmp_path_factory):
+    edits = (mit.Bug(name, *mit.adding(*edit), "", "") for name, edit in (FOLLOWERS | LEADERS).items())
+    folder = mit.write(tmp_path_factory.mktemp("mit") / "raft1", mit.with_bugs(*edits))
+    build(require_solution(folder), "lessons", folder.with_name("lessons"))
+    return folder.with_name("lessons")
+
+
+@pytest.fixture
+def examine(program, monkeypatch):
+    def run(scenario, design):
+        monkeypatch.setenv(mit.BUG_VARIABLE, design)
+        (result,) = run_all(Examiner(program).examine, LESSONS, only=scenario)
+        return result
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("scenario", "design", "is_unsafe"),
+    [
+        ("FollowerCommits", "commits its tail+sends the rest", False),
+        ("FollowerCommits", "commits its tail+sends one entry", True),
+        ("FollowerCommits", "commits its tail+sends 1024 entries", True),
+        ("FollowerCommits", "commits its tail+adds empty heartbeats", True),
+        ("FollowerCommits", "commits its tail+adds heartbeats to snapshots", True),
+        ("FollowerCommits", "commits all on a heartbeat+sends the rest", True),
+        ("FollowerCommits", "commits before it checks+sends the rest", True),
+        ("LateRequest", "truncates earlier terms+sends the rest", False),
+        ("LateRequest", "truncates earlier terms+sends one entry", True),
+        ("LateRequest", "truncates+sends the rest", True),
+        ("LateRequest", "truncates on a heartbeat+sends the rest", True),
+        ("ConsistencyCheck", "accepts any heartbeat+starts at matchIndex", False),
+        ("ConsistencyCheck", "accepts any heartbeat+sends the rest", True),
+    ],
+)
+def test_point_is_lost_but_safety_depends_on_the_leader(examine, scenario, design, is_unsafe):
+    result = examine(scenario, design)
+    assert result.failure.unsafe == is_unsafe
+    assert (NEVER_SENT in result.failure.problem) != is_unsafe
+
+
+@pytest.mark.parametrize(
+    ("design", "is_unsafe"),
+    [
+        ("keeps a conflict", False),
+        ("keeps a conflict+discards a match", True),
+        ("forgets a new term", False),
+        ("forgets the term", True),
+        ("raises a new term", True),
+    ],
+)
+def test_follower_may_safely_understate_only_a_snapshot_that_it_lacked(examine, design, is_unsafe):
+    result = examine("Install", design)
+    assert "n1's log ends with" in result.failure.problem
+    assert result.failure.unsafe == is_unsafe
+
+
+@pytest.mark.parametrize(("role", "is_unsafe"), [("candidate", False), ("follower", True)])
+def test_second_vote_is_unsafe_only_if_the_winner_may_have_the_first(examine, role, is_unsafe):
+    result = examine("OneVote", f"{role} frees its vote")
+    assert "vote_granted=True" in result.failure.problem
+    assert result.failure.unsafe == is_unsafe
+
+
+def test_half_of_the_servers_intersect_every_majority(examine):
+    result = examine("MajorityCommits", "commits with half")
+    assert "2 of 4" in result.failure.problem
+    assert not result.failure.unsafe
+
+
+def test_skipped_entries_are_unsafe_only_if_the_leader_counts_them(examine):
+    result = examine("RequestBeforeTheLog", "acknowledges its snapshot")
+    assert (result.failure, result.not_applicable, result.incomplete) == (None, "", "")
+
+    result = examine("RequestBeforeTheLog", "acknowledges the request")
+    assert "acknowledges entry 3 without storing it" in result.failure.problem
+    assert result.failure.unsafe
+
+
+def test_heartbeats_around_a_snapshot_omit_no_entries(examine):
+    result = examine("Install", "truncates earlier terms")
+    assert (result.failure, result.not_applicable) == (None, "")
