@@ -836,6 +836,12 @@ MISTAKES = (
             ("self.send_to_all()\n        else:", "self.send_to_all()\n            self.beats += 1\n        else:"),
         ),
     ),
+    Mistake(
+        "serves reads once any entry is committed",
+        "if self.term_at(self.commit_index) != self.current_term:",
+        "if not self.commit_index:",
+        InLesson(5, "its own term", is_unsafe=True),
+    ),
     # -- snapshots
     Mistake(
         "drops the entries after a snapshot",
@@ -1024,6 +1030,18 @@ MISTAKES = (
         "        match message:\n",
         "        if sender not in self.peers:\n            return\n        match message:\n",
         InLesson(7, "outside its configuration"),
+    ),
+    Mistake(
+        "accepts a change once any entry is committed",
+        "and self.term_at(self.commit_index) == self.current_term",
+        "and self.commit_index > 0",
+        InLesson(7, "from its term", is_unsafe=True),
+    ),
+    Mistake(
+        "replaces a server in one change",
+        "len(self.members.symmetric_difference(new.members))",
+        "abs(len(self.members) - len(new.members))",
+        InLesson(7, "only one server", is_unsafe=True),
     ),
     # -- for the random runs that mix all features, and for their rules about messages
     Mistake(

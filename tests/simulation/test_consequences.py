@@ -7,6 +7,7 @@ import pytest
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.runtime.load import load
 from tests.simulation.mistakes import Mistake, named
+from tests.simulation.planting import first_violation
 
 ECHOES_EVERY_ROUND = ("False, 0))", "False, 0, request.round))")
 
@@ -48,3 +49,9 @@ def test_former_peer_that_is_not_counted_is_safe(tmp_path):
 )
 def test_lesson_7_penalizes_only_the_stale_reads_that_lesson_5_has_not(name, unsafe, tmp_path):
     assert [failure.unsafe for failure in failures(named(name), tmp_path, LESSONS[-1:])] == unsafe
+
+
+def test_crash_in_a_leaders_membership_code_is_no_absent_feature(tmp_path):
+    typo = Mistake("typo", "self.members.symmetric_difference(new.members)", "self.members ^ new.members")
+
+    assert "TypeError" in first_violation(typo.write(tmp_path), "ChangeEveryServer").what

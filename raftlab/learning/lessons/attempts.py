@@ -78,9 +78,12 @@ def reconfigures(lab: Lab) -> bool:
     follower.receive("n2", AppendEntries(1, 1, 1, (Entry(2, 1, MEMBERS),), 2))
     follower.receive("n2", AppendEntries(1, 2, 1, (Entry(3, 1, MEMBERS),), 3))
     follower.wait(REACTION_S)
+    if "n4" in follower.raft.peers:
+        return True  # even if the leader's part crashes
+
     leader = _leader(lab)
     leader.command(MEMBERS)
-    return "n4" in (*follower.raft.peers, *leader.raft.peers)
+    return "n4" in leader.raft.peers
 
 
 def applies(lab: Lab) -> bool:

@@ -445,6 +445,18 @@ class Solo:
         self.commit(*peers or self.raft.peers)
         return self
 
+    def lead_again(self) -> int:
+        """Let n3 depose this leader and give it an entry, and elect it again. Returns that entry's index.
+
+        n3 may have committed the entry, but n1 does not know that.
+        """
+        last = self.raft.log[-1]
+        term = self.raft.current_term + 1
+        self._replicate("n3", append(term, (last.index, last.term), term, commit=last.index))
+        inherited_index = self.raft.log[-1].index
+        self.elect()
+        return inherited_index
+
     def commit(self, *peers: str) -> None:
         """Have these followers acknowledge the whole log, and wait until the leader commits it."""
         last = self.raft.log[-1].index

@@ -162,20 +162,26 @@ def one_change_at_a_time(lab: Lab) -> None:
     Hint: Until then, return False from on_command. Otherwise, two disjoint majorities could form. The second condition
     comes from an erratum to the thesis.
     """
-    server = lab.server().lead()
-    problem = "n1 accepts a change that adds two servers at once."
-    expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem, rule=advice.ONE_SERVER, unsafe=True)
+    for servers, members, problem in (
+        (3, _configuration(1, 2, 3, 4, 5), "n1 accepts a change that adds two servers at once."),
+        (5, _configuration(1, 2, 3), "n1 accepts a change that removes two servers at once."),
+        (3, _configuration(1, 2, 4), "n1 accepts a change that adds one server and removes another."),
+    ):
+        server = lab.server(servers=servers).lead()
+        expect(not server.command(members), problem, rule=advice.ONE_SERVER, unsafe=True)
+
     expect_progress(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
     problem = "n1 accepts a second change before the first is committed."
     expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem, unsafe=True)
 
     server = lab.server(1, term=1)
     server.elect()
-    expect(
-        not server.command(_configuration(1, 2, 3, 4)),
-        "n1 accepts a change before committing an entry from its own term.",
-        unsafe=True,
-    )
+    problem = "n1 accepts a change before committing an entry from its own term."
+    expect(not server.command(_configuration(1, 2, 3, 4)), problem, unsafe=True)
+
+    server = lab.server().lead()
+    server.lead_again()
+    expect(not server.command(_configuration(1, 2, 3, 4)), problem, unsafe=True)
 
 
 def remove_leader(lab: Lab) -> None:

@@ -9,7 +9,7 @@ import msgspec
 
 from raft_zmq.wire.client_messages import Done, Response
 from raft_zmq.wire.commands import Get
-from raftlab.learning import AppendEntries, AppendReply
+from raftlab.learning import AppendEntries, AppendReply, RequestVote
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, REACTION_S, Solo, append
@@ -53,7 +53,7 @@ def _acknowledgments(requests: Iterable[AppendEntries]) -> list[AppendReply]:
 
 
 def _rejections(follower: Solo, requests: Iterable[AppendEntries]) -> list[AppendReply]:
-    """The class's own replies to requests from an older term. Its leader need not cope with any others."""
+    """The class's own rejections of these requests. Its leader need not cope with any others."""
     replies = []
     for request in requests:
         replies += follower.messages("n2", AppendReply)
@@ -141,16 +141,21 @@ def _repeat_replies_after_second_read(lab: Lab) -> None:
 
 def _read_in_second_leadership(lab: Lab, end_leadership: Callable[[Solo], None]) -> None:
     """Let the requests and replies of n1's first leadership arrive in its second one, before and after a read."""
-    follower = lab.server(term=FIRST_TERM + 2)
+    follower = lab.server(term=FIRST_TERM)
     server = _reader(lab, 1).lead()
     old_requests = [request for read in range(EARLIER_READS) for request in _serve_read(server, read)]
+    _rejections(follower, old_requests)  # it may remember their rounds
 
     end_leadership(server)
     if server.raft.current_term != FIRST_TERM + 1:
         return  # lesson 1 or 3 reports why
     server.lead()
 
-    late_replies = [*_acknowledgments(old_requests), *_rejections(follower, old_requests)]
+    server.heartbeat()
+    follower.grants_vote("n2", RequestVote(server.raft.current_term, 1, 1))
+    requests = [*server.messages("n2", AppendEntries), *old_requests]
+
+    late_replies = [*_acknowledgments(old_requests), *_rejections(follower, requests)]
     _deliver(server, late_replies)
     server.events.append(Text("these were late replies to requests that n1 sent in term {0}", FIRST_TERM))
     _start_read(server, EARLIER_READS)
@@ -174,6 +179,8 @@ def first_commit_of_the_term(lab: Lab) -> None:
     Hint: A new leader does not know which entries are committed. To find out, it appends a no-op entry at the start of
     its term. Keep earlier reads until that entry is committed.
     """
+    _read_with_outdated_commit_index(lab)
+
     server = _reader(lab, 1, 1)
     server.elect()
     server.read(1)
@@ -187,6 +194,22 @@ def first_commit_of_the_term(lab: Lab) -> None:
     commit_index = server.commit_index_of_read
     problem = "n1 serves the read before it knows that entries 1 and 2 are committed: its commit_index is {0}."
     expect(commit_index > 2, problem, commit_index, decided="response", unsafe=True)
+
+
+def _read_with_outdated_commit_index(lab: Lab) -> None:
+    """Confirm a read in a second leadership, by replies that commit nothing."""
+    server = _reader(lab, 1).lead()
+    inherited_index = server.lead_again()
+
+    for request in _start_read(server, 1):
+        rejection = AppendReply(request.term, False, 0, request.round)
+        without_entries = AppendReply(request.term, True, min(request.prev_log_index, inherited_index), request.round)
+        _deliver(server, [rejection, without_entries])
+
+    commit_index = server.commit_index_of_read
+    is_stale = server.completed_reads and commit_index < inherited_index
+    problem = "n1 serves the read at commit_index {0}, but the previous leader may have committed entry {1}."
+    expect(not is_stale, problem, commit_index, inherited_index, decided="response", unsafe=True)
 
 
 def stale_leader(lab: Lab) -> None:
