@@ -165,6 +165,7 @@ LESSONS = (
         Random(NETWORK + COMMANDS + CRASHES, {"snapshot_entries": 3, "snapshot_s": 0.005, "trailing_entries": 0}),
         attempts.compacts,
         teaches=(rules.SNAPSHOT_KEEPS_WHAT_MATCHES, rules.EQUAL_STATES),
+        extends=COMMITMENT,
     ),
     Lesson(
         7,
