@@ -31,7 +31,7 @@ COPY pyproject.toml requirements.txt tools/image.py buil[d]/wheelhous[e] ./
 # from the wheelhouse. The other lines remove what no container uses, such as the libraries for Excel and highlighting.
 RUN python -m venv --without-pip /opt/raft \
  && python image.py requirements > pinned.txt \
- && sed 's/==/>=/' pinned.txt > newer.txt \
+ && python image.py minimums > newer.txt \
  && install="python -m pip --python /opt/raft/bin/python install --find-links . \
       --no-cache-dir --no-compile --disable-pip-version-check --root-user-action=ignore" \
  && ($install -r pinned.txt --no-index 2>/dev/null \

@@ -1,6 +1,7 @@
-"""The Dockerfile's two steps that read pyproject.toml. Run them in the project's directory.
+"""The Dockerfile's steps that read pyproject.toml. Run them in the project's directory.
 
     python tools/image.py requirements    prints the pinned libraries of the images
+    python tools/image.py minimums        prints the same, but allows newer versions
     python tools/image.py install ROOT    installs the sources for this Python, like `pip install --no-deps --root`
 
 pip would first download a build backend, which a build without a network cannot do, and a wheel built in advance
@@ -87,6 +88,8 @@ if __name__ == "__main__":
     match sys.argv[1:]:
         case ["requirements"]:
             print(*requirements(), sep="\n")
+        case ["minimums"]:
+            print(*(line.replace("==", ">=", 1) for line in requirements()), sep="\n")
         case ["install", root]:
             install(Path(root))
         case _:
