@@ -181,7 +181,7 @@ def test_skipped_cases_are_flagged_for_review(program, monkeypatch, habit, scena
 
 
 def test_skipped_late_replies_are_flagged_for_review(program, monkeypatch):
-    monkeypatch.setattr(examine_module, "late_replies", Mock(side_effect=unreachable()))
+    monkeypatch.setitem(examine_module.EXTRA_CASES, "MajorityCommits", Mock(side_effect=unreachable()))
     results = run_all(Examiner(program).examine, LESSONS, only="MajorityCommits")
     (marks,) = marks_of(results, [LESSONS[1]], "MajorityCommits")
     assert "could not run: MajorityCommits. The solution cannot be brought" in marks.warning

@@ -36,6 +36,10 @@ FOLLOWERS = {
         "args.PrevLogIndex+1 }() }",
     ),
     "keeps a conflict": (COMPACT, "if index < rf.lastIndex() { rf.log[index-rf.base].Term = term }"),
+    "moves its entries": (
+        "rf.log, rf.base, rf.snapshot = log",
+        "if index > rf.lastIndex() { log = append(log, rf.log[1:]...) }",
+    ),
     "discards a match": (INSTALL, "if rf.termAt(rf.lastIndex()) == args.LastIncludedTerm { rf.log = rf.log[:1] }"),
     "forgets the term": (INSTALL, "defer func() { rf.log[0].Term = 0 }()"),
     "forgets a new term": (INSTALL, "if args.LastIncludedIndex > rf.lastIndex() { args.LastIncludedTerm = 0 }"),
@@ -60,6 +64,7 @@ LEADERS = {
         "rf.commitIndex, nil})",
     ),
     "commits with half": ("if stored > rf.commitIndex", "stored = sorted[len(sorted)/2]"),
+    "counts old replies": ("if rf.currentTerm != args.Term {", "if rf.role == leader { args.Term = rf.currentTerm }"),
     "starts at matchIndex": ("if previous < rf.base {", "previous = rf.matchIndex[peer]"),
 }
 
@@ -111,6 +116,7 @@ def test_point_is_lost_but_safety_depends_on_the_leader(examine, scenario, desig
     [
         ("keeps a conflict", False),
         ("keeps a conflict+discards a match", True),
+        ("moves its entries", True),
         ("forgets a new term", False),
         ("forgets the term", True),
         ("raises a new term", True),
@@ -133,6 +139,10 @@ def test_half_of_the_servers_intersect_every_majority(examine):
     result = examine("MajorityCommits", "commits with half")
     assert "2 of 4" in result.failure.problem
     assert not result.failure.unsafe
+
+
+def test_harmless_failure_hides_no_unsafe_extra_case(examine):
+    assert examine("MajorityCommits", "commits with half+counts old replies").failure.unsafe
 
 
 def test_skipped_entries_are_unsafe_only_if_the_leader_counts_them(examine):

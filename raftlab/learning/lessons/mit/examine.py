@@ -4,7 +4,7 @@ import contextlib
 import linecache
 import random
 import tempfile
-from collections.abc import Iterator, Set
+from collections.abc import Callable, Iterator, Set
 from functools import cached_property
 from pathlib import Path
 from typing import Any, cast
@@ -47,6 +47,10 @@ from raftlab.rules import PROMISE_IS_DURABLE
 from raftlab.texts import Text, said
 
 SNAPSHOT_LESSON = 6
+EXTRA_CASES: dict[str, Callable[[Any], None]] = {  # only for MIT solutions, by scenario
+    "MajorityCommits": late_replies,
+    "RequestBeforeTheLog": lambda lab: commits_only_stored(lab.server),
+}
 OTHER_LESSONS = {
     5: Text("In the MIT lab, reads go through the log, so Raft needs no special code for them."),
     7: Text("The MIT lab has no membership changes."),
@@ -213,8 +217,7 @@ def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
         raise NotApplicableError(Text("MajorityCommits includes this scenario, if the solution's RPCs allow it."))
 
     try:
-        scenario.run(cast("Lab", lab))
-        _play_extra_cases(scenario, lab)
+        _play_all_cases(scenario, lab)
     except NotApplicableError:
         if scenario.name != "Attempted" or lesson not in (SAVE_LESSON, SNAPSHOT_LESSON):
             raise
@@ -225,15 +228,28 @@ def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
         expect(has_saved, NOT_ATTEMPTED)
 
 
-def _play_extra_cases(scenario: Scenario, lab: MitLab) -> None:
-    """Run the cases that this scenario has only for MIT solutions."""
+def _play_all_cases(scenario: Scenario, lab: MitLab) -> None:
+    """Run the scenario and its extra cases, which a harmless failure must not hide."""
     try:
-        if scenario.name == "MajorityCommits":
-            late_replies(cast("Lab", lab))
-        elif scenario.name == "RequestBeforeTheLog":
-            commits_only_stored(lab.server)
+        scenario.run(cast("Lab", lab))
+    except RuleBrokenError as error:
+        if not error.unsafe and scenario.name in EXTRA_CASES:
+            _play_extra_cases(scenario, lab, only_unsafe=True)
+            scenario.run(cast("Lab", lab))  # the explanation shows the events of the latest server
+        raise
+
+    if scenario.name in EXTRA_CASES:
+        _play_extra_cases(scenario, lab, only_unsafe=False)
+
+
+def _play_extra_cases(scenario: Scenario, lab: MitLab, *, only_unsafe: bool) -> None:
+    try:
+        EXTRA_CASES[scenario.name](lab)
     except NotApplicableError as error:
         lab.skipped.append(error)
+    except RuleBrokenError as error:
+        if error.unsafe or not only_unsafe:
+            raise
 
 
 def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | None) -> Failure:

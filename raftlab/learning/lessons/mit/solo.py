@@ -78,6 +78,7 @@ class MitSolo(Solo):
         self._heard_leader_s = -HEARTBEAT_S
         self._is_before_log = False  # whether the last request began before the server's snapshot
         self._lacked: Entry | None = None  # the last entry of an installed snapshot, if the log did not have it
+        self._last_index_before = 0  # when that snapshot arrived
         self._lost_term = -1  # in which the server was a candidate, and heard from the winner
         self.last_reply: Body = {}
         self._started: list[Started] = []
@@ -436,6 +437,7 @@ class MitSolo(Solo):
         term = leader.raft.current_term
         has_last = self.raft.has(last)
         self._lacked = None if has_last else last
+        self._last_index_before = self.raft.log[-1].index
         end = self.raft.log[-1] if has_last else last  # every kind of leader sends heartbeats for the end of its log
         if has_last:  # the snapshot arrives while the service is still applying earlier entries
             self._request(LEADER, AppendEntries(last.term, end.index, end.term, (), last.index - 1))
@@ -496,7 +498,9 @@ class MitSolo(Solo):
 
         # A majority committed the snapshot without n1, and still rejects every candidate that lacks it. So n1 may
         # safely understate its log, and the leader's next entry replaces any conflicting ones.
-        is_safe = last == self._lacked and (found.term, found.index) < (last.term, last.index)
+        understates = last == self._lacked and (found.term, found.index) < (last.term, last.index)
+        invents_entries = found.index > max(last.index, self._last_index_before)
+        is_safe = understates and not invents_entries
         expect(is_equal, problem, found.index, found.term, last.index, last.term, because, unsafe=not is_safe)
 
 
