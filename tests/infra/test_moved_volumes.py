@@ -1,4 +1,4 @@
-"""The steps of docs/operate/kubernetes.md continue a cluster from its volumes, in another namespace and release."""
+"""The steps of docs/reference/kubernetes.md continue a cluster from its volumes, in another namespace and release."""
 
 import re
 import secrets
@@ -22,7 +22,7 @@ helm() {{ command helm --kube-context={LAB_CONTEXT} "$@"; }}
 
 def test_cluster_continues_from_moved_volumes():
     old, new = (Releases(LAB_CONTEXT, f"{name}-{secrets.token_hex(3)}") for name in ("old-home", "new-home"))
-    found = STEPS.search((ROOT / "docs" / "operate" / "kubernetes.md").read_text())
+    found = STEPS.search((ROOT / "docs" / "reference" / "kubernetes.md").read_text())
     assert found
     steps = found[1].replace("-n raft", f"-n {old.namespace}").replace("new-home", new.namespace)
     try:
