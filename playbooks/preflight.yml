@@ -21,7 +21,9 @@
       ansible.builtin.import_role:
         name: ../../roles/logs
         tasks_from: hide_latest
-      when: lab_later_steps | default([]) | intersect(['deploy', 'scenario']) | length > 0
+      when: >-
+        lab_later_steps | default([]) | intersect(['deploy', 'scenario']) | length > 0
+        or ['simulate', 'collect_logs'] is subset(lab_later_steps | default([]))
       tags: always
 
   tasks:

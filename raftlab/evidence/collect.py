@@ -58,7 +58,8 @@ def collect(
     sets, pods, now = settling.sets, settling.pods, utc(settling.seen_s)
 
     kept = [] if period else _kept_folders(pods, removed)
-    logs = ReleaseLogs(release, sets, kept, _down(release, sets, pods, standings))
+    running = {node.node for node in standings if node.state == "running"}
+    logs = ReleaseLogs(release, sets, kept, _down(release, sets, pods, standings), running)
     with_client = period is None and not _has_earlier_client(pods, sets)
     containers = logs.sources(list_containers(pods, with_client))
 

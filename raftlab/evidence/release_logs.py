@@ -15,14 +15,18 @@ from raftlab.remote.kubernetes.release import Release
 class ReleaseLogs:
     """Reads each log from all places that have lines of it.
 
-    `kept` has the directories with the lines that the lab has read earlier. `down` names the nodes that do not run.
+    `kept` has the directories with the lines that the lab has read earlier. `down` names the nodes that do not run,
+    and `running` those that have just responded.
     """
 
-    def __init__(self, release: Release, sets: list[Object], kept: list[Path], down: set[str]) -> None:
+    def __init__(
+        self, release: Release, sets: list[Object], kept: list[Path], down: set[str], running: set[str]
+    ) -> None:
         self._release = release
         self._sets = sets
         self._saved = {path.stem: path for source in kept for path in source.glob("[!.]*.log")}
         self._down = down
+        self._running = running
 
     def sources(self, containers: Iterable[Container]) -> list[Container]:
         """The containers to read. If a node has none that has run, its lines are those of its former pods."""
@@ -38,7 +42,8 @@ class ReleaseLogs:
 
         journal = self._read_journal(container)
         outputs = self._read_node(container, journal)
-        if outputs and outputs[-1].error and container.state != "deleted":
+        may_be_gone = container.state != "deleted" and container.pod not in self._running
+        if outputs and outputs[-1].error and may_be_gone:
             journal = journal or self._read_volume(container.pod)
             if journal and ends_with_stop(journal[-1]):
                 container = former_container(container.pod)

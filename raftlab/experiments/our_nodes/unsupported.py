@@ -1,4 +1,4 @@
-"""What experiments cannot do with a student's Raft, on any platform."""
+"""What experiments cannot do with the student's Raft in `--raft`."""
 
 from pathlib import Path
 

@@ -108,3 +108,12 @@ def test_elsewhere_the_verdict_first_says_that_the_cluster_works(release, tmp_pa
     assert printed.index("raft-0 led term 2") < printed.index(UNCHECKED) < printed.index("kubectl")
     assert (verdict.result, playbooks(verdict)) == ("inconclusive", [COLLECT, CHECK])
     assert not (tmp_path / "calls").exists()
+
+
+def test_outdated_journal_does_not_stand_in_for_a_node_that_responds(tmp_path, monkeypatch):
+    release = FakeRelease(tmp_path)
+    monkeypatch.setattr(programs, "run", release.run)
+    release.add_pod("raft-2", "server", raft=None)  # `kubectl logs` fails
+    release.journals["raft-2"] = text_of(release.sample.logs["raft-2"], stamps=False)
+
+    assert release.verdict().result == "inconclusive"
