@@ -176,7 +176,8 @@ class SimulatedFaults(Cluster):
             case "kill":
                 server.crash("killed")
             case "restart" | "delete_pod":
-                if world.leader() is server:
+                has_successor = not world.servers.keys() <= set(fault.nodes)
+                if world.leader() is server and has_successor:
                     world.transfer()
                     world.run_for(TRANSFER_S)
                 server.crash("stopped")
