@@ -26,7 +26,7 @@ WORKLOAD = (
 )
 
 
-@pytest.fixture(params=["0.1.0", "0.3.0", "0.7.0", "0.8.0"])
+@pytest.fixture(params=["0.1.0", "0.3.0", "0.7.0", "0.8.0", "0.9.0"])
 def release(request: pytest.FixtureRequest) -> Iterator[Releases]:
     """A release of an old version, and the pod `load` with its client."""
     registry = find_registry(LAB_CONTEXT, "")

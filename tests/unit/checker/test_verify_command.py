@@ -63,6 +63,7 @@ def test_sound_run_passes(tmp_path: Path, kubectl_stamps: bool) -> None:
         ("c456ef61", 16),
         ("75d97a4b", 16),
         ("12c1beea", 16),
+        ("46e631f5", 16),
     ],
 )
 def test_run_of_a_released_version_passes(tmp_path: Path, version: str, checks: int) -> None:
