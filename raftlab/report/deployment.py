@@ -21,8 +21,8 @@ def describe_deployment(folder: Path, run: Run) -> str:
     sentences = [f"{counted(len(nodes), 'node')} ({listed(nodes)}){_platform(folder / 'cluster')}."]
     if run.manifest and run.manifest.release:
         sentences.append(f"Helm release: {run.manifest.release}, in namespace {run.manifest.namespace}.")
-    if versions := {start.version for start in starts}:
-        sentences.append(f"Version: raft-zmq {listed(sorted(versions))}.")
+    if versions := sorted({start.version for start in starts}, key=_oldest_first):
+        sentences.append(f"Version: raft-zmq {listed(versions)}.")
     if implementations := {start.implementation for start in starts} - {""}:
         sentences.append(f"Raft implementation: {listed(sorted(implementations))}.")
     return " ".join(sentences)
@@ -33,6 +33,12 @@ def _starts(log: NodeLog) -> list[NodeStarted]:
     earlier = [line.event for line in log.earlier_events if isinstance(line.event, NodeStarted)]
     during = [line.event for line in log.events if isinstance(line.event, NodeStarted)]
     return earlier[-1:] + during
+
+
+def _oldest_first(version: str) -> tuple[list[int], str]:
+    """A sort key that puts "0.9.0+2415d676" before "0.10.0". It accepts any text, because that comes from a log."""
+    release = version.partition("+")[0]
+    return [int(number) for number in re.findall(r"\d{1,9}", release)], version
 
 
 def _platform(cluster: Path) -> str:

@@ -69,6 +69,15 @@ def test_deployment_has_only_what_the_files_show(tmp_path):
     assert text.endswith("on Kubernetes v1.37.0. Version: raft-zmq 0.1.0. Raft implementation: mine.py.")
 
 
+def test_versions_of_an_upgrade_are_listed_oldest_first(tmp_path):
+    sample = Sample()  # one node starts twice, and keeps 0.1.0 in its other start
+    for node, version in {"raft-0": "1.0.0", "raft-1": "0.10.0+0a1b2c3d", "raft-2": "0.9.0+2415d676"}.items():
+        sample.change(node, "node_started", {}, version=version)
+
+    text = describe_deployment(tmp_path, read(sample, tmp_path))
+    assert text.endswith("Version: raft-zmq 0.1.0, 0.9.0+2415d676, 0.10.0+0a1b2c3d and 1.0.0.")
+
+
 def test_clients_that_follow_each_other_share_a_row(tmp_path):
     sample = Sample()
     sample.operations = [
