@@ -108,10 +108,17 @@ class History:
         return RecentChanges(since, list(_newest_first(self._changes, since))[::-1])
 
     def restart(self, revision: int, recent: RecentChanges | None = None) -> None:
-        """Continue after a snapshot, of whose changes only the `recent` ones are known."""
-        recent = recent or RecentChanges(revision, [])
+        """Replace the history with the `recent` changes of a snapshot at `revision`. Without them, it starts empty."""
+        recent = recent or RecentChanges(since=revision, changes=[])
+        self.revision = revision
+        self._since = recent.since
+        self._changes = deque(recent.changes)
         self._size_bytes = sum(map(change_bytes, recent.changes))
-        self.revision, self._since, self._changes = revision, recent.since, deque(recent.changes)
+
+        self._invalidate_feeds()
+
+    def _invalidate_feeds(self) -> None:
+        """Mark every watched prefix as changed and drop its feed, so that its watches read the new history."""
         self.changed.update(self._feeds)
         self.keep_feeds(set())
 

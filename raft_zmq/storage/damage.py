@@ -154,7 +154,7 @@ class Damage:
             return
 
         with storage_errors(self._directory):
-            self._leave_segment()
+            self._leave_damaged_segment()
             if self._is_identity_damaged:
                 identities.write(self._directory, self._identity(), self._disk)
                 self._is_identity_damaged = False
@@ -162,12 +162,16 @@ class Damage:
             if self._segments and not self._snapshots.is_damaged:
                 self._drop_segments(log, awaited_index)
 
-    def _leave_segment(self) -> None:
+    def _is_current_segment_damaged(self) -> bool:
+        return self._wal.segments[-1] in self._segments
+
+    def _leave_damaged_segment(self) -> None:
         """Continue the log in a new segment if the current one is damaged.
 
-        The new segment's record number then shows a start whether any earlier record is missing.
+        A restart must notice lost records. Until the new segment is written, `mark_incomplete` makes it fail.
+        After that, it finds a gap between the record numbers of the two segments.
         """
-        if self._wal.segments[-1] in self._segments:
+        if self._is_current_segment_damaged():
             if self._has_lost_records:
                 self._wal.mark_incomplete()
             self._wal.leave_segment()
@@ -201,7 +205,7 @@ class Damage:
 
     def _last_index(self) -> int | None:
         """The entry that a snapshot must cover before the damaged segments can go; None while one is being written."""
-        if not self._segments or self._wal.segments[-1] in self._segments:
+        if not self._segments or self._is_current_segment_damaged():
             return None
         first_intact = max(segment.number for segment in self._segments) + 1
         starts = [segment.start_index for segment in self._wal.segments[1:] if segment.number <= first_intact]

@@ -34,6 +34,7 @@ from raftlab.rules import Rule
 
 # A check returns None if it does not apply: the run has no client scenario, simulator or expectations.
 Check = Callable[[Run], Checked | None]
+_Results = dict[str, tuple[Rule, Checked]]  # by the rule's title
 
 CHECKS_OF_EVENTS: dict[Rule, Check] = {  # based on the events that nodes log
     rules.NODE_LOGS: inputs.node_logs,
@@ -69,30 +70,46 @@ CHECKS: dict[Rule, Check] = {
 
 def check_run(run: Run) -> Verdict:
     """Run all checks. The run passes if every check passes, and is inconclusive if any check lacks evidence."""
-    not_checked = tuple(CHECKS_OF_EVENTS) if run.outputs or run.has_only_history else ()
-    applicable = {rule: check for rule, check in CHECKS.items() if rule not in not_checked}
-    done = {rule: with_seen_violations(run, rule, check(run)) for rule, check in applicable.items()}
-    untested: tuple[str, ...] = ()
-    if run.period:
-        done, untested = judge_period(run.period, done)
+    skipped = tuple(CHECKS_OF_EVENTS) if run.outputs or run.has_only_history else ()  # such a run has no events
+    results, untested = _run_checks(run, skipped)
+    _add_simulations(results, run)
 
-    results = {rule.title: (rule, checked) for rule, checked in done.items() if checked}
-    if run.simulated and (broken := run.simulated.violation):
-        _add_simulated_violation(results, broken)
-    if run.safety_tests:
-        safety_tests.add_rows(results, run.safety_tests)
     untested += _remove_untested(results)
     untested += tuple(part for _, checked in results.values() for part in checked.untested_parts)
     if inputs.lost_lines(run):
         _mark_as_unknown(results)
-    results = {name: (as_promised(rule, run), check) for name, (rule, check) in results.items()}
-    if run.primary:
-        not_checked = ()  # Raft's rules do not apply
 
+    promised = {title: (as_promised(rule, run), checked) for title, (rule, checked) in results.items()}
+    not_checked = () if run.primary else skipped  # Raft's rules do not apply to a primary and its replicas
+    return _verdict(run, promised, not_checked, untested)
+
+
+def _run_checks(run: Run, skipped: tuple[Rule, ...]) -> tuple[_Results, tuple[str, ...]]:
+    """Return the result of each check that applies, and sentences about what the run's period did not test."""
+    applicable = {rule: check for rule, check in CHECKS.items() if rule not in skipped}
+    done = {rule: with_seen_violations(run, rule, check(run)) for rule, check in applicable.items()}
+
+    untested: tuple[str, ...] = ()
+    if run.period:
+        done, untested = judge_period(run.period, done)
+    return {rule.title: (rule, checked) for rule, checked in done.items() if checked}, untested
+
+
+def _add_simulations(results: _Results, run: Run) -> None:
+    """Add what the simulator and the safety tests found while they ran."""
+    if run.simulated and (broken := run.simulated.violation):
+        _add_simulated_violation(results, broken)
+    if run.safety_tests:
+        safety_tests.add_rows(results, run.safety_tests)
+
+
+def _verdict(run: Run, results: _Results, not_checked: tuple[Rule, ...], untested: tuple[str, ...]) -> Verdict:
+    """Combine the results of the checks into the verdict."""
     checks = tuple(to_check(rule, checked, fault_scenario.tested_by(run, rule)) for rule, checked in results.values())
     violations = [violation for found in results.values() for violation in _violations(run, *found)]
     violations.sort(key=partial(_order, run))
     simulated = run.safety_tests.violations if run.safety_tests else []
+
     result = _result({check.status for check in checks})
     ending = ending_of(run)
     return Verdict(
@@ -113,7 +130,7 @@ def _remedies(run: Run, ending: Ending | None) -> tuple[Remedy, ...]:
     return remedies(run, ending, lines_may_return=inputs.lacks_only_unread_lines(run))
 
 
-def _remove_untested(results: dict[str, tuple[Rule, Checked]]) -> tuple[str, ...]:
+def _remove_untested(results: _Results) -> tuple[str, ...]:
     """Remove the rules that had nothing to judge, and return a sentence for each reason."""
     titles: dict[str, list[str]] = {}  # by reason
     for title, (_, found) in list(results.items()):
@@ -123,7 +140,7 @@ def _remove_untested(results: dict[str, tuple[Rule, Checked]]) -> tuple[str, ...
     return tuple(f"{', '.join(names)}: {reason}." for reason, names in titles.items())
 
 
-def _mark_as_unknown(results: dict[str, tuple[Rule, Checked]]) -> None:
+def _mark_as_unknown(results: _Results) -> None:
     """Note missing evidence for each log-based check that found no violation, since a missing line might show one.
 
     The check of the logs says which are missing.
@@ -143,7 +160,7 @@ def _not_simulated(run: Run) -> list[str]:
     return [safety_tests.SKIPPED] if run.fault_scenario else []
 
 
-def _add_simulated_violation(results: dict[str, tuple[Rule, Checked]], broken: Violation) -> None:
+def _add_simulated_violation(results: _Results, broken: Violation) -> None:
     """File the violation under its rule. A rule that the logs cannot show replaces the simulator's own row."""
     if broken.rule not in results:
         rule = Rule(broken.rule_id, broken.rule, broken.section, broken.claim, failure=broken.failure)

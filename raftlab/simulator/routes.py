@@ -76,10 +76,10 @@ class Routes:
             if server.up:
                 book = self._book(node_id)
                 book.tick(self._world.now_s)
-                news, book.changed = book.changed, False
+                has_new_addresses, book.changed = book.changed, False
                 for other in self._world.servers:
                     if other != node_id:
-                        self._check_link(node_id, other, book, news)
+                        self._check_link(node_id, other, book, has_new_addresses)
                 self._saved[server.disk.incarnation] = book.contacts
 
     def _book(self, node_id: str) -> AddressBook:
@@ -96,23 +96,37 @@ class Routes:
         book.use_members(Member(name, f"{name}-0:{PORT}") for name in self._world.servers)
         return book
 
-    def _check_link(self, node_id: str, to: str, book: AddressBook, news: bool) -> None:
-        now_s, address = self._world.now_s, book.contact(to).peer_address
-        link = self._links.get((node_id, to))
-        if link is None or link.address != address:
-            link = self._links[node_id, to] = Link(address, Reach(now_s))
-        end = self._world.servers.get(link.server)
-        if link.server and (end is None or not end.up or end.core is not link.process):
-            link.server, link.process = "", None
-            link.reach.changed(now_s, connected=False)
-        if not link.server:
+    def _check_link(self, node_id: str, to: str, book: AddressBook, has_new_addresses: bool) -> None:
+        """Keep one link connected and its peer informed, and try the book's next address if this one has failed."""
+        link = self._link_at(node_id, to, book.contact(to).peer_address)
+        self._disconnect_if_process_ended(link)
+
+        was_connected = bool(link.server)
+        if not was_connected:
             self._connect(node_id, link)
-            news = True
-        if link.server and news:
+
+        needs_greeting = has_new_addresses or not was_connected
+        if link.server and needs_greeting:
             self._greet(node_id, to, link, book)
+
+        now_s = self._world.now_s
         if link.reach.has_failed(now_s, book.try_s(to)):
             book.failed(to)
             self._links[node_id, to] = Link(book.contact(to).peer_address, Reach(now_s))
+
+    def _link_at(self, node_id: str, to: str, address: str) -> Link:
+        """Return the link between two servers. It is a new one if the address has changed."""
+        link = self._links.get((node_id, to))
+        if link is None or link.address != address:
+            link = self._links[node_id, to] = Link(address, Reach(self._world.now_s))
+        return link
+
+    def _disconnect_if_process_ended(self, link: Link) -> None:
+        peer = self._world.servers.get(link.server)
+        is_same_process = peer is not None and peer.up and peer.core is link.process
+        if link.server and not is_same_process:
+            link.server, link.process = "", None
+            link.reach.changed(self._world.now_s, connected=False)
 
     def _connect(self, node_id: str, link: Link) -> None:
         at_address = self._at.get(link.address, "")

@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from io import TextIOWrapper
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 import msgspec
 
@@ -139,23 +139,38 @@ def _limit_call(seconds: float) -> None:
 def _serve(
     new_guest: Callable[[bool], Any], decode: Callable[[bytes], Any], watched: bool, events: int, responses: int
 ) -> None:
-    """Run one server, until the grader kills it."""
+    """Run one server, until the grader kills it: answer each line of the pipe `events` with a line in `responses`."""
     _dump_stack_on_signal(responses)
-    end, os._exit = os._exit, sys.exit  # type: ignore[assignment]  # the exception shows the line
+    exit_process = _make_exit_raise()
     guest = new_guest(watched)
+
     try:
         with os.fdopen(events, "rb") as lines, os.fdopen(responses, "wb") as output:
             for line in lines:
                 event = msgspec.structs.asdict(decode(line))
-                _limit_call(CALL_S_MAX)  # until the next event: a waiting process uses no time
-                with Printing(sys.stdout.write):
-                    response = guest.ask(event)
-                with contextlib.suppress(Exception):  # the class may have replaced it
-                    sys.stdout.flush()
+                response = _handle_event(guest, event)
                 output.write(msgspec.json.encode(response, enc_hook=to_json) + b"\n")
                 output.flush()
     finally:
-        end(0)
+        exit_process(0)  # a forked server must not return to the host's loop
+
+
+def _make_exit_raise() -> Callable[[int], NoReturn]:
+    """Make `os._exit` raise SystemExit, whose traceback shows the student's line. Returns the real function."""
+    real_exit = os._exit
+    os._exit = sys.exit  # type: ignore[assignment]
+    return real_exit
+
+
+def _handle_event(guest: Any, event: dict[str, Any]) -> Any:
+    """Return the response of the student's class, with a limit on its CPU time, and pass on what it prints."""
+    _limit_call(CALL_S_MAX)  # until the next event: a waiting process uses no time
+    with Printing(sys.stdout.write):
+        response = guest.ask(event)
+
+    with contextlib.suppress(Exception):  # the class may have replaced `sys.stdout`
+        sys.stdout.flush()
+    return response
 
 
 if __name__ == "__main__":
