@@ -1,4 +1,6 @@
 ---
+# The lab may use a namespace that it created (label managed-by), or that the user gave it (label used-by).
+# The annotation raft-zmq/checkout, read into raft_release_user, names the checkout whose lab runs there.
 - name: Read the namespace
   ansible.builtin.command:
     argv: "{{ raft_release_kubectl + ['get', 'namespace', raft_release_namespace] + raft_release_options }}"

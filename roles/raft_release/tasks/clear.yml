@@ -1,4 +1,5 @@
 ---
+# Deletes the release with its volumes and keys. The namespace goes too, unless the user gave it (raft_release_given).
 - name: Check the owner of the namespace
   ansible.builtin.import_tasks: check_owner.yml
 

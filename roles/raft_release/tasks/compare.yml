@@ -8,6 +8,8 @@
   failed_when: raft_release_found.rc != 0 and 'not found' not in raft_release_found.stderr
   check_mode: false
 
+# The first pipeline fails unless the deployed revision has this chart's hash.
+# The second fails if the live objects differ from that revision's manifest.
 - name: Compare the chart and the objects  # without the client and the init job, which run only once
   ansible.builtin.shell:
     cmd: |

@@ -1,4 +1,5 @@
 ---
+# Sets the label raft-zmq/disposable, which the role last_backup reads. A converging run removes it (the trailing "-").
 - name: Record whether a later run may delete the data without a backup
   ansible.builtin.command:
     argv: "{{ raft_release_kubectl + ['label', 'statefulsets', raft_release_selector, raft_release_mark] }}"

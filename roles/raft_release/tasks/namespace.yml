@@ -17,7 +17,7 @@
         labels: {managed-by: "{{ raft_release_owner }}"}
         annotations: {raft-zmq/checkout: "{{ raft_release_checkout }}"}
 
-- name: Mark a namespace that the lab did not create
+- name: Claim an existing namespace for this checkout
   ansible.builtin.command:
     argv: "{{ raft_release_kubectl + ['annotate', 'namespace', raft_release_namespace] + raft_release_mark }}"
   changed_when: true
