@@ -62,8 +62,8 @@ def install(lab: Lab) -> None:
             harmless.append((terms, error))
 
     if harmless:
-        terms, first = harmless[0]
-        _installs(lab, terms)  # the explanation shows the events of the latest server
+        first_terms, first = harmless[0]
+        _installs(lab, first_terms)  # the explanation shows the events of the latest server
         raise first
 
 
