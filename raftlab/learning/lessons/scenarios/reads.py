@@ -149,10 +149,11 @@ def _read_in_second_leadership(lab: Lab, end_leadership: Callable[[Solo], None])
     end_leadership(server)
     if server.raft.current_term != FIRST_TERM + 1:
         return  # lesson 1 or 3 reports why
+    last = server.raft.log[-1]
     server.lead()
 
     server.heartbeat()
-    follower.grants_vote("n2", RequestVote(server.raft.current_term, 1, 1))
+    follower.grants_vote("n2", RequestVote(server.raft.current_term, last.index, last.term))
     requests = [*server.messages("n2", AppendEntries), *old_requests]
 
     late_replies = [*_acknowledgments(old_requests), *_rejections(follower, requests)]
