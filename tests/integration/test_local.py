@@ -15,7 +15,7 @@ import yaml
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raft_zmq.local import cluster as local
-from raft_zmq.local.folder import create, load
+from raft_zmq.local.folder import load
 from raft_zmq.local.ports import HOST, is_free
 from raft_zmq.local.processes import process_id
 from tests.waiting import TIMEOUT_S, wait_until
@@ -189,7 +189,6 @@ def test_cluster_runs_without_the_calls_that_macos_lacks(folder, tmp_path):
     probed = subprocess.run(probe, capture_output=True, text=True, env={**os.environ, **environment})
     assert probed.stdout == "False\n"
     assert "FileNotFoundError" in probed.stderr
-    create(folder, ["n1", "n2"])  # this process keeps the ports reserved while n1 is down
     for command in (["up", "--nodes=2"], ["kill", "n1"], ["start", "n1"], ["pause", "n2"], ["down"]):
         done = raftctl_local(*command, f"--dir={folder}", environment=environment)
         assert done.returncode == 0, (command, done.stderr)

@@ -32,7 +32,7 @@ def old(tmp_path: Path) -> OldVersion:
 def folder(tmp_path: Path, old: OldVersion) -> Iterator[Path]:
     """The folder of a running cluster of version 0.1.0."""
     found = tmp_path / "cluster"
-    # That version would choose ports that other tests have reserved, and reserve none itself.
+    # That version would choose random ports, which may belong to another test's stopped nodes.
     up = f"from raft_zmq.local import folder; folder.free_ports = lambda _: {free_ports(9)}; {RAFTCTL}"
     old.run("-c", up, "local", "up", f"--dir={found}")
     yield found
