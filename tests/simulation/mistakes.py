@@ -814,6 +814,18 @@ MISTAKES = (
         InLesson(5, "after the read arrived", is_unsafe=True),
     ),
     Mistake(
+        "repeats its round while a read is pending",
+        "        self.round += 1\n",
+        "        self.round += not self.reads\n",
+        InLesson(5, "after the read arrived", is_unsafe=True),
+    ),
+    Mistake(
+        "repeats its round until a peer has confirmed it",
+        "        self.round += 1\n",
+        "        self.round += max(self.last_round.values(), default=self.round) >= self.round\n",
+        InLesson(5, "after the read arrived", is_unsafe=True),
+    ),
+    Mistake(
         "confirms a read with a single reply",
         READ_QUORUM,
         "any(last >= round_ for last in self.last_round.values())",

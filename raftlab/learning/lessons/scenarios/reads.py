@@ -1,6 +1,6 @@
 """Lesson 5: linearizable reads that bypass the log (§8), and client retries.
 
-The scenarios only arrange the messages. every_read.py decides whether a read was confirmed.
+The scenarios arrange the messages, and every_read.py checks the rounds that confirm each read.
 """
 
 from collections.abc import Callable, Iterable
@@ -130,6 +130,13 @@ def _overlap_reads_and_commands(lab: Lab) -> None:
             request = server.message("n2", AppendEntries)
             _start_read(server, 2)
         _deliver(server, _acknowledgments([request]))
+
+        # If the leader has sent the same round again, only this scenario knows which request the reply belongs to.
+        problem = (
+            "n1 serves the read, but n2 was replying to a request sent before the read arrived. n2 may have voted for "
+            "a new leader since then."
+        )
+        expect(2 not in server.completed_reads, problem, decided="response", unsafe=True)
 
 
 def _repeat_replies_after_second_read(lab: Lab) -> None:
