@@ -22,9 +22,16 @@
         tasks_from: find
       when: images_tag is not defined and lab_platform_used | default('') == "kind"
 
+    - name: Check the registry  # only the lab's kind cluster has the chart's default one
+      ansible.builtin.import_role:
+        name: ../../roles/operations
+        tasks_from: check_registry
+      when: lab_platform_used | default('') != "kind"
+      vars: &given
+        lab_applied_values: "{{ lab_given_values }}"  # the release keeps its values, so a default can be a change
+
     - name: Upgrade the release
       ansible.builtin.import_role:
         name: ../../roles/operations
         tasks_from: upgrade
-      vars:
-        lab_applied_values: "{{ lab_given_values }}"  # the release keeps its values, so a default can be a change
+      vars: *given

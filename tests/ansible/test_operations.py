@@ -23,11 +23,21 @@ esac
 """
 # Like Helm, it reads the values. Ansible fails if a command has ended before its input is written.
 HELM = """#!/bin/sh
-case $1 in
-  version) echo {version} ;;
+case "$*" in
+  version*) echo {version} ;;
+  *" show values "*) echo 'image: {{registry: "localhost:5001"}}' ;;
+  *" get values "*--all*) echo 'image: {{registry: "{registry}"}}' ;;
+  *" get values "*) echo '{own_values}' ;;
   *) echo "$@" >{folder}/options; cat >{folder}/values ;;
 esac
 """
+
+
+def install_stubs(folder, version="v3.19.5", registry="localhost:5001", own_values=None):
+    helm = HELM.format(folder=folder, version=version, registry=registry, own_values=json.dumps(own_values))
+    for name, script in (("kubectl", KUBECTL), ("helm", helm)):
+        (folder / name).write_text(script)
+        (folder / name).chmod(0o755)
 
 
 @pytest.mark.parametrize(
@@ -53,15 +63,31 @@ def test_unusable_request_is_rejected(play, playbook, variables, problem):
 )
 def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, options):
     """Helm 4 accepts the first option only with the second one, if Helm 3 installed the release."""
-    for name, script in (("kubectl", KUBECTL), ("helm", HELM.format(version=version, folder=tmp_path))):
-        (tmp_path / name).write_text(script)
-        (tmp_path / name).chmod(0o755)
+    install_stubs(tmp_path, version)
     values = {"large": "x" * 100_000}  # more than a pipe holds, so a command that does not read them always fails
     done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), operations_values=values, **ELSEWHERE)
     assert done.returncode == 0, done.output
     words = (tmp_path / "options").read_text().split()
     assert options == {word for word in words if word.startswith(("--force", "--server"))}
     assert json.loads((tmp_path / "values").read_text()) == values
+
+
+@pytest.mark.parametrize(
+    ("own_values", "new_values", "upgrades"),
+    [
+        (None, {"image": {"tag": "new"}}, False),
+        (None, {"image": {"registry": ""}}, True),
+        ({"image": {"registry": "example.org/team"}}, {}, True),
+    ],
+)
+def test_upgrade_changes_the_registry_only_on_request(play, tmp_path, own_values, new_values, upgrades):
+    """A packaged chart has its registry as a default, which the checkout's chart would replace."""
+    install_stubs(tmp_path, registry="example.org/team", own_values=own_values)
+
+    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), operations_values=new_values, **ELSEWHERE)
+
+    assert (tmp_path / "options").exists() == upgrades, done.output
+    assert ("packaged chart" in done.output) != upgrades
 
 
 def test_failed_backup_keeps_the_previous_one(play, tmp_path):
