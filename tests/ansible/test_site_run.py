@@ -93,6 +93,8 @@ def test_lab_passes_and_is_removed(host, run_playbook, tmp_path):
         ("site.yml --check", True),
         ("site.yml -t preflight", True),
         ("site.yml -t collect_logs", True),
+        ("site.yml -t simulate", True),
+        ("site.yml -t simulate,collect_logs", False),
     ],
 )
 def test_failed_run_does_not_show_the_previous_result(play, tmp_path, command, stays):

@@ -41,6 +41,10 @@ def test_cluster_survives_random_faults(load):
     assert any(name.startswith("fault ") for name in result.counts)
 
 
+def test_only_some_seeds_have_a_service():
+    assert {draw(seed, "light").has_service for seed in range(20)} == {False, True}
+
+
 @functools.cache
 def failure_without_bug(encoded_plan):
     """Several bugs are found with the same plan."""

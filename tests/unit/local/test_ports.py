@@ -29,12 +29,23 @@ def test_new_node_leaves_the_ports_of_stopped_ones(monkeypatch, own_cursor):
     assert chosen == set(ports.PORTS)
 
 
-def test_ports_stay_free_after_their_command_has_exited(tmp_path):
-    """As after `raftctl local up` and `raftctl local kill`. Two random choices of 500 would share about 11."""
-    code = "from raft_zmq.local import ports; print(*ports.free_ports(500))"
-    output = subprocess.check_output([sys.executable, "-c", code], env=os.environ | {"TMPDIR": str(tmp_path)})
+def output_of(code, **environment):
+    command = [sys.executable, "-c", f"from raft_zmq.local import ports; {code}"]
+    return subprocess.check_output(command, env=os.environ | environment, text=True).split()
 
-    assert len({*map(int, output.split()), *ports.free_ports(500)}) == 1000
+
+def test_ports_stay_free_after_their_command_has_exited(own_cursor):
+    """As after `raftctl local up` and `raftctl local kill`."""
+    half = len(ports.PORTS) // 2
+    same_machine = f"ports.CURSOR = {str(own_cursor)!r}; ports.is_free = lambda _: True"
+
+    theirs = output_of(f"{same_machine}; print(*ports.free_ports({half}))")
+
+    assert {*map(int, theirs), *ports.free_ports(half)} == set(ports.PORTS)
+
+
+def test_another_temporary_directory_has_the_same_cursor(tmp_path):
+    assert output_of("print(ports.CURSOR)", TMPDIR=str(tmp_path)) == [str(ports.CURSOR)]
 
 
 def test_concurrent_callers_get_every_port_once(own_cursor):
