@@ -1,5 +1,5 @@
 ---
-# A packaged chart has its registry as a default. An upgrade keeps the user's values, but takes the new chart's defaults.
+# A packaged chart has its registry as a default. An upgrade keeps the user's values, but not the old defaults.
 - name: Find the release
   ansible.builtin.import_tasks: check_exists.yml
 
