@@ -93,7 +93,7 @@ def test_lab_passes_and_is_removed(host, run_playbook, tmp_path):
         ("site.yml --check", True),
         ("site.yml -t preflight", True),
         ("site.yml -t collect_logs", True),
-        ("site.yml -t simulate", True),
+        ("site.yml -t preflight,simulate", True),
         ("site.yml -t simulate,collect_logs", False),
     ],
 )
