@@ -26,12 +26,14 @@
       ansible.builtin.import_role:
         name: ../../roles/operations
         tasks_from: check_registry
-      when: lab_platform_used | default('') != "kind"
-      vars: &given
-        lab_applied_values: "{{ lab_given_values }}"  # the release keeps its values, so a default can be a change
+      when: lab_operates_with_own_chart and lab_reachable_registry != lab_default_values.image.registry
+      vars:
+        lab_applied_values: "{{ lab_given_values }}"
+        operations_chosen_values: "{{ raft_release_values }}"  # without the defaults in a copy of values.yaml
 
     - name: Upgrade the release
       ansible.builtin.import_role:
         name: ../../roles/operations
         tasks_from: upgrade
-      vars: *given
+      vars:
+        lab_applied_values: "{{ lab_given_values }}"  # the release keeps its values, so a default can be a change

@@ -14,8 +14,9 @@ from raftlab.remote.kubernetes.pod_logs import read_log
 from raftlab.remote.kubernetes.pod_states import PodsError, wait_until_exited
 from raftlab.remote.kubernetes.pods import find_nodes
 from raftlab.remote.kubernetes.release import Release, release_options
-from raftlab.remote.kubernetes.release_diagnosis import wait_for_nodes
+from raftlab.remote.kubernetes.release_diagnosis import wait_for_nodes, wait_until_running
 
+NAME = click.option("--release", "name", required=True, help="Name of the Helm release.")
 TIMEOUT = click.option("--timeout-s", type=float, required=True, help="Maximum time to wait.")
 
 
@@ -26,7 +27,7 @@ def wait() -> None:
 
 @wait.command()
 @release_options
-@click.option("--release", "name", required=True, help="Name of the Helm release.")
+@NAME
 @click.option("--dump", type=click.Path(path_type=Path), required=True, help="Directory for the logs after a failure.")
 @progress_option
 @TIMEOUT
@@ -40,6 +41,21 @@ def nodes(context: str, namespace: str, name: str, dump: Path, progress: Path | 
         collect(release, name, dump, dump, cause=error if isinstance(error, DeploymentError) else None)
         shown = dump.relative_to(Path.cwd()) if dump.is_relative_to(Path.cwd()) else dump
         click.echo(f"{error}\nThe logs and objects are in {shown}.", err=True)
+        raise SystemExit(1) from None
+
+
+@wait.command()
+@release_options
+@NAME
+@progress_option
+@TIMEOUT
+def running(context: str, namespace: str, name: str, progress: Path | None, timeout_s: float) -> None:
+    """Wait until all nodes are running, even if they are not ready."""
+    release = Release(context, namespace, name)
+    try:
+        wait_until_running(release, find_nodes(release), timeout_s, partial(show_progress, progress))
+    except PodsError as error:
+        click.echo(error, err=True)
         raise SystemExit(1) from None
 
 

@@ -5,15 +5,19 @@ import sys
 
 import pytest
 
-from tests.ansible.conftest import ROOT
+from tests.ansible.conftest import ROOT, fake_docker, write_playbook
 from tests.integration.conftest import RunningCluster
 
 ELSEWHERE = {"kube_context": "none"}
+NODES = {
+    "metadata": {"name": "raft", "annotations": {"raft-zmq/replicas": "1"}},
+    "spec": {"replicas": 1, "template": {}},
+}
+POD = {"status": {"containerStatuses": [{"name": "raft", "started": True}]}}
 KUBECTL = f"""#!/bin/sh
 case "$*" in
-  *" get statefulset "*)
-    metadata='"metadata": {{"name": "raft", "annotations": {{"raft-zmq/replicas": "1"}}}}'
-    echo '{{"items": [{{'"$metadata"', "spec": {{"replicas": 1}}}}]}}' ;;
+  *" get statefulset"*) echo '{json.dumps({"items": [NODES]})}' ;;
+  *" get pods "*) echo '{json.dumps({"items": [POD]})}' ;;
   *" exec "*" -- raftctl "*)
     while [ "$1" != raftctl ]; do shift; done; shift
     exec {sys.executable} -m raft_zmq.cli.ctl --config="$CLUSTER" "$@" ;;
@@ -78,16 +82,82 @@ def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, opti
         (None, {"image": {"tag": "new"}}, False),
         (None, {"image": {"registry": ""}}, True),
         ({"image": {"registry": "example.org/team"}}, {}, True),
+        (None, {"image": {"registry": "localhost:5001"}}, True),
+        (None, "chart/values.yaml", False),
+        ({"image": {"registry": "example.org/team"}}, "chart/values.yaml", False),
     ],
 )
 def test_upgrade_changes_the_registry_only_on_request(play, tmp_path, own_values, new_values, upgrades):
-    """A packaged chart has its registry as a default, which the checkout's chart would replace."""
+    """A packaged chart has its registry as a default, which our chart or a copy of its values would replace."""
     install_stubs(tmp_path, registry="example.org/team", own_values=own_values)
 
-    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), operations_values=new_values, **ELSEWHERE)
+    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), lab_chart_values=new_values, **ELSEWHERE)
 
     assert (tmp_path / "options").exists() == upgrades, done.output
     assert ("packaged chart" in done.output) != upgrades
+
+
+@pytest.mark.parametrize(
+    ("context", "upgrades"), [("kind-raft-lab", True), ("kind-raft-lab-2", True), ("kind-raft-lab-copy", False)]
+)
+def test_packaged_release_may_get_the_images_of_its_lab(play, tmp_path, context, upgrades):
+    install_stubs(tmp_path, registry="example.org/team")
+
+    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), kube_context=context)
+
+    assert (tmp_path / "options").exists() == upgrades, done.output
+
+
+def test_registry_may_be_requested_in_the_variable_of_the_role(play, tmp_path):
+    install_stubs(tmp_path)
+    values = {"image": {"registry": "mirror"}}
+
+    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), operations_values=values, **ELSEWHERE)
+
+    assert done.returncode == 0, done.output
+
+
+def test_upgrade_does_not_log_the_installed_values(play, tmp_path):
+    install_stubs(tmp_path, own_values={"extraEnv": [{"name": "TOKEN", "value": "confidential"}]})
+    verbose = {"ANSIBLE_VERBOSITY": "1"}
+
+    done = play("playbooks/upgrade.yml", environment=verbose, lab_tools_dir=str(tmp_path), **ELSEWHERE)
+
+    assert done.returncode == 0, done.output
+    assert "confidential" not in done.output
+
+
+def test_upgrade_says_why_helm_cannot_read_the_values(play, tmp_path):
+    install_stubs(tmp_path)
+    (tmp_path / "helm").write_text("#!/bin/sh\necho 'Error: release: not found' >&2; exit 1")
+
+    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), **ELSEWHERE)
+
+    assert done.returncode != 0
+    assert "release: not found" in done.output
+
+
+@pytest.mark.parametrize(
+    ("settings", "image"),
+    [
+        ({}, {"registry": "example.org/team"}),
+        ({"lab_chart_values": {"image": {"registry": "mirror"}}}, {"registry": "mirror"}),
+        ({"operations_chart": f"{ROOT}/chart/"}, {"registry": "example.org/team"}),
+        ({"operations_chart": "raft.tgz"}, None),
+        (ELSEWHERE, None),
+    ],
+)
+def test_restored_release_uses_the_registry_of_the_lab(play, tmp_path, settings, image):
+    install_stubs(tmp_path)
+    lab = {"lab_platform": "kubernetes", "lab_kube_context": "none", "lab_registry": "example.org/team"}
+    roles = [{"name": "lab_platform"}, {"name": "operations", "tasks_from": "install_empty"}]
+    playbook = write_playbook(tmp_path, [{"ansible.builtin.include_role": role} for role in roles])
+
+    done = play(playbook, environment=fake_docker(tmp_path, "echo amd64"), **lab, **settings)
+
+    assert done.returncode == 0, done.output
+    assert json.loads((tmp_path / "values").read_text()).get("image") == image
+    assert ("the chart's default images" in done.output) == (image is None)
 
 
 def test_failed_backup_keeps_the_previous_one(play, tmp_path):

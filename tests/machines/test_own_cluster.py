@@ -1,6 +1,7 @@
 """The first installation of docs/operate/kubernetes.md works from the bare sources, on the user's own cluster."""
 
 import os
+import re
 import subprocess
 import sys
 
@@ -54,14 +55,9 @@ def own_cluster(tmp_path, monkeypatch):
     run("kind", "delete", "cluster", f"--name={NAME}")
 
 
-def test_loaded_images_run_and_get_a_verdict(base_with_index, own_cluster, tmp_path):
-    sources = tmp_path / "sources"
-    run(sys.executable, "-m", "raftlab", "init", str(sources))
-    installation = documented("helm install")
-    validation = documented("validate.yml").splitlines()[-1]  # the lab is already installed
-
-    done = subprocess.run(
-        ["bash", "-euc", f"{WITH_BASE}{installation}\n{validation}"],
+def enter(commands, sources):
+    return subprocess.run(
+        ["bash", "-euc", commands],
         cwd=sources,
         env=os.environ | {"ANSIBLE_CONFIG": str(sources / "ansible.cfg")},
         input="",
@@ -69,5 +65,34 @@ def test_loaded_images_run_and_get_a_verdict(base_with_index, own_cluster, tmp_p
         text=True,
     )
 
+
+def check_restore(sources):
+    """The default images do not exist here. The restore must say so, and its advice must work."""
+    options = f"-e kube_context=kind-{NAME} -e backup=monday.backup"
+    restore = f"ansible-playbook playbooks/restore.yml {options} -e lab_namespace=new"
+    run("kubectl", "exec", "raft-0", "-n", "raft", "--", "raftctl", "put", "color", "blue")
+    enter(f"ansible-playbook playbooks/backup.yml {options}", sources).check_returncode()
+
+    failed = enter(f"{restore} -e operations_ready_timeout_s=40", sources)
+    said = " ".join((failed.stdout + failed.stderr).split())
+    assert failed.returncode != 0
+    assert "An image cannot be pulled." in said
+
+    uninstall = re.search("`(helm .+?)`", said)[1]
+    (sources / "values.yaml").write_text(run("helm", "get", "values", "raft", "-n", "raft", "-o", "yaml"))
+    done = enter(f"{uninstall}\n{restore} -e lab_chart_values=values.yaml", sources)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert run("kubectl", "exec", "raft-0", "-n", "new", "--", "raftctl", "get", "color") == "blue\n"
+
+
+def test_loaded_images_get_a_verdict_and_can_be_restored(base_with_index, own_cluster, tmp_path):
+    sources = tmp_path / "sources"
+    run(sys.executable, "-m", "raftlab", "init", str(sources))
+    installation = documented("helm install")
+    validation = documented("validate.yml").splitlines()[-1]  # the lab is already installed
+
+    done = enter(f"{WITH_BASE}{installation}\n{validation}", sources)
+
     assert done.returncode == 0, done.stdout + done.stderr
     assert "VERDICT: passed" in done.stdout
+    check_restore(sources)

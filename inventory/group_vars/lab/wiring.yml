@@ -182,6 +182,13 @@ operations_chart: "{{ lab_root }}/chart"
 operations_values: >-
   {{ lab_applied_values if images_tag is not defined or lab_applied_values.image.tag | default('')
      else lab_applied_values | combine({'image': {'tag': images_tag}}, recursive=true) }}
+# Any other chart names its own images.
+operations_registry: "{{ lab_reachable_registry if lab_operates_with_own_chart else '' }}"
+lab_operates_with_own_chart: "{{ operations_chart | realpath == (lab_root ~ '/chart') | realpath }}"
+lab_reachable_registry: >-
+  {{ lab_platform_registry_inside | default('') if kube_context is not defined
+     else lab_default_values.image.registry if kube_context is match(lab_kind_contexts) else '' }}
+lab_kind_contexts: kind-{{ lab_cluster_name | regex_escape }}(-[0-9]+)?$  # each further checkout adds a number
 operations_nodes: "{{ lab_nodes }}"
 operations_backup: "{{ backup | default(undef('Choose the file with -e backup=FILE')) | realpath }}"
 

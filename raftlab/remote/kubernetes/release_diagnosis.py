@@ -5,12 +5,14 @@ from functools import partial
 
 import click
 
+from raft_zmq.waiting import wait
 from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.diagnosis.objects import Objects
 from raftlab.remote.kubernetes.diagnosis.reading import read_objects
 from raftlab.remote.kubernetes.diagnosis.watching import watch
-from raftlab.remote.kubernetes.objects import Object, is_rolled_out, name_of
+from raftlab.remote.kubernetes.objects import Object, is_rolled_out, name_of, statuses_of
+from raftlab.remote.kubernetes.pod_states import POLL_S, get_pods
 from raftlab.remote.kubernetes.pods import find_nodes, own_objects, settings_of
 from raftlab.remote.kubernetes.release import TIMEOUT_S, Release
 
@@ -38,6 +40,19 @@ def wait_for_nodes(
 
     read = _reader(release, nodes, _data_dir(release, nodes) if verifies else "")
     return watch(release, read, are_ready, timeout_s, verifies=verifies, show=show)
+
+
+def wait_until_running(release: Release, nodes: Object, timeout_s: float, show: Callable[[str], None]) -> None:
+    """Wait until all nodes pass their startup probe, which needs no Raft cluster. Raises PodsError."""
+    selection = f"{own_objects(release, nodes['spec']['template'])},app.kubernetes.io/component=server"
+
+    def are_running() -> bool:
+        statuses = [status for pod in get_pods(release, selection) for status in statuses_of(pod)]
+        running = [status for status in statuses if status["name"] == "raft" and status.get("started")]
+        return len(running) >= int(nodes["spec"]["replicas"])
+
+    read = partial(read_objects, release, selection)
+    watch(release, read, partial(wait, are_running, pause_s=POLL_S), timeout_s, show=show)
 
 
 def diagnose_nodes(release: Release, nodes: Object) -> list[Finding]:

@@ -5,6 +5,7 @@ operations_namespace: raft
 operations_release: raft
 operations_chart: chart
 operations_values: {}
+operations_registry: ""
 operations_nodes: 3
 operations_backup: raft.backup
 operations_healthy_timeout_s: 30

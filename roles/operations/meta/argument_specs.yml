@@ -20,6 +20,9 @@ argument_specs:
       operations_values: &values
         type: dict
         description: Values that the upgrade changes, or that the new release gets.
+      operations_registry: &registry
+        type: str
+        description: Registry of a new release, unless its values name one. Empty for the chart's default.
       operations_nodes: &nodes
         type: raw
         description: Number of nodes after scaling, and of a restored cluster. The tasks check it.
@@ -45,6 +48,7 @@ argument_specs:
       <<: *release
       operations_chart: *chart
       operations_values: *values
+      operations_registry: *registry
       operations_nodes: *nodes
       operations_ready_timeout_s: *ready
   scale:

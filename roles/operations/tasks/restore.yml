@@ -5,15 +5,18 @@
 - name: Look for a release
   ansible.builtin.import_tasks: find.yml
 
-- name: Install an empty release
-  ansible.builtin.command:
-    argv: "{{ operations_helm + ['install', operations_release, operations_chart] + operations_options }}"
-    stdin: "{{ operations_empty | combine(operations_values, recursive=true) | to_json }}"
-  changed_when: true
-  when: operations_set | length == 0 and not ansible_check_mode
+- name: Say that the values are not used
+  ansible.builtin.debug:
+    msg: >-
+      The release {{ operations_release }} already exists, and keeps its values. If it is left from a failed restore and
+      needs other ones, first run `{{ operations_uninstall }}`.
+  when: operations_set | length > 0 and operations_values | length > 0
   vars:
-    operations_options: [--create-namespace, "--values=-"]
-    operations_empty: {replicas: "{{ operations_nodes | int }}", startCluster: false}
+    lab_show_at_once: true
+
+- name: Install an empty release
+  ansible.builtin.import_tasks: install_empty.yml
+  when: operations_set | length == 0 and not ansible_check_mode
 
 - name: Find the new release
   ansible.builtin.import_tasks: find.yml
@@ -22,6 +25,20 @@
   when: not ansible_check_mode
   block:
     - name: Wait until the nodes are running
+      ansible.builtin.command:
+        argv:
+          - "{{ ansible_playbook_python }}"
+          - -m
+          - raftlab.evidence.wait
+          - running
+          - --context={{ operations_context }}
+          - --namespace={{ operations_namespace }}
+          - --release={{ operations_release }}
+          - --timeout-s={{ operations_ready_timeout_s }}
+          - --progress={{ 'build/output.log' | realpath }}  # the `lab` callback plugin shows its lines at once
+      changed_when: false
+
+    - name: Wait until the nodes respond
       ansible.builtin.command:
         argv: "{{ operations_exec + ['raftctl', 'status', '--json'] }}"
       register: operations_status

@@ -1,6 +1,7 @@
 ---
 operations_kubectl: [kubectl, "--context={{ operations_context }}", "--namespace={{ operations_namespace }}"]
 operations_helm: [helm, "--kube-context={{ operations_context }}", "--namespace={{ operations_namespace }}"]
+operations_uninstall: "{{ (operations_helm + ['uninstall', operations_release]) | map('quote') | join(' ') }}"
 operations_labels: app.kubernetes.io/instance={{ operations_release }},app.kubernetes.io/component=server
 operations_restored_file: "{{ operations_backup | regex_replace('[.]volumes[.]tar[.]gz$', '.volumes.backup') }}"
 
