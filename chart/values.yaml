@@ -109,7 +109,7 @@ tolerations: []
 priorityClassName: ""
 
 # For the node pods only; each is passed through to the Kubernetes API
-affinity: {}
+affinity: {}  # the chart adds a preferred anti-affinity between the nodes
 terminationGracePeriodSeconds: 15
 minReadySeconds: 0
 extraEnv: []
@@ -120,7 +120,7 @@ extraInitContainers: []
 extraContainers: []  # a node's memory limit counts only its own container
 
 # Constraints for the node pods (default: spread over machines and zones where possible). A constraint without a
-# labelSelector selects the nodes of this release.
+# labelSelector selects the nodes of this release. With your own constraints, the nodes still prefer separate machines.
 topologySpreadConstraints: []
 
 # Timing of the nodes' probes, for example `livenessProbe: {failureThreshold: 12}`. By default, a node has 10 minutes to

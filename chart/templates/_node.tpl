@@ -15,9 +15,7 @@
 {{ include "raft.pod" (dict "root" . "component" "server" "annotations" $annotations) }}
   # A preStop hook is not needed: on SIGTERM, a leader transfers leadership and exits within two seconds.
   terminationGracePeriodSeconds: {{ int64 .Values.terminationGracePeriodSeconds }}
-  {{- with .Values.affinity }}
-  affinity: {{- toYaml . | nindent 4 }}
-  {{- end }}
+  affinity: {{- include "raft.nodePodAffinity" . | nindent 4 }}
   topologySpreadConstraints:
     {{- range .Values.topologySpreadConstraints }}
     - {{- toYaml . | nindent 6 }}
@@ -26,14 +24,12 @@
         matchLabels: {{- include "raft.selectorLabels" (list $root "server") | nindent 10 }}
       {{- end }}
     {{- else }}
-    # Spreads the nodes over machines and zones if there are several.
-    {{- range $key := list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+    # Zones are left to the affinity: the scheduler ignores all constraints on a machine that lacks the label of one.
     - maxSkew: 1
-      topologyKey: {{ $key }}
+      topologyKey: kubernetes.io/hostname
       whenUnsatisfiable: ScheduleAnyway
       labelSelector:
         matchLabels: {{- include "raft.selectorLabels" (list $root "server") | nindent 10 }}
-    {{- end }}
     {{- end }}
   {{- with .Values.extraInitContainers }}
   initContainers: {{- toYaml . | nindent 4 }}
@@ -76,4 +72,25 @@
     {{- toYaml . | nindent 4 }}
     {{- end }}
 {{- end -}}
+{{- end -}}
+
+{{/*
+Affinity of the node pods: the user's, plus a preference for a machine and a zone with fewer nodes. The user's spread
+constraints replace the preference for a zone. A requirement would strand the pods whose volumes share a machine.
+*/}}
+{{- define "raft.nodePodAffinity" -}}
+{{- $weights := dict "kubernetes.io/hostname" 100 -}}
+{{- if not .Values.topologySpreadConstraints -}}
+{{- /* With a higher weight, a machine without a zone would get three of five nodes beside two machines in one zone. */ -}}
+{{- $_ := set $weights "topology.kubernetes.io/zone" 50 -}}
+{{- end -}}
+
+{{- $preferred := "preferredDuringSchedulingIgnoredDuringExecution" -}}
+{{- $affinity := deepCopy .Values.affinity -}}
+{{- $terms := dig "podAntiAffinity" $preferred nil $affinity | default list -}}
+{{- $nodes := dict "matchLabels" (include "raft.selectorLabels" (list . "server") | fromYaml) -}}
+{{- range $key, $weight := $weights -}}
+{{- $terms = append $terms (dict "weight" $weight "podAffinityTerm" (dict "topologyKey" $key "labelSelector" $nodes)) -}}
+{{- end -}}
+{{- mergeOverwrite $affinity (dict "podAntiAffinity" (dict $preferred $terms)) | toYaml -}}
 {{- end -}}

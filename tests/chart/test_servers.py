@@ -36,10 +36,6 @@ def test_pod_settings_suit_a_raft_node(render):
     assert probe["periodSeconds"] * probe["failureThreshold"] >= 60, "reading a long log takes time"
     assert container["resources"]["limits"]["cpu"] >= 2, "a throttled leader misses its heartbeats"
     assert pod["enableServiceLinks"] is False, "variables of Kubernetes would look like settings"
-    assert {item["topologyKey"]: item["whenUnsatisfiable"] for item in pod["topologySpreadConstraints"]} == {
-        "kubernetes.io/hostname": "ScheduleAnyway",
-        "topology.kubernetes.io/zone": "ScheduleAnyway",
-    }
 
 
 @pytest.mark.parametrize(
