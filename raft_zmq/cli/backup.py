@@ -64,7 +64,7 @@ def backup(control: Control, names: tuple[str, ...], keep: int | None, node: str
     if len(names) != 1 or names[0] == "check":
         raise click.UsageError("Expected `raftctl backup FILE` or `raftctl backup check FILE`.")
     if names[0] == "-" and not keep:
-        check_no_terminal(sys.stdout, "kubectl exec POD -- raftctl backup - > FILE")
+        check_no_terminal(sys.stdout, "(umask 077; kubectl exec POD -- raftctl backup - > FILE)")
         for part in download(control.client(), node):
             sys.stdout.buffer.write(part.data)
             sys.stdout.buffer.flush()  # before the backup counts as saved

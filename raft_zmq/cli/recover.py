@@ -81,7 +81,7 @@ def _explain(nodes: list[Surveyed], chosen: NodeStatus) -> None:
 def _copy_command(control: Control, node_id: str) -> str:
     """Return the command that backs up the node's data, including from inside a pod."""
     if control.config is None:
-        return f"kubectl exec {node_id} -n NAMESPACE -- raftctl backup --node {node_id} - > last.backup"
+        return f"(umask 077; kubectl exec {node_id} -n NAMESPACE -- raftctl backup --node {node_id} - > last.backup)"
     return shlex.join(["raftctl", "--config", str(control.config), "backup", "--node", node_id, "last.backup"])
 
 

@@ -148,8 +148,8 @@ DRILLS: tuple[Drill[Any], ...] = (
         sees=f'{NO_LEADER}\nThe data center writes: "A fire destroyed the disks of {{machines}}."',
         ways={
             "local": f"raftctl --config {{dir}}/client.yaml recover. Then start the others: {START}",
-            "kubernetes": "kubectl exec -it POD -n {namespace} -- raftctl recover, using the surviving pod. Then, "
-            f"for the others: {NEW_DISK}",
+            "kubernetes": "For each lost disk: kubectl delete pvc/data-POD pod/POD -n {namespace}. Then, in the "
+            "surviving pod: kubectl exec -it POD -n {namespace} -- raftctl recover",
         },
         prepare=DrillCluster.lose_a_majority,
     ),

@@ -30,12 +30,13 @@ def documented(command: str, *names: tuple[str, str]) -> str:
     return command
 
 
-UPGRADE = documented("helm upgrade raft ./chart -n raft --reset-then-reuse-values --set ")
+UPGRADE = documented("helm upgrade raft ./chart -n raft --reset-then-reuse-values") + " --set "
 INSTALL = documented("helm install raft ./chart --namespace demo --create-namespace", ("demo", "$N"))
 NEW_VOLUME = documented("kubectl delete pod/raft-1 pvc/data-raft-1 -n raft --wait=false", ("raft-1", "$node"))
 EMPTY_DISK = f"node={NOT_READY}; {NEW_VOLUME}"
 LEFT = "$(kubectl get pvc -n $N | awk '/ Bound / {print substr($1, 6)}')"  # the node whose volume exists
 LOST = "$(kubectl get pvc -n $N | awk '/ Lost / {print substr($1, 6)}')"
+DELETE_DISK = documented("kubectl delete pvc/data-raft-1 pod/raft-1", ("raft-1", "$node"))
 RESTORE = "kubectl exec -i raft-0 -n new -- raftctl restore - < monday.backup"
 
 SOLUTIONS = {
@@ -46,15 +47,14 @@ SOLUTIONS = {
     "full-disk": "for node in raft-0 raft-1 raft-2; do kubectl exec $node -n $N -- rm -f /var/lib/raft/core.4711; done",
     "slow-disk": "kubectl delete pod nightly-export -n $N",
     "lost-majority": f"""
-        {documented("kubectl exec -it raft-0 -n raft -- raftctl recover", ("-it raft-0", LEFT))} --yes
-        for node in {LOST}; do {NEW_VOLUME}; done""",
+        left={LEFT}
+        for node in {LOST}; do {DELETE_DISK} -n $N; done
+        {documented("kubectl exec -it raft-0 -n raft -- raftctl recover", ("-it raft-0", "$left"))} --yes""",
     "lost-everything": f"""
         {INSTALL} --set startCluster=false
         until {documented(RESTORE, ("-n new", "-n $N"), ("monday", "$D/monday"))} ||
             kubectl exec raft-0 -n $N -- raftctl status | grep "voters respond"; do sleep 1; done""",
-    "leaked-key": documented(
-        "helm upgrade raft ./chart -n raft --reset-then-reuse-values --set auth.clients.shop.role=none"
-    ),
+    "leaked-key": f"{UPGRADE}auth.clients.shop.role=none",
     "memory-limit": f"{UPGRADE}resources.limits.memory=1Gi",
     "new-leader": "true",
 }

@@ -20,16 +20,18 @@ helm() {{ command helm --kube-context={LAB_CONTEXT} "$@"; }}
 """
 
 
-def test_cluster_continues_from_moved_volumes():
+def test_cluster_continues_from_moved_volumes(tmp_path):
     old, new = (Releases(LAB_CONTEXT, f"{name}-{secrets.token_hex(3)}") for name in ("old-home", "new-home"))
     found = STEPS.search((ROOT / "docs" / "reference" / "kubernetes.md").read_text())
     assert found
     steps = found[1].replace("-n raft", f"-n {old.namespace}").replace("new-home", new.namespace)
+    (tmp_path / "chart").symlink_to(CHART)
     try:
         options = ("--create-namespace", "--set=client.enabled=false", "--wait", "--timeout=180s")
         old.helm("install", "raft", CHART, *options)
         assert old.in_pod("raftctl", "put", "color", "blue").returncode == 0
-        subprocess.run(["bash", "-euc", IN_THE_LAB + steps], cwd=ROOT, check=True, timeout=300)
+        (tmp_path / "my-values.yaml").write_text(old.helm("get", "values", "raft", "--output=yaml"))
+        subprocess.run(["bash", "-euc", IN_THE_LAB + steps], cwd=tmp_path, check=True, timeout=300)
         new.wait_until_ready()
         wait_for(lambda: new.voters() == ["raft-0", "raft-1", "raft-2"], 60, "three voters")
         assert new.in_pod("raftctl", "get", "color").stdout.strip() == "blue"

@@ -1,11 +1,7 @@
-"""The steps of docs/operate/recovery.md bring all nodes back, as they are written there."""
+"""The steps of docs/operate/recovery.md also work for a store that has filled its memory."""
 
 import contextlib
-import os
-import re
 import secrets
-import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -13,19 +9,12 @@ import pytest
 
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import run
-from tests.infra.named_tests import ROOT
+from tests.infra.disk_faults import lose_volume
+from tests.infra.manual import CONFIRMED, NEWEST_BACKUP, replaced, steps
 from tests.infra.releases import CHART, Releases, wait_for
+from tests.infra.terminal import Terminal
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
-
-PAGE = (ROOT / "docs" / "operate" / "recovery.md").read_text()
-NEWEST = "$(kubectl exec job/backups -n raft -- ls /backups | grep 'p$' | tail -n 1)"
-AS_A_PROGRAM = {  # what a person does at the terminal
-    "-it raft-0": "-i raft-0",
-    "raftctl recover": "raftctl recover --yes",
-    "20261222T030000Z.backup": NEWEST,
-}
-
 
 # A snapshot frees the memory of the log, so a single rejection does not show that the store is full.
 FILL = """
@@ -43,15 +32,6 @@ while rejections < 15:
         time.sleep(1)
 print(keys)
 """
-
-
-def steps(title: str) -> str:
-    """The commands of the numbered steps below a heading."""
-    section = PAGE.partition(f"\n## {title}\n")[2].partition("\n## ")[0]
-    commands = "\n".join(re.findall("^ {7}(.+)$", section, re.MULTILINE))
-    for text, typed in AS_A_PROGRAM.items():
-        commands = commands.replace(text, typed)
-    return re.sub(r"^(.+?) +# repeat it until .+$", r"until \1; do sleep 2; done", commands, flags=re.MULTILINE)
 
 
 @pytest.fixture
@@ -72,29 +52,20 @@ def release() -> Iterator[Releases]:
 
 
 @pytest.fixture
-def follow(release: Releases, tmp_path: Path) -> Callable[[str], None]:
+def follow(release: Releases, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
     """Execute the steps below a heading, in the namespace of the release."""
     kubeconfig = tmp_path / "kubeconfig"
     kubeconfig.write_text(run("kubectl", "config", "view", "--minify", "--flatten", f"--context={LAB_CONTEXT}"))
-    path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
-    environment = {**os.environ, "KUBECONFIG": str(kubeconfig), "PATH": path}
+    monkeypatch.setenv("KUBECONFIG", str(kubeconfig))
+    terminal = Terminal(tmp_path)
 
-    def follow(title: str) -> None:
-        script = steps(title).replace("-n raft", f"-n {release.namespace}")
-        done = subprocess.run(["bash", "-euxc", script], cwd=tmp_path, env=environment, capture_output=True, text=True)
-        assert done.returncode == 0, done.stderr
-        assert "3 of 3 voters respond" in done.stdout
+    def follow(heading: str, choices: dict[str, str]) -> None:
+        commands = replaced(steps("recovery.md", heading), choices | {"-n raft": f"-n {release.namespace}"})
+        outputs = [terminal.enter(command.text) for command in commands]
+        assert "3 of 3 voters respond" in outputs[-1]
         assert release.in_pod("raftctl", "get", "color").stdout == "blue\n"
 
     return follow
-
-
-def lose_two_volumes(release: Releases) -> None:
-    for name in ("raft-1", "raft-2"):
-        volume = release.kubectl("get", "pvc", f"data-{name}", "--output=jsonpath={.spec.volumeName}")
-        release.kubectl("delete", "pv", volume, "--wait=false")
-        release.kubectl("patch", "pv", volume, '--patch={"metadata": {"finalizers": null}}')
-    release.kubectl("delete", "pod", "raft-1", "raft-2")
 
 
 def test_full_store_is_restored_and_recovered_within_the_default_memory_limit(release, follow):
@@ -113,8 +84,9 @@ def test_full_store_is_restored_and_recovered_within_the_default_memory_limit(re
     check("full")
     release.kubectl("create", "job", "full", "--from=cronjob/raft-backup")
     release.kubectl("wait", "job/full", "--for=condition=complete", "--timeout=200s")
-    follow("Restore a backup")
+    follow("Restore a backup", NEWEST_BACKUP)
     check("restored")
-    lose_two_volumes(release)
-    follow("Recover from a single node")
+    for pod in ("raft-1", "raft-2"):
+        lose_volume(release, pod)
+    follow("Recover from a single node", CONFIRMED)
     check("recovered")

@@ -1,0 +1,26 @@
+"""The ways in which a pod loses its data."""
+
+from tests.infra.releases import Releases, wait_for
+
+
+def empty_disk(release: Releases, pod: str) -> None:
+    """Start the pod with a new volume."""
+    release.kubectl("delete", f"pvc/data-{pod}", f"pod/{pod}")
+    wait_for(lambda: release.in_pod("test", "-d", "data", pod=pod).returncode == 0, 120, f"a running node in {pod}")
+
+
+def lose_volume(release: Releases, pod: str) -> None:
+    """Delete the volume behind the pod's claim, so that the pod cannot start."""
+    volume = release.get("pvc", f"data-{pod}")["spec"]["volumeName"]
+    release.kubectl("delete", "pv", volume, "--wait=false")
+    release.kubectl("patch", "pv", volume, '--patch={"metadata": {"finalizers": null}}')
+    release.kubectl("delete", "pod", pod)
+
+
+def corrupt_disk(release: Releases, pod: str) -> None:
+    """Overwrite the pod's data, so that its node keeps crashing."""
+    release.kubectl("exec", pod, "--", "sh", "-c", 'for file in data/*; do echo garbage >"$file"; done')
+    release.kubectl("delete", "pod", pod)
+
+    restarts = ("get", "pod", pod, "--ignore-not-found", "--output=jsonpath={..restartCount}")
+    wait_for(lambda: int(release.kubectl(*restarts) or 0) > 0, 120, f"a crash of {pod}")

@@ -1,0 +1,31 @@
+"""The files that the manual's commands write stay out of Git, and keep keys and data from other users."""
+
+import re
+
+import pytest
+
+from tests.infra.conftest import run
+from tests.infra.manual import PAGES, commands_in
+from tests.infra.named_tests import ROOT
+
+pytestmark = pytest.mark.smoke
+
+REDIRECT = re.compile(r" > ([\w.-]+)")
+COMMANDS = [command for page in sorted(PAGES.glob("*.md")) for command in commands_in(page.read_text())]
+
+
+def test_git_ignores_every_written_file():
+    files = sorted({file for command in COMMANDS for file in REDIRECT.findall(command)})
+
+    assert run("git", "-C", str(ROOT), "check-ignore", *files).split() == files
+
+
+def test_output_of_kubectl_is_saved_with_a_private_umask():
+    saving = [command for command in COMMANDS if "kubectl" in command and REDIRECT.search(command)]
+
+    assert saving
+    assert [command for command in saving if "(umask 077" not in command] == []
+
+
+def test_only_admins_are_written_to_client_yaml():
+    assert set(re.findall(r"keys client (\w+).* > client\.yaml", "\n".join(COMMANDS))) == {"lab", "ops"}
