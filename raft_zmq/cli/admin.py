@@ -60,8 +60,12 @@ def _survey_until_one_responds(client: RaftClient, timeout_s: float) -> list[Sur
 
 
 def _warn_of_unresolved(client: RaftClient, names: UnresolvedNames) -> None:
-    for address in client.engine.view.addresses():
-        if problem := names.due(address, client.host.now_s()):
+    """Warn of the configured names that do not resolve.
+
+    The names that the nodes report need not resolve here, as behind a forwarded port, because a node forwards requests.
+    """
+    for endpoint in client.config.endpoints:
+        if problem := names.due(endpoint.address, client.host.now_s()):
             click.echo(f"Warning: {problem}. If this persists, check the address and its DNS record.", err=True)
 
 

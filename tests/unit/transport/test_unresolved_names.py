@@ -5,6 +5,7 @@ import json
 import socket
 import time
 
+import msgspec
 import pytest
 
 from raft_zmq.addresses.book import AddressBook, Contact
@@ -17,6 +18,7 @@ from raft_zmq.settings import Settings
 from raft_zmq.transport import families
 from raft_zmq.transport.unresolved import UnresolvedNames
 from tests.lone_node import lone_node
+from tests.unit.client_fakes import Leader
 from tests.unit.transport_world import Node, until
 from tests.waiting import TIMEOUT_S
 
@@ -100,3 +102,19 @@ def test_raftctl_names_the_host(command, run_command, tmp_path):
     assert code == 3
     assert PROBLEM in errors
     assert errors.count(f"Warning: {PROBLEM}") == (command[0] != "get")
+
+
+@pytest.mark.parametrize("command", [["status"], ["init", "--yes"]], ids=lambda words: words[0])
+def test_raftctl_does_not_warn_of_internal_names_behind_a_forwarded_port(
+    command, node, client_yaml, run_command, monkeypatch
+):
+    leader, internal = Leader(node), f"{HOST}:6000"
+    elected = msgspec.structs.replace(leader.status(), commit_index=1, client_addresses={"b": internal})
+    candidate = msgspec.structs.replace(elected, role="candidate")
+    elected_s = node.host.now_s() + 1  # `init` warns only while it waits
+    leader.status = lambda: elected if node.host.now_s() > elected_s else candidate
+    fail_lookup(internal, monkeypatch)
+
+    code, _, errors = run_command(raftctl, "--config", client_yaml, *command)
+
+    assert (code, errors) == (0, "")
