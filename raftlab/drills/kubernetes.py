@@ -22,6 +22,7 @@ from raftlab.drills.customer import HISTORY, Order, read_orders
 from raftlab.drills.situation import POLL_S, DrillCluster, DrillState
 from raftlab.remote import programs
 from raftlab.remote.kubernetes import chart, helm
+from raftlab.remote.kubernetes.objects import is_ready
 from raftlab.remote.kubernetes.pod_logs import log_text
 from raftlab.remote.kubernetes.pod_states import named, wait_until_ready
 from raftlab.remote.kubernetes.pods import NODES, container_of, find_nodes, forwarded, start_beside
@@ -274,7 +275,7 @@ class KubernetesDrillCluster(DrillCluster):
         """Choose a pod with a running node, preferably a ready one."""
         listed = self.kubectl("get", "pods", NODES, "--output=json")
         running: dict[str, bool] = {
-            pod["metadata"]["name"]: pod["status"]["containerStatuses"][0]["ready"]
+            pod["metadata"]["name"]: is_ready(pod)
             for pod in json.loads(listed)["items"]
             if "running" in pod["status"].get("containerStatuses", [{}])[0].get("state", {})
         }

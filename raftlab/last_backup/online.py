@@ -30,7 +30,8 @@ class Nodes:
     def statuses(self) -> list[Status]:
         """The status of each node that responds. Raises RaftLabError if none does."""
         problem = "The release has no pods."
-        for raftctl in self._commands:
+        # The command that worked last goes first, because a pod on a stopped machine costs a timeout each time.
+        for raftctl in sorted(self._commands, key=lambda command: command != self._raftctl):
             output, problem = programs.capture([*raftctl, "--timeout-s=2", "status", "--json"], self.timeout_s)
             if found := [node["status"] for node in json.loads(output or "[]") if node["status"]]:
                 self._raftctl = raftctl

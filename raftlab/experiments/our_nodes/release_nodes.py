@@ -54,7 +54,15 @@ class ReleaseNodes(RaftNodes):
 
     @cached_property
     def _config(self) -> str:
-        return self._release.raftctl(f"{self._name}-0", "keys", "client", self._admin())
+        """The configuration of an admin client, from the first pod that can be reached."""
+        arguments = ("keys", "client", self._admin())
+        problem = "The release has no pods."
+        for pod in self.node_ids():
+            try:
+                return self._release.raftctl(pod, *arguments)
+            except RaftLabError as error:
+                problem = str(error)
+        raise RaftLabError(problem)
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         """Start the client pod."""
