@@ -10,11 +10,11 @@ import click
 from raft_zmq.client.command_line import CommandGroup
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.drills.companion import STATE
-from raftlab.drills.kubernetes import KubernetesDrillCluster
+from raftlab.drills.kubernetes import RELEASE, KubernetesDrillCluster
 from raftlab.drills.local import LocalDrillCluster
 from raftlab.drills.situation import DrillCluster, DrillState, load_state, own_files
 from raftlab.drills.table import DRILLS, Drill
-from raftlab.remote.kubernetes.release import lab_context
+from raftlab.remote.kubernetes.release import Release, announce_target, lab_context
 
 FOLDER = Path("build") / "drill"
 NAMESPACE = "drill"
@@ -54,14 +54,18 @@ def list_drills() -> None:
 def start(name: str, place: str, namespace: str, directory: Path) -> None:
     """Start the drill NAME and show its alert or message."""
     chosen = _find(name, place)
+    state = DrillState(name, time.time())
+    if place == "kubernetes":
+        state.context, state.namespace = lab_context(), namespace
+    if state.context:
+        announce_target(Release(state.context, namespace), f"release {RELEASE}")
+
     if directory.exists():
         if (directory / STATE).exists():
             _load(directory).end()
         elif own_files(directory):
             raise SettingsError(f"{directory} exists and is not a drill. Choose another directory with --dir.")
-    state = DrillState(name, time.time())
-    if place == "kubernetes":
-        state.context, state.namespace = lab_context(), namespace
+
     cluster = _cluster(directory, state)
     click.echo("Starting the cluster …")
     cluster.claim()

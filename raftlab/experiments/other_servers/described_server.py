@@ -21,11 +21,12 @@ from raftlab.foreign.description.reading import read_server
 from raftlab.foreign.description.server_format import MORE_OPERATIONS, Behavior, ServerDescription
 from raftlab.foreign.manifests.inspection import read_settings
 from raftlab.foreign.network.choice import NetworkChoice
+from raftlab.foreign.pods import generated_objects
 from raftlab.foreign.pods.generated_objects import Pod
 from raftlab.foreign.pods.image import find_registry, provide
 from raftlab.foreign.pods.started_server import PodCluster
 from raftlab.foreign.smoke_test.first_operations import NO_PROXY, Trial
-from raftlab.remote.kubernetes.release import Release
+from raftlab.remote.kubernetes.release import Release, announce_target
 from raftlab.remote.linux import sockets, system_calls
 
 NOT_FROM_OUTSIDE = "is not supported with --server."
@@ -155,9 +156,10 @@ class ServerPods(DescribedServer):
         self._registry = registry
 
     def open(self, cleanup: ExitStack) -> None:  # noqa: ARG002
-        """Build the image."""
+        """Say where the pods will run, and build their image."""
         settings = read_settings(self._home / self._server.manifest) if self._server.manifest else ({}, {})
         registry = find_registry(self._release.context, self._registry)
+        announce_target(self._release, f"StatefulSet {generated_objects.NAME}")
         self._pod = Pod(provide(self._server, self._home, registry), registry.lab_image, *settings)
 
     def start(self, count: int) -> Cluster:

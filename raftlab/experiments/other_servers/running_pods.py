@@ -32,7 +32,7 @@ from raftlab.foreign.pods.node_pods import current_pods, deployment_of
 from raftlab.foreign.pods.running_server import Means, RunningCluster, database_of, owners_of, volumes_of
 from raftlab.foreign.smoke_test.first_operations import Trial
 from raftlab.remote.kubernetes.objects import Object
-from raftlab.remote.kubernetes.release import Release
+from raftlab.remote.kubernetes.release import Release, announce_target
 
 PodAction = Literal["restart", "lose_disk", "kill", "pause", "partition"]
 DELETING = frozenset(("restart", "lose_disk"))  # these need only permission to delete pods
@@ -214,7 +214,8 @@ class RunningDatabase(Deployment):
         """List the planned faults and ask for confirmation, unless the lab owns the namespace."""
         say = partial(print_wrapped, new_console())
         actions = frozenset(step.action for experiment in experiments for step in experiment.steps)
-        say(f"Namespace {self._release.namespace}: {', '.join(self._pods)}")
+        announce_target(self._release, f"pods {self._file.pods}")
+        say(f"Pods: {', '.join(self._pods)}")
         say(f"The lab will write to them, and inject faults into {in_words(actions, self.nodes)}.")
         if "lose_disk" in actions:
             claims = [claim for pod in self._pods.values() for claim in volumes_of(pod)]

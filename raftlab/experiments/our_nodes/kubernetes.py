@@ -15,6 +15,7 @@ from raftlab.experiments.our_nodes.release_nodes import POD_FOLDER, ReleaseNodes
 from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.remote.kubernetes.pod_states import PLACE_S, START_S, PodsError, why_not_ready
 from raftlab.remote.kubernetes.pods import of_release
+from raftlab.remote.kubernetes.release import announce_target
 
 LEADER_S = 120.0
 
@@ -32,6 +33,7 @@ class Kubernetes(ReleaseNodes):
 
     def __enter__(self) -> Self:
         super().__enter__()
+        announce_target(self._release, f"release {self._release.name or self._name}")
         self._replicas_before = self._replicas
         return self
 

@@ -24,6 +24,7 @@ from raftlab.experiments.runner import Runner
 from raftlab.experiments.show import NOT_RUN, Row, overall
 from raftlab.foreign.pods.kind_cluster import own_release, provide_image
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.remote.kubernetes.release import announce_target
 
 
 class _StoppedError(Exception):
@@ -45,6 +46,7 @@ class DeploymentRun:
 
     def run(self, seed: int, limit_s: float | None) -> Path:
         """Add a row for each step, and return the directory with their report. The pods keep running."""
+        announce_target(self._release, f"pods {self._server.pods}")
         self._folder = run_folder.create("deployment", self._repeat)
         with suppress(_StoppedError):
             self._build()

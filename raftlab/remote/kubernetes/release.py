@@ -31,6 +31,11 @@ def lab_context() -> str:
     return f"kind-{yaml.safe_load(KIND.read_text(encoding='utf-8')).get('name', 'raft-lab')}" if KIND.exists() else ""
 
 
+def current_context() -> str:
+    """The context that kubectl uses by default; "" if there is none, as in a pod."""
+    return programs.capture(["kubectl", "config", "current-context"])[0].strip()
+
+
 class Release:
     """A release in this namespace. An empty `context` is kubectl's current one, and an empty `name` the only one."""
 
@@ -98,6 +103,13 @@ class Release:
         return self.kubectl("exec", pod, "--container=raft", "--", "raftctl", *arguments, accept=accept)
 
 
+def announce_target(release: Release, what: str) -> None:
+    """Say where a command is about to inject faults. `what` is a release or a workload, as in "release raft"."""
+    context = release.context or current_context()
+    cluster = f"context {context}" if context else "kubectl's default cluster"
+    click.echo(f"Target: {what} in namespace {release.namespace} of {cluster}")
+
+
 def _problem(stderr: str) -> str:
     """The whole error message. Its cause is often in the first line, and only a hint in the last."""
     lines = [explain(line) for line in stderr.strip().splitlines() if not _REDUNDANT.match(line)]
@@ -144,6 +156,8 @@ def kill(pods: Sequence[str], context: str, namespace: str) -> None:
     The Helm value raft.fault_injection must be true, as in the lab.
     """
     release = Release(context, namespace)
+    announce_target(release, f"{'pods' if pods[1:] else 'pod'} {', '.join(pods)}")
+
     for pod in pods:
         release.raftctl(pod, "fault", pod, "kill", accept=KILLED)
         click.echo(f"Killed {pod}.")

@@ -27,7 +27,8 @@ class Cluster:
     is_on_kind = False
     proxy = None
     proxied = nullcontext
-    context = namespace = name = ""
+    context = "lab"
+    namespace = name = ""
 
     def __init__(self):
         self.replicas = 3

@@ -188,7 +188,7 @@ def platform(tmp_path, monkeypatch):
     """Two pods of a StatefulSet, in a namespace where the user may do everything."""
     owned = {"ownerReferences": [{"kind": "StatefulSet", "name": "db"}]}
     pods = [{"metadata": {"name": name, **owned}, "spec": {}, "status": {"podIP": "x"}} for name in ("a-0", "a-1")]
-    release = Mock(kubectl=lambda *_: json.dumps({"items": pods}))
+    release = Mock(context="prod", namespace="db", kubectl=lambda *_: json.dumps({"items": pods}))
     monkeypatch.setattr(running_pods, "Guests", lambda *_: Mock(find_place_for_faults=lambda _: ""))
     return ServerPlatform(RunningDatabase(write(tmp_path, "pods: app=a\nclient: redis\n"), release, is_agreed=True))
 
