@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from raftlab.checker.formats.evidence_file import Role
 from raftlab.checker.reading.gather import CLIENT_LOG, CLUSTER_FOLDER, HISTORY
-from raftlab.remote.kubernetes.objects import Object
+from raftlab.remote.kubernetes.objects import Object, is_on_unready_machine
 
 NODE_CONTAINER = "raft"
 
@@ -21,6 +21,7 @@ class Container(NamedTuple):
     restarts: int = 0
     is_waiting: bool = False
     has_run: bool = True
+    is_on_unready_machine: bool = False
 
 
 def former_container(node: str) -> Container:
@@ -88,4 +89,5 @@ def _describe(pod: Object, name: str, role: Role, path: str) -> Container:
         restarts=status.get("restartCount", 0),
         is_waiting=kind == "waiting",
         has_run=kind != "waiting" or bool(has_exited),
+        is_on_unready_machine=is_on_unready_machine(pod),
     )

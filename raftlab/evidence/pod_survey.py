@@ -30,7 +30,7 @@ _NODE_IS_SILENT = re.compile(
 
 
 def ask_nodes(release: Release, pods: list[Object]) -> list[Standing]:
-    """Return the standing of each node among these pods that could be asked or does not run."""
+    """Return the standing of each node among these pods that could be asked, or for which Kubernetes says why not."""
     nodes = [container for container in list_containers(pods, with_client=False) if container.role == "node"]
     with ThreadPoolExecutor() as pool:
         return list(filter(None, pool.map(partial(_ask, release), nodes)))
@@ -42,6 +42,8 @@ def _ask(release: Release, node: Container) -> Standing | None:
 
     program = ("python", "-IS", "-c", _PRINT_STATUS)
     response, error = release.capture("exec", node.pod, f"--container={node.name}", "--", *program)
+    if error and node.is_on_unready_machine:  # the node may still run, and reach its peers
+        return Standing(node=node.pod, state="unknown", reason="Its machine is not ready.")
     if error and not _NODE_IS_SILENT.search(error):
         return None
     return standing_in(response) or Standing(node=node.pod, state="unresponsive")

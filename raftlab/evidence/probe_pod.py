@@ -14,10 +14,12 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.formats.evidence_file import Period
 from raftlab.checker.words import utc
 from raftlab.evidence.containers import NODE_CONTAINER, runs_node
+from raftlab.evidence.pod_survey import ask_nodes
 from raftlab.evidence.settling import ROLLOUT_S
 from raftlab.remote.kubernetes import helm
+from raftlab.remote.kubernetes.diagnosis.machines import UNREADY_MACHINE
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
-from raftlab.remote.kubernetes.objects import Object, statuses_of
+from raftlab.remote.kubernetes.objects import Object, is_on_unready_machine, name_of, statuses_of
 from raftlab.remote.kubernetes.pod_logs import log_text
 from raftlab.remote.kubernetes.pod_states import PodsError, wait_until_exited
 from raftlab.remote.kubernetes.pods import (
@@ -61,7 +63,9 @@ def run_probe(release: Release, name: str, show: Callable[[str], None] = click.e
     begin = utc(time.time())
     try:
         _wait_for_rollout(release, nodes, show)
-        pod = describe_pod(nodes, node_pods(release))
+        pods = node_pods(release)
+        pod = describe_pod(nodes, pods)
+        pod["spec"]["affinity"] = _prefer_working_machines(release, pods)
         return with_missing_members(read_report(_run_pod(release, pod)), nodes)
     except DeploymentError:
         raise
@@ -75,11 +79,25 @@ def _wait_for_rollout(release: Release, nodes: Object, show: Callable[[str], Non
     A stuck rollout raises PodsError only if no node runs, since those that run may still serve.
     """
     try:
-        wait_for_nodes(release, nodes, ROLLOUT_S, show, verifies=False)
+        wait_for_nodes(release, nodes, ROLLOUT_S, show, verifies=False, ends_on=[UNREADY_MACHINE])
     except PodsError:
-        statuses = [status for pod in node_pods(release) for status in statuses_of(pod)]
+        reachable = [pod for pod in node_pods(release) if not is_on_unready_machine(pod)]
+        statuses = [status for pod in reachable for status in statuses_of(pod)]
         if not any(status["name"] == NODE_CONTAINER and "running" in status["state"] for status in statuses):
             raise
+
+
+def _prefer_working_machines(release: Release, pods: list[Object]) -> Object:
+    """Build an affinity for the machines whose nodes respond.
+
+    For about a minute after a machine has stopped, Kubernetes still assigns pods to it, which never start.
+    """
+    responding = {node.node for node in ask_nodes(release, pods) if node.state == "running"}
+    machines = sorted({pod["spec"]["nodeName"] for pod in pods if name_of(pod) in responding})
+
+    fields = [{"key": "metadata.name", "operator": "In", "values": [machine]} for machine in machines]
+    terms = [{"weight": 100, "preference": {"matchFields": [field]}} for field in fields]
+    return {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": terms}}
 
 
 def with_missing_members(report: Report, nodes: Object) -> Report:

@@ -67,10 +67,16 @@ def _for_nodes(manifest: Manifest) -> list[Remedy]:
 
 
 def _for_repair(manifest: Manifest) -> list[Remedy]:
-    running = [file.pod for file in manifest.files if file.role == "node" and file.state == "running"]
-    return [
-        Remedy("Find out which nodes need repair, and how", _raftctl(manifest, pod, "status")) for pod in running[:1]
-    ]
+    """The command that shows the nodes' status, in a pod that the collector could reach.
+
+    Kubernetes also lists the containers of a stopped machine as running.
+    """
+    responding = [node.node for node in manifest.standings if node.state == "running"]
+    running = [file for file in manifest.files if file.role == "node" and file.state == "running"]
+    readable = [file.pod for file in running if not (file.runs and file.runs[-1].error)]
+
+    pods = responding or readable
+    return [Remedy("Find out which nodes need repair, and how", _raftctl(manifest, pod, "status")) for pod in pods[:1]]
 
 
 def _raftctl(manifest: Manifest, node: str, *arguments: str) -> str:

@@ -47,7 +47,8 @@ def _as_collected(found: Standing, logged: LastWord) -> LastWord:
     if found.state == "running":
         return logged._replace(standing=found, is_shut_down=False)
 
-    cause = logged.standing if logged.standing.reason else found
+    log_knows_more = logged.standing.reason or (found.state, logged.standing.state) == ("unknown", "down")
+    cause = logged.standing if log_knows_more else found
     return logged._replace(standing=replace(logged.standing, state=cause.state, reason=cause.reason, fix=found.fix))
 
 

@@ -66,6 +66,17 @@ def is_ready(pod: Object) -> bool:
     return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
 
+def is_on_unready_machine(pod: Object) -> bool:
+    """Whether Kubernetes has marked the pod as not ready because of its machine. Its containers' states are then stale.
+
+    That changes only the status of the condition Ready, whereas a kubelet always adds a reason. Reading the machine
+    itself would need a permission outside the namespace.
+    """
+    conditions = {condition["type"]: condition for condition in field_of(pod, "status", "conditions") or ()}
+    were_containers_ready = field_of(conditions, "ContainersReady", "status") == "True"
+    return were_containers_ready and not is_ready(pod) and not field_of(conditions, "Ready", "reason")
+
+
 def has_readiness_probe(pod: Object) -> bool:
     return any("readinessProbe" in container for container in containers_of(pod))
 

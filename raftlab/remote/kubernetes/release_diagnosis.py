@@ -1,6 +1,6 @@
 """The diagnosis of a release of the chart."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from functools import partial
 
 import click
@@ -27,8 +27,9 @@ def wait_for_nodes(
     show: Callable[[str], None] = click.echo,
     *,
     verifies: bool = True,
+    ends_on: Collection[str] = (),
 ) -> list[Finding]:
-    """Wait until the rollout is complete. Raises PodsError.
+    """Wait until the rollout is complete. Raises PodsError, and does so at once for the problems in `ends_on`.
 
     With `verifies`, the objects must then be free of mistakes. Returns what looks wrong but may be intended.
     """
@@ -39,7 +40,7 @@ def wait_for_nodes(
         return is_rolled_out(find_nodes(release))
 
     read = _reader(release, nodes, _data_dir(release, nodes) if verifies else "")
-    return watch(release, read, are_ready, timeout_s, verifies=verifies, show=show)
+    return watch(release, read, are_ready, timeout_s, verifies=verifies, ends_on=ends_on, show=show)
 
 
 def wait_until_running(release: Release, nodes: Object, timeout_s: float, show: Callable[[str], None]) -> None:

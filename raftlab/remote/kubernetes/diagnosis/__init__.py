@@ -3,12 +3,13 @@
 Start with `RULES` below. `reading.py` fetches the objects, and `watching.py` repeats the diagnosis during a wait.
 """
 
-from raftlab.remote.kubernetes.diagnosis import dns, missing_pods, pods, services, volumes
+from raftlab.remote.kubernetes.diagnosis import dns, machines, missing_pods, pods, services, volumes
 from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.diagnosis.objects import Objects
 
-# The first two report what Kubernetes says. The others find mistakes about which it says nothing.
+# The first three report what Kubernetes says. The others find mistakes about which it says nothing.
 RULES = (
+    machines.unready_machines,
     missing_pods.missing_pods,
     pods.unready_pods,
     services.selectors_without_pods,

@@ -7,7 +7,15 @@ from msgspec.structs import replace
 
 from raftlab.remote.kubernetes.diagnosis.finding import BRIEFLY_S, CERTAIN, MAY_HEAL, Finding, target_of
 from raftlab.remote.kubernetes.diagnosis.objects import Event, Objects
-from raftlab.remote.kubernetes.objects import Object, all_containers_of, is_ready, labels_of, name_of, statuses_of
+from raftlab.remote.kubernetes.objects import (
+    Object,
+    all_containers_of,
+    is_on_unready_machine,
+    is_ready,
+    labels_of,
+    name_of,
+    statuses_of,
+)
 
 LOG_LINES = 3
 LINE_CHARACTERS = 300
@@ -22,12 +30,12 @@ NO_LOADER = re.compile(r"^exec \S+: no such file|exec user process caused.*no su
 
 
 def unready_pods(objects: Objects) -> Iterator[Finding]:
-    """Yield a finding for each pod that is neither ready nor finished.
+    """Yield a finding for each pod that is neither ready nor finished, unless its machine is the cause.
 
     The nodes come first, because the other pods usually wait for them.
     """
     for pod in sorted(objects.live_pods(), key=objects.is_node, reverse=True):
-        if is_ready(pod) or _is_done(objects, pod):
+        if is_ready(pod) or _is_done(objects, pod) or is_on_unready_machine(pod):
             continue
 
         status = _awaited_container(pod)

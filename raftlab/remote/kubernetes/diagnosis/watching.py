@@ -3,7 +3,7 @@
 import math
 import shlex
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 import click
 
@@ -37,11 +37,13 @@ def watch(
     timeout_s: float,
     *,
     verifies: bool = False,
+    ends_on: Collection[str] = (),
     show: Callable[[str], None] = click.echo,
 ) -> list[Finding]:
     """Wait for `is_done`, which may block for the time that it is given. Raises PodsError.
 
     With `verifies`, the objects must then also be free of mistakes. Returns the suspicions that remain unproven.
+    The problems in `ends_on` end the wait at once, even if they may heal.
     """
     began_s = time.monotonic()
     first_seen_s: dict[tuple[str, str, bool], float] = {}
@@ -53,6 +55,9 @@ def watch(
             return []
 
         findings = diagnose(read())
+        if ending := [found for found in findings if found.problem in ends_on]:
+            raise DeploymentError(release, ending)
+
         now_s = time.monotonic()
         first_seen_s = {_key(found): first_seen_s.get(_key(found), now_s) for found in findings}
         if final := [found for found in findings if now_s - first_seen_s[_key(found)] >= found.timeout_s]:
