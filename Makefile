@@ -36,6 +36,9 @@ WAIT_FOR_DOCKER ?= true
 
 # The playbooks read LAB_NAME from the environment. lab_NAME is passed as `-e`, through the environment to avoid quoting.
 SETTINGS := $(foreach name,$(filter lab_%,$(.VARIABLES)),-e "$(name)={{ lookup('ansible.builtin.env', '$(name)') }}")
+# Other programs use KUBE_CONTEXT too, so it counts only on the command line.
+NAMED := $(foreach name,kube_context KUBE_CONTEXT,$(if $(findstring command,$(origin $(name))),$(name)))
+SETTINGS += $(foreach name,$(NAMED),-e "kube_context={{ lookup('ansible.builtin.env', '$(name)') }}")
 
 CODE := raft_zmq raftlab client playbooks roles tools tests examples
 CORE_TESTS = tests/unit/node/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/*/test_*.py)
@@ -171,7 +174,7 @@ test-lab: test test-slow
 test-slow: test-processes test-simulations
 
 tools: $(VENV) ## find kind, helm and kubectl, or install them into .venv/bin
-	@ansible-playbook playbooks/preflight.yml -e lab_platform=local -e lab_tools_needed=true
+	@ansible-playbook playbooks/preflight.yml -e lab_platform=local -e lab_kube_context= -e lab_tools_needed=true
 
 # In .venv, the playbook does not replace the log of a running lab.
 helm: $(VENV) ## find helm, or install it without compiling

@@ -4,13 +4,17 @@
   ansible.builtin.import_playbook: playbooks/preflight.yml
   vars:
     raft_release_gets_client: "{{ 'scenario' in lab_selected_steps }}"
-    lab_later_steps: "{{ lab_selected_steps }}"
+    lab_later_steps: &steps "{{ lab_selected_steps }}"  # with --tags, any of the first steps may begin the run
 
 - name: Prepare the cluster  # a first one boots during the build and the safety tests
   ansible.builtin.import_playbook: playbooks/start_cluster.yml
+  vars:
+    lab_later_steps: *steps
 
 - name: Build the images
   ansible.builtin.import_playbook: playbooks/build.yml
+  vars:
+    lab_later_steps: *steps
 
 # The first step that deletes, so all checks that can end the run come before it. In a whole run, the safety tests only
 # decide the verdict, so the new cluster boots during them. If a step is omitted, cluster.yml deletes the old one.
@@ -22,6 +26,7 @@
   ansible.builtin.import_playbook: playbooks/simulate.yml
   when: lab_server == ""
   vars:
+    lab_later_steps: *steps
     simulate_fail_now: "{{ 'validate' not in lab_selected_steps or 'collect_logs' not in lab_selected_steps }}"
 
 - name: Create the cluster

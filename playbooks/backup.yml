@@ -6,13 +6,10 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: backup
+  vars: {lab_step: backup}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
-      when: kube_context is not defined
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Back up the data
       ansible.builtin.import_role:

@@ -7,14 +7,10 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: check
+  vars: {lab_step: check}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-
-    - name: Select the release
-      ansible.builtin.import_tasks: tasks/release.yml
-      vars:
-        lab_playbooks: playbooks/check.yml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Check that the release is on Kubernetes
       ansible.builtin.assert:

@@ -6,15 +6,11 @@
   environment: "{{ lab_environment | default({}) }}"
   tags: collect_logs
   vars:
+    lab_step: collect_logs
     lab_after_interruption: Any nodes that were running still are.
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-
-    - name: Select the release
-      ansible.builtin.import_tasks: tasks/release.yml
-      vars:
-        lab_playbooks: playbooks/collect_logs.yml playbooks/validate.yml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     # Running nodes can be asked whether the cluster works. The logs of a slow shutdown look like an outage.
     - name: Collect the logs, and then stop the local nodes that this run has tested

@@ -5,23 +5,10 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: deploy
+  vars: {lab_step: deploy}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-
-    - name: Hide the previous run's result
-      ansible.builtin.import_role:
-        name: ../../roles/logs
-        tasks_from: hide_latest
-
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
-
-    - name: Find the images  # included, because it sets images_tag
-      ansible.builtin.include_role:
-        name: ../../roles/images
-        tasks_from: find
-      when: lab_platform_used != "local" and images_tag is not defined
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Install the chart
       ansible.builtin.include_role:

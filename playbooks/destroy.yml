@@ -6,14 +6,10 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: destroy
+  vars: {lab_step: destroy}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-      vars:
-        lab_step: destroy
-
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Check that the lab is not a kind cluster in a stopped Docker
       ansible.builtin.import_role:
@@ -38,6 +34,7 @@
       ansible.builtin.import_role:
         name: ../../roles/local_cluster
         tasks_from: stop
+      when: lab_platform_used != "kubernetes"
 
     - name: Remove the images
       ansible.builtin.import_role:
@@ -49,7 +46,8 @@
       ansible.builtin.file:
         path: "{{ lab_build_dir }}/{{ item }}"
         state: absent
-      loop: [wheelhouse, local, kind.yaml, lib]
+      # A lab on this machine outlives the removal of one on another cluster.
+      loop: "{{ ['wheelhouse', 'lib'] + ([] if lab_platform_used == 'kubernetes' else ['local', 'kind.yaml']) }}"
 
     - name: Remove the registry  # after the cluster, because its label identifies the lab's owner
       ansible.builtin.import_role:

@@ -5,12 +5,10 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: drill
+  vars: {lab_step: drill}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Set up the problem, and show what an operator sees
       ansible.builtin.import_role:

@@ -5,12 +5,10 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: experiment
+  vars: {lab_step: experiment}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Run the experiment, collect the logs and check them
       ansible.builtin.include_role:

@@ -6,32 +6,8 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: preflight
-  pre_tasks:
-    - name: Check the packages for all steps, before the first one changes anything
-      ansible.builtin.include_tasks:
-        file: tasks/packages.yml
-        apply:
-          tags: always
-      when: lab_guarded_steps | lab_missing_packages | length > 0
-      vars:
-        lab_guarded_steps: "{{ lab_later_steps | default([]) }}"
-      tags: always
-
-    - name: Hide the previous run's result
-      ansible.builtin.import_role:
-        name: ../../roles/logs
-        tasks_from: hide_latest
-      when: >-
-        lab_later_steps | default([]) | intersect(['deploy', 'scenario']) | length > 0
-        or ['simulate', 'collect_logs'] is subset(lab_later_steps | default([]))
-      tags: always
-
+  vars: {lab_step: preflight}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-      vars:
-        lab_step: preflight
-
     - name: Check the tags
       ansible.builtin.assert:
         that: lab_unknown_tags | length == 0
@@ -42,11 +18,12 @@
         lab_unknown_tags: "{{ ansible_run_tags | reject('in', lab_steps + ['all', 'always', 'tagged', 'untagged']) }}"
       tags: always
 
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
-    - name: Freeze the environment  # it depends on the platform
-      ansible.builtin.import_tasks: tasks/freeze_environment.yml
+    - name: Evaluate the environment once  # otherwise every later task compiles its templates again
+      ansible.builtin.set_fact:
+        lab_environment: "{{ lab_environment }}"
 
     - name: Check that the lab has its own cluster for your manifests
       ansible.builtin.assert:
@@ -82,7 +59,7 @@
         tasks_from: check_running
       when:
         - lab_platform_used == "kind"
-        - "'deploy' in lab_later_steps | default([]) and 'cluster' not in lab_later_steps"
+        - "'deploy' in lab_later_steps and 'cluster' not in lab_later_steps"
 
     - name: Name the values that local nodes ignore
       ansible.builtin.debug:

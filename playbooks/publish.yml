@@ -6,16 +6,14 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: publish
+  vars: {lab_step: publish}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
       vars:
-        lab_step: build
+        lab_later_steps: [build]
         images_registry: "{{ lab_registry }}"
         images_platform: "{{ lab_remote_platform }}"
-
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
 
     - name: Check the requirements
       ansible.builtin.import_role:

@@ -6,11 +6,10 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: cluster
+  vars: {lab_step: cluster}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-      vars:
-        lab_step: cluster
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Replace the previous run's cluster  # included, because it sets kind_cluster_plan
       ansible.builtin.include_role:

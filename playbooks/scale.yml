@@ -6,17 +6,13 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: scale
-  vars:  # only `-e` and import_playbook override this, because with a standing value, a forgotten option deletes nodes
+  vars:
+    lab_step: scale
+    # Only `-e` and import_playbook override this, because with a standing value, a forgotten option deletes nodes.
     lab_nodes: "{{ undef('Choose the number of nodes with -e lab_nodes=5') }}"
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-      vars:
-        lab_step: scale
-
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
-      when: kube_context is not defined
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Change the number of nodes
       ansible.builtin.import_role:

@@ -6,20 +6,13 @@
   environment: "{{ lab_environment | default({}) }}"
   tags: scenario
   vars:
+    lab_step: scenario
     lab_after_interruption: &after_interruption >-
       The nodes are still running, and the lab is clearing its faults. `ansible-playbook playbooks/destroy.yml` stops
       them and deletes their data.
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-
-    - name: Hide the previous run's result
-      ansible.builtin.import_role:
-        name: ../../roles/logs
-        tasks_from: hide_latest
-
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Discard the previous run's pass
       ansible.builtin.import_role:
@@ -55,6 +48,7 @@
   environment: "{{ lab_environment | default({}) }}"
   tags: scenario
   vars:
+    lab_step: scenario
     lab_after_interruption: *after_interruption
   tasks:
     - name: Run the client and stop the local nodes

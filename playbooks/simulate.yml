@@ -5,9 +5,10 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: simulate
+  vars: {lab_step: simulate}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Run the safety tests
       ansible.builtin.import_role:

@@ -6,14 +6,10 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: cluster
+  vars: {lab_step: cluster}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-      vars:
-        lab_step: cluster
-
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Skip the step unless the platform is kind
       ansible.builtin.meta: end_host

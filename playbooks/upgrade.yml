@@ -1,35 +1,16 @@
 ---
-# Uses this checkout's chart and latest images, and the values in `lab_chart_values`.
+# Uses this checkout's chart, and the values in `lab_chart_values`.
+# inventory/group_vars/lab/target.yml selects the images.
 - name: Upgrade the release
   hosts: localhost
   gather_facts: false
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: upgrade
+  vars: {lab_step: upgrade}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
-      vars:
-        lab_step: upgrade
-
-    - name: Select the platform
-      ansible.builtin.import_tasks: tasks/platform.yml
-      when: kube_context is not defined
-
-    - name: Find the images  # included, because it sets images_tag
-      ansible.builtin.include_role:
-        name: ../../roles/images
-        tasks_from: find
-      when: images_tag is not defined and lab_platform_used | default('') == "kind"
-
-    - name: Check the registry  # only the lab's kind cluster has the chart's default one
-      ansible.builtin.import_role:
-        name: ../../roles/operations
-        tasks_from: check_registry
-      when: lab_operates_with_own_chart and lab_reachable_registry != lab_default_values.image.registry
-      vars:
-        lab_applied_values: "{{ lab_given_values }}"
-        operations_chosen_values: "{{ raft_release_values }}"  # without the defaults in a copy of values.yaml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Upgrade the release
       ansible.builtin.import_role:
@@ -37,3 +18,8 @@
         tasks_from: upgrade
       vars:
         lab_applied_values: "{{ lab_given_values }}"  # the release keeps its values, so a default can be a change
+        # Only the lab's kind cluster has the default registry. raft_release_values omits a mere copy of that default.
+        operations_unreachable_registry: >-
+          {{ lab_default_values.image.registry
+             if lab_operates_with_own_chart and lab_target_registry != lab_default_values.image.registry
+                and raft_release_values.image.registry is not defined else '' }}

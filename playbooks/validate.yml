@@ -5,9 +5,10 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: validate
+  vars: {lab_step: validate}
   tasks:
-    - name: Check the settings
-      ansible.builtin.import_tasks: tasks/settings.yml
+    - name: Select the target
+      ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Check the logs and write the report
       ansible.builtin.import_role:

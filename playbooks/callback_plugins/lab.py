@@ -48,12 +48,12 @@ extends_documentation_fragment: [default_callback, result_format_callback]
 """
 
 LOG = Path("build/ansible.log")
-OUTPUT = Path("build/output.log")  # what a long task writes here is streamed to the screen
+OUTPUT = Path("build/output.log")  # what a long task writes here, to $LAB_PROGRESS, is streamed to the screen
 POLL_S = 0.2
 COLUMNS = 80  # used if there is no terminal and COLUMNS is not set
 NO_TASK = "No task matched, so nothing was done. Check --tags, --skip-tags and --limit."
-# An indented command, alone or after a label as in "Next steps"
-COMMAND_ROW = re.compile(r" {4}(ansible-playbook |\w+( \w+)+ {2,}\S)")
+# The target, or an indented command, alone or after a label as in "Next steps"
+UNBROKEN_LINE = re.compile(r" {2}Target: | {4}(\S*ansible-playbook |\w+( \w+)+ {2,}\S)")
 # It names no command, because `make lab` without this run's options would delete the data.
 INTERRUPTED = "Interrupted. To try again, run the same command with the same options."
 DEBUG_ACTIONS = ("debug", "ansible.builtin.debug", "ansible.legacy.debug")
@@ -88,6 +88,7 @@ class CallbackModule(AnsibleOutput):
         if self._display.verbosity == 0 and HAS_RICH and IS_SUPPORTED:
             self._display = LogFile(LOG)
             self._screen = Screen(self._is_check)
+            os.environ["LAB_PROGRESS"] = str(OUTPUT.absolute())
             atexit.register(self._screen.interrupt)  # Ansible sends no event after Ctrl-C
 
     def v2_playbook_on_play_start(self, play: Play) -> None:
@@ -114,7 +115,7 @@ class CallbackModule(AnsibleOutput):
                 self._screen.in_background = facts.get("kind_cluster_in_background", self._screen.in_background)
                 if result.task.action in DEBUG_ACTIONS:
                     self._screen.messages.extend(self._debug_messages(result))
-                    if result.task.vars.get("lab_show_at_once"):  # it announces a deletion
+                    if result.task.vars.get("lab_show_at_once"):  # it announces a change or a long wait
                         self._screen.show_messages()
         super().v2_runner_on_ok(result)
 
@@ -264,7 +265,7 @@ def unlocked_stdout() -> TextIO:
 
 def wrap(line: str, width: int) -> str:
     """Break a long line between words. A command in backticks stays whole if it fits, so that it can be copied."""
-    if COMMAND_ROW.match(line):
+    if UNBROKEN_LINE.match(line):
         return line
 
     indent = line[: len(line) - len(line.lstrip())]

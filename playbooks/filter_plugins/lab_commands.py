@@ -1,9 +1,15 @@
-"""The commands that a run suggests, with the settings that were changed for it."""
+"""What a run says about its target, and the commands that it suggests, with the settings that were changed for it."""
 
 import json
+import os
+import re
 import shlex
-from collections.abc import Callable, Mapping
+import sys
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from pathlib import Path
 from typing import Any
+
+import yaml
 
 Settings = Mapping[str, Any]
 
@@ -17,6 +23,34 @@ WHERE_THE_LAB_IS = (
     "lab_namespace",
     "lab_release",
 )
+_SHORT_NAMES = {"lab_raft": "RAFT", "lab_server": "SERVER"}
+# The argument of `-e`, if it sets one variable. The Makefile passes a template.
+_ONE_SETTING = re.compile(r"(\w+)=(\S*|\{\{[^{}]*\}\})")
+
+
+def describe_target(target: Sequence[str]) -> str:
+    """`target` is [context] or [context, namespace, release]."""
+    context, *release = target
+    if not context:
+        return "local nodes"
+    if not release:
+        return f"context {context}"
+
+    namespace, name = release
+    return f"release {name} in namespace {namespace} of context {context}"
+
+
+def recorded_kind_context(build_dir: str) -> str:
+    """The context of the kind cluster that this checkout has created, or ""."""
+    file = Path(build_dir, "kind.yaml")
+    config = yaml.safe_load(file.read_bytes()) if file.exists() else None
+    return f"kind-{config.get('name', 'raft-lab')}" if config else ""
+
+
+def collected_context(run_dir: str) -> str:
+    """The context from which a run's logs were collected, or ""."""
+    file = Path(run_dir, "evidence.json")
+    return str(json.loads(file.read_bytes()).get("context", "")) if file.exists() else ""
 
 
 def changed_from(settings: Settings, in_file: Settings) -> Settings:
@@ -55,15 +89,43 @@ def restore_command(changed: Settings) -> str:
     return _command("ansible-playbook playbooks/restore.yml", settings, uses_make=False)
 
 
-def release_command(playbooks: str, context: Mapping[str, Any], release: str, changed: Settings) -> str:
-    """The command for a release that the user has installed. `context` is an entry of the kubeconfig."""
-    helms_namespace = context["context"].get("namespace") or "default"
-    settings = {
-        "kube_context": context["name"],
-        "lab_namespace": changed.get("lab_namespace", helms_namespace),
-        "lab_release": release,
-    }
-    return _command(f"ansible-playbook {playbooks}", settings, uses_make=False)
+def collect_command(context: str, changed: Settings) -> str:
+    release = {name: value for name, value in changed.items() if name in ("lab_namespace", "lab_release")}
+    program = "ansible-playbook playbooks/collect_logs.yml playbooks/validate.yml"
+    return _command(program, {"kube_context": context, **release}, uses_make=False)
+
+
+def corrected_command(selection: Settings, settings: Settings) -> str:
+    """This run's command line, with `selection` instead of the cluster that it names.
+
+    It keeps every other option, such as --check, and the settings in the environment, such as LAB_CONVERGE.
+    """
+    names_of_clusters = {"kube_context", "lab_kube_context"}
+    kept = {name: settings[name] for name in settings if _is_in_environment(name) and name not in names_of_clusters}
+    added = {**kept, **selection}
+
+    # Only `make` has .venv on its PATH.
+    program = os.path.relpath(sys.argv[0]) if os.environ.get("MAKELEVEL") else "ansible-playbook"
+    arguments = _without_settings(sys.argv[1:], names_of_clusters | set(added))
+    return _command(shlex.join([program, *arguments]), added, uses_make=False)
+
+
+def _is_in_environment(setting: str) -> bool:
+    return any(map(os.environ.get, (setting, setting.upper(), _SHORT_NAMES.get(setting, ""))))
+
+
+def _without_settings(arguments: Sequence[str], names: set[str]) -> Iterator[str]:
+    """Omit each `-e name=value` with one of these names. Any other form stays, and a later `-e` overrides it."""
+    remaining = iter(arguments)
+    for argument in remaining:
+        if argument not in ("-e", "--extra-vars"):
+            yield argument
+            continue
+
+        value = next(remaining)
+        setting = _ONE_SETTING.fullmatch(value)
+        if not setting or setting[1] not in names:
+            yield from (argument, value)
 
 
 def _command(program: str, settings: Settings, uses_make: bool) -> str:
@@ -95,5 +157,9 @@ class FilterModule:
             "lab_start_over_command": start_over_command,
             "lab_destroy_command": destroy_command,
             "lab_restore_command": restore_command,
-            "lab_release_command": release_command,
+            "lab_collect_command": collect_command,
+            "lab_corrected_command": corrected_command,
+            "lab_describe_target": describe_target,
+            "lab_recorded_kind_context": recorded_kind_context,
+            "lab_collected_context": collected_context,
         }

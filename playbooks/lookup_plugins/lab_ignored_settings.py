@@ -9,7 +9,9 @@ from ansible.plugins.lookup import LookupBase
 DOCUMENTATION = """
 name: lab_ignored_settings
 short_description: Misspelled settings, and settings for other hosts
-description: Returns one error message for each problem.
+description:
+  - Returns one error message for each problem.
+  - With the term C(contexts), it returns each setting that names a cluster for this run, with its value.
 """
 
 # Not read from lab.yml, where a misspelled name would count as a setting.
@@ -38,9 +40,30 @@ _OTHER_FORMS = dict.fromkeys(("converge", "lab_convergence", "lab_converging"), 
 class LookupModule(LookupBase):
     """Ansible loads this lookup with the playbooks."""
 
-    def run(self, _terms: list[str], variables: Mapping[str, Any], **_: object) -> list[str]:
+    def run(self, terms: list[str], variables: Mapping[str, Any], **_: object) -> list[str] | list[tuple[str, str]]:
         """Check all variables of the current task."""
+        if terms == ["contexts"]:
+            return list(self._named_contexts(variables))
         return [*_other_hosts(variables), *_misspelled_names(variables), *_misspelled_environment()]
+
+    def _named_contexts(self, variables: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+        """The names in `-e`, the environment or an import's `vars`. Only a standing value may be ignored."""
+        for setting in ("kube_context", "lab_kube_context"):
+            if setting not in variables:
+                continue
+
+            context = self._templar.template(variables[setting])
+            is_default = setting == "lab_kube_context" and not context
+            if not is_default and _is_for_this_run(setting, context, variables):
+                yield setting, str(context)
+
+
+def _is_for_this_run(setting: str, value: object, variables: Mapping[str, Any]) -> bool:
+    if setting in variables["lab_given_settings"]:
+        return True
+
+    without_the_import = variables["hostvars"][variables["inventory_hostname"]]
+    return bool(without_the_import.get(setting) != value)
 
 
 def _other_hosts(variables: Mapping[str, Any]) -> Iterator[str]:

@@ -1,14 +1,14 @@
 ---
-# Ends the run if lab_guarded_steps need a package that this Ansible lacks. These tasks only read.
-- name: Select the platform
+# Ends the run if lab_later_steps need a package that this Ansible lacks. These tasks only read.
+- name: Find the lab
   ansible.builtin.import_tasks: platform.yml
-  when: lab_guarded_steps | intersect(['preflight', 'cluster', 'build']) | length > 0
+  when: lab_later_steps | intersect(['preflight', 'cluster', 'build']) | length > 0
 
 - name: Find the previous run's cluster
   ansible.builtin.include_role:
     name: ../../roles/kind_cluster
     tasks_from: find
-  when: "'cluster' in lab_guarded_steps and lab_platform_used == 'kind' and kind_cluster_configured is not defined"
+  when: "'cluster' in lab_later_steps and lab_platform_used == 'kind' and kind_cluster_configured is not defined"
 
 - name: Look for the images
   ansible.builtin.include_role:
@@ -17,7 +17,7 @@
   loop: [tag, check]
   loop_control:
     loop_var: lab_tasks
-  when: "'build' in lab_guarded_steps and lab_platform_used != 'local' and lab_raft == ''"
+  when: "'build' in lab_later_steps and lab_platform_used != 'local' and lab_raft == ''"
 
 - name: Check that this Ansible has the lab's packages
   ansible.builtin.fail:
@@ -27,9 +27,9 @@
   when: lab_missing | length > 0
   vars:
     lab_missing: >-
-      {{ lab_guarded_steps | lab_missing_packages(
+      {{ lab_later_steps | lab_missing_packages(
            is_local=lab_platform_used | default('') == 'local',
-           has_local_nodes=(lab_local_dir ~ '/cluster.yaml') is exists,
+           has_local_nodes=lab_has_local_nodes,
            replaces_cluster=kind_cluster_plan | default('') == 'replace',
            has_images=images_found.rc | default(1) == 0,
            has_own_raft=lab_raft != '') }}

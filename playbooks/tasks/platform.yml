@@ -1,12 +1,7 @@
 ---
-- name: Select the platform  # included, because it sets lab_platform_used
+- name: Find the lab  # included, because it sets lab_platform_checked
   ansible.builtin.include_role:
     name: ../../roles/lab_platform
-  # Each import of a playbook can have its own settings.
-  when: lab_platform_used is not defined or lab_platform_checked | default(lab_platform_inputs) != lab_platform_inputs
-
-# Ansible validates the arguments of an imported role even if --tags omits its play, and they depend on the platform.
-- name: Skip a step that --tags omits
-  ansible.builtin.meta: end_host
-  when: lab_platform_used is not defined
-  tags: always
+  when:
+    - lab_is_needed
+    - not lab_is_found or lab_platform_checked | default(lab_platform_inputs) != lab_platform_inputs

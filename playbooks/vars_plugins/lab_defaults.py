@@ -17,6 +17,7 @@ from ansible.inventory.group import Group
 from ansible.inventory.host import Host
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.vars import BaseVarsPlugin
+from ansible.utils.vars import load_extra_vars
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
 DOCUMENTATION = """
@@ -34,7 +35,7 @@ _OLDEST_ANSIBLE = (2, 19)
 _PLAYBOOKS = Path(__file__).resolve().parents[1]
 _ROOT = _PLAYBOOKS.parent
 _FOLDER = _ROOT / "inventory" / "group_vars" / "lab"
-_DEFAULT_FILES = [_FOLDER / name for name in ("lab.yml", "tools.yml", "wiring.yml")]
+_DEFAULT_FILES = [_FOLDER / name for name in ("lab.yml", "target.yml", "tools.yml", "wiring.yml")]
 _CONNECTION_FILE = _FOLDER / "connection.yml"
 # In a copy of wiring.yml, this line would move the lab to the parent of the copy.
 _COPIED_ROOT = ("lab_root", "{{ inventory_dir | dirname }}")
@@ -68,7 +69,10 @@ class VarsModule(BaseVarsPlugin):
 
         defined = self._defined_names(loader, entity)
         missing = {name: value for name, value in _defaults(loader).items() if name not in defined}
-        variables = missing | _from_environment(loader)
+        from_environment = _from_environment(loader)
+        given_for_this_run = sorted({*from_environment, *load_extra_vars(loader)})
+
+        variables = missing | from_environment | {"lab_given_settings": given_for_this_run}
         if Path(path).resolve() == _PLAYBOOKS:
             return variables | _read(loader, _CONNECTION_FILE)
         return variables

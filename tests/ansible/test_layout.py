@@ -55,7 +55,10 @@ def test_playbook_needs_no_ansible_cfg(playbook: str) -> None:
     for play in plays:
         assert (play["hosts"], play["strategy"]) == ("localhost", "linear")
         assert play["tags"] == playbook.removeprefix("start_").removeprefix("replace_").removesuffix(".yml")
-    assert plays[0]["tasks"][0]["ansible.builtin.import_tasks"] == "tasks/settings.yml"
+        assert play["vars"]["lab_step"] == play["tags"]
+
+    first_task = next(task for task in plays[0]["tasks"] if "ansible.builtin.assert" not in task)
+    assert first_task["ansible.builtin.import_tasks"] == "tasks/target.yml"
     assert text.count("_role:") == text.count("name: ../../roles/")
 
 

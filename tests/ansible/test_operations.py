@@ -5,18 +5,20 @@ import sys
 
 import pytest
 
+from roles.operations.filter_plugins.operations_filters import compare_images
 from tests.ansible.conftest import ROOT, fake_docker, write_playbook
 from tests.integration.conftest import RunningCluster
 
 ELSEWHERE = {"kube_context": "none"}
 NODES = {
     "metadata": {"name": "raft", "annotations": {"raft-zmq/replicas": "1"}},
-    "spec": {"replicas": 1, "template": {}},
+    "spec": {"replicas": 1, "template": {"spec": {"containers": [{"name": "raft", "image": "REGISTRY/server:1"}]}}},
 }
 POD = {"status": {"containerStatuses": [{"name": "raft", "started": True}]}}
 KUBECTL = f"""#!/bin/sh
 case "$*" in
   *" get statefulset"*) echo '{json.dumps({"items": [NODES]})}' ;;
+  *" get pods "*jsonpath*) [ -e "${{0%/*}}/options" ] && echo server:2 b || echo server:1 a ;;
   *" get pods "*) echo '{json.dumps({"items": [POD]})}' ;;
   *" exec "*" -- raftctl "*)
     while [ "$1" != raftctl ]; do shift; done; shift
@@ -29,8 +31,6 @@ esac
 HELM = """#!/bin/sh
 case "$*" in
   version*) echo {version} ;;
-  *" show values "*) echo 'image: {{registry: "localhost:5001"}}' ;;
-  *" get values "*--all*) echo 'image: {{registry: "{registry}"}}' ;;
   *" get values "*) echo '{own_values}' ;;
   *) echo "$@" >{folder}/options; cat >{folder}/values ;;
 esac
@@ -38,8 +38,8 @@ esac
 
 
 def install_stubs(folder, version="v3.19.5", registry="localhost:5001", own_values=None):
-    helm = HELM.format(folder=folder, version=version, registry=registry, own_values=json.dumps(own_values))
-    for name, script in (("kubectl", KUBECTL), ("helm", helm)):
+    helm = HELM.format(folder=folder, version=version, own_values=json.dumps(own_values))
+    for name, script in (("kubectl", KUBECTL.replace("REGISTRY", registry)), ("helm", helm)):
         (folder / name).write_text(script)
         (folder / name).chmod(0o755)
 
@@ -74,6 +74,32 @@ def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, opti
     words = (tmp_path / "options").read_text().split()
     assert options == {word for word in words if word.startswith(("--force", "--server"))}
     assert json.loads((tmp_path / "values").read_text()) == values
+    assert "the nodes run server:2, instead of server:1" in done.output
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize(
+    ("before", "after", "said"),
+    [
+        ("a:1 x\na:1 \n", "a:1 x\na:1 x\n", "Images unchanged: the nodes still run a:1."),
+        ("a:1 x\n", "a:1 y\n", "Images changed: the nodes run another build of a:1."),
+        ("a:1 x\na:typo \n", "a:1 x\n", "Images changed: the nodes run a:1, instead of a:1 and a:typo."),
+        ("", "a:1 x\n", "The nodes run a:1."),
+        ("a:1 x\n", "", "Images: unknown"),
+    ],
+)
+def test_upgrade_says_whether_the_images_changed(before, after, said):
+    assert compare_images(after, before).startswith(said)
+
+
+@pytest.mark.parametrize(("registry", "values"), [("", {}), ("example.org/team", {"image": {"tag": "src-1"}})])
+def test_tag_of_a_build_is_used_only_where_it_was_pushed(play, tmp_path, registry, values):
+    install_stubs(tmp_path)
+    built = {"images_source_tag": "src-1", "images_tag": "src-1", "lab_registry": registry}
+
+    play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), **built, **ELSEWHERE)
+
+    assert json.loads((tmp_path / "values").read_text()) == values
 
 
 @pytest.mark.parametrize(
@@ -97,13 +123,12 @@ def test_upgrade_changes_the_registry_only_on_request(play, tmp_path, own_values
     assert ("packaged chart" in done.output) != upgrades
 
 
-@pytest.mark.parametrize(
-    ("context", "upgrades"), [("kind-raft-lab", True), ("kind-raft-lab-2", True), ("kind-raft-lab-copy", False)]
-)
+@pytest.mark.parametrize(("context", "upgrades"), [("kind-raft-lab-2", True), ("kind-raft-lab", False)])
 def test_packaged_release_may_get_the_images_of_its_lab(play, tmp_path, context, upgrades):
     install_stubs(tmp_path, registry="example.org/team")
+    (tmp_path / "kind.yaml").write_text("name: raft-lab-2")
 
-    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), kube_context=context)
+    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), lab_build_dir=str(tmp_path), kube_context=context)
 
     assert (tmp_path / "options").exists() == upgrades, done.output
 

@@ -30,7 +30,10 @@ def run(*options: str, playbook: str = PREFLIGHT) -> str:
 
 
 def test_step_is_one_line_on_screen(tmp_path: Path) -> None:
-    assert re.fullmatch(r"✓ Check this machine +[0-9.]+ s\nDone: ok=\d+ changed=0\n", run("-e", "lab_platform=local"))
+    assert re.fullmatch(
+        r"  Target: local nodes\n✓ Check this machine +[0-9.]+ s\nDone: ok=\d+ changed=0\n",
+        run("-e", "lab_platform=local"),
+    )
     assert "lab_platform : Check the name of the platform]" in (tmp_path / "build" / "ansible.log").read_text()
 
 

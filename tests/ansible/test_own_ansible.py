@@ -26,7 +26,7 @@ cd "${{0%/*}}"
 case "${{0##*/}} $*" in
   "docker version"*) echo amd64 ;;
   "docker ps"*"--filter=label"*) echo raft-lab-control-plane running ;;
-  "docker ps"*) echo "raft-lab-registry||5001|{ROOT}" ;;
+  "docker ps"*) echo "raft-lab-registry||5001|{ROOT}"; echo "raft-lab-control-plane|raft-lab||" ;;
   "docker container inspect"*) echo "true {ROOT}" ;;
   "docker cp"*) echo managed-by=raft-zmq-lab ;;
   "docker image inspect"*) test -e images ;;

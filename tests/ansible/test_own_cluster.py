@@ -1,11 +1,11 @@
 """Collecting and validating the logs of a release on a cluster that is not the lab's."""
 
 import json
+import re
 from collections import defaultdict
 
 import pytest
 
-from playbooks.filter_plugins.lab_commands import release_command
 from roles.validate.filter_plugins.validate_filters import next_steps
 from tests.ansible.conftest import ROOT, fake_docker
 
@@ -35,14 +35,14 @@ def refusal(play, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("playbooks", "docker"),
-    [("playbooks/collect_logs.yml playbooks/validate.yml", "true"), ("playbooks/check.yml", "false")],
+    ("playbook", "docker"),
+    [("check", "false"), *((name, "true") for name in ("collect_logs", "backup", "restore", "scale", "upgrade"))],
 )
-def test_command_for_the_current_context_is_on_one_line(refusal, playbooks, docker):
-    said = refusal(playbooks.split()[0], MINIKUBE, docker)
+def test_command_for_the_current_context_is_on_one_line(refusal, playbook, docker):
+    said = refusal(f"playbooks/{playbook}.yml", MINIKUBE, docker, lab_nodes="5")
 
     options = "-e kube_context=minikube -e lab_namespace=default -e lab_release=raft"
-    assert f"\n    ansible-playbook {playbooks} {options}\n" in said
+    assert re.search(f"ansible-playbook .*/{playbook}.yml.* .*lab_nodes.* {options}\n", said), said
 
 
 @pytest.mark.parametrize("context", [None, {**MINIKUBE, "name": "kind-raft-lab"}], ids=["none", "of a deleted lab"])
@@ -54,12 +54,11 @@ def test_empty_context_does_not_select_the_current_one(refusal):
     assert "kube_context: expected a name" in refusal("playbooks/check.yml", MINIKUBE, kube_context="")
 
 
-@pytest.mark.smoke
-@pytest.mark.parametrize(("changed", "namespace"), [({}, "team"), ({"lab_namespace": "shop"}, "shop")])
-def test_namespace_is_the_contexts_unless_the_user_has_set_one(changed, namespace):
+@pytest.mark.parametrize(("settings", "namespace"), [({}, "team"), ({"lab_namespace": "raft"}, "raft")])
+def test_namespace_is_the_contexts_unless_the_user_has_set_one(refusal, settings, namespace):
     context = {"name": "prod", "context": {"namespace": "team"}}
 
-    assert f" -e lab_namespace={namespace} " in release_command("check.yml", context, "raft", changed)
+    assert f" -e lab_namespace={namespace} " in refusal("playbooks/check.yml", context, **settings)
 
 
 @pytest.mark.smoke

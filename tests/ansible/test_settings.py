@@ -206,6 +206,7 @@ def test_other_variables_are_legal():
     names = ["lab_name", "lab_user", "lab_coverage", "lab_registry_host", "lab_converge_timeout", "namespace", "nodes"]
     similar = {"lab_servers": ["a", "b"], "lab_releases": {"a": 1}, "lab_notes": "Room 2"}
     wiring = yaml.safe_load((ROOT / LAB_YML).with_name("wiring.yml").read_text())
+    wiring |= yaml.safe_load((ROOT / LAB_YML).with_name("target.yml").read_text())
 
     assert problems(dict.fromkeys([*names, *wiring, *DEFAULTS], "1") | similar) == []
 

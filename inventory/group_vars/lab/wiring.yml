@@ -43,6 +43,7 @@ lab_steps: [preflight, cluster, build, simulate, deploy, scenario, collect_logs,
 lab_selected_steps: >-
   {{ (lab_steps if ansible_run_tags | intersect(['all', 'tagged']) else ansible_run_tags)
      | reject('in', ansible_skip_tags) }}
+lab_later_steps: ["{{ lab_step }}"]  # that a playbook prepares for, including its own
 lab_is_up_to_date: "{{ raft_release_is_current | default(local_cluster_is_current) | default(false) }}"
 lab_deployed: "{{ raft_release_digest | default(local_cluster_digest) | default('') }}"
 lab_pass_file: "{{ lab_artifacts_dir }}/.passed"  # has lab_deployed of the nodes that have passed
@@ -63,9 +64,16 @@ lab_destroy_command: "{{ lab_changed_settings | lab_destroy_command(lab_uses_mak
 # A suggested command has the run's own settings. Without them, it could delete the data of this lab or of another one.
 lab_uses_make: "{{ lookup('ansible.builtin.env', 'MAKELEVEL') != '' }}"
 lab_file_settings: "{{ lookup('ansible.builtin.file', lab_root ~ '/inventory/group_vars/lab/lab.yml') | from_yaml }}"
-lab_changed_settings: >-
-  {{ dict(lab_file_settings | zip(query('ansible.builtin.vars', *lab_file_settings)))
-     | lab_changed_from(lab_file_settings) }}
+lab_settings: "{{ dict(lab_file_settings | zip(query('ansible.builtin.vars', *lab_file_settings))) }}"
+lab_changed_settings: "{{ lab_settings | lab_changed_from(lab_file_settings) }}"
+
+# For the line that says where a playbook acts
+lab_announced: ""
+lab_description: >-
+  {{ 'the simulators' if lab_step == 'simulate'
+     else 'the registry ' ~ publish_registry if lab_step == 'publish'
+     else 'the logs in ' ~ validate_dir | relpath if lab_step == 'validate'
+     else lab_target | lab_describe_target }}
 
 lab_given_values: "{{ lookup('lab_values', lab_chart_values) if lab_chart_values is string else lab_chart_values }}"
 lab_default_values: "{{ lookup('ansible.builtin.file', raft_release_chart ~ '/values.yaml') | from_yaml }}"
@@ -131,7 +139,7 @@ simulate_raft: "{{ lab_raft }}"
 
 raft_release_name: "{{ lab_release }}"
 raft_release_namespace: "{{ lab_namespace }}"
-raft_release_context: "{{ lab_platform_context }}"
+raft_release_context: "{{ lab_own_context }}"
 raft_release_chart: "{{ lab_root }}/chart"
 raft_release_nodes: "{{ lab_nodes | int }}"
 raft_release_checkout: "{{ lab_owner }}"
@@ -151,7 +159,7 @@ local_cluster_source_dir: "{{ lab_root }}"
 local_cluster_converge: "{{ lab_converge | bool }}"
 
 scenario_platform: "{{ lab_platform_used }}"
-scenario_context: "{{ lab_platform_context }}"
+scenario_context: "{{ lab_own_context }}"
 scenario_namespace: "{{ lab_namespace }}"
 scenario_release: "{{ lab_release }}"
 scenario_chart: "{{ lab_root }}/chart"
@@ -164,7 +172,7 @@ experiment_name: >-
 experiment_server: "{{ lab_server }}"
 experiment_registry: "{{ lab_registry if lab_platform_used == 'kubernetes' else '' }}"
 experiment_platform: "{{ lab_platform_used }}"
-experiment_context: "{{ lab_platform_context }}"
+experiment_context: "{{ lab_own_context }}"
 experiment_namespace: "{{ lab_namespace }}"
 experiment_release_name: "{{ lab_release }}"
 experiment_source_dir: "{{ lab_root }}"
@@ -175,25 +183,21 @@ drill_name: "{{ drill | default(undef('Choose a drill with -e drill=NAME. `raftl
 drill_platform: "{{ lab_platform_used }}"
 drill_source_dir: "{{ lab_root }}"
 
-operations_context: "{{ kube_context | default(lab_platform_context) }}"  # site.yml ignores this option
+operations_context: "{{ lab_target_context }}"
 operations_namespace: "{{ lab_namespace }}"
 operations_release: "{{ lab_release }}"
 operations_chart: "{{ lab_root }}/chart"
 operations_values: >-
-  {{ lab_applied_values if images_tag is not defined or lab_applied_values.image.tag | default('')
-     else lab_applied_values | combine({'image': {'tag': images_tag}}, recursive=true) }}
+  {{ lab_applied_values if not lab_target_tag or lab_applied_values.image.tag | default('')
+     else lab_applied_values | combine({'image': {'tag': lab_target_tag}}, recursive=true) }}
 # Any other chart names its own images.
-operations_registry: "{{ lab_reachable_registry if lab_operates_with_own_chart else '' }}"
+operations_registry: "{{ lab_target_registry if lab_operates_with_own_chart else '' }}"
 lab_operates_with_own_chart: "{{ operations_chart | realpath == (lab_root ~ '/chart') | realpath }}"
-lab_reachable_registry: >-
-  {{ lab_platform_registry_inside | default('') if kube_context is not defined
-     else lab_default_values.image.registry if kube_context is match(lab_kind_contexts) else '' }}
-lab_kind_contexts: kind-{{ lab_cluster_name | regex_escape }}(-[0-9]+)?$  # each further checkout adds a number
 operations_nodes: "{{ lab_nodes }}"
 operations_backup: "{{ backup | default(undef('Choose the file with -e backup=FILE')) | realpath }}"
 
-logs_platform: "{{ lab_platform_used | default('kubernetes') }}"  # with kube_context, no platform is selected
-logs_context: "{{ lab_platform_context | default(kube_context) }}"
+logs_platform: "{{ lab_target_platform | default('kubernetes') }}"
+logs_context: "{{ lab_target_context }}"
 logs_namespace: "{{ lab_namespace }}"
 logs_release: "{{ lab_release }}"
 logs_local_dir: "{{ lab_local_dir }}"
@@ -214,9 +218,9 @@ logs_chart_values: "{{ raft_release_values if logs_repeat and 'lab_chart_values'
 validate_source_dir: "{{ lab_root }}"
 validate_path_command: "{{ lab_path_command }}"
 validate_destroy_command: "{{ lab_destroy_command }}"
-validate_platform: "{{ lab_platform_used | default('') }}"
+validate_platform: "{{ lab_target_platform if lab_is_found else '' }}"
 validate_release: "{{ lab_release }}"
-validate_context: "{{ lab_platform_context | default('') }}"
+validate_context: "{{ '' if lab_is_only_local else lab_platform_context | default('') }}"
 validate_namespace: "{{ lab_namespace }}"
 validate_nodes_run: "{{ lab_converge | bool }}"
 validate_dir: "{{ logs_dir | default(lab_artifacts_dir ~ '/latest') }}"

@@ -2,9 +2,9 @@
 - name: Run the experiment
   ansible.builtin.shell:
     cmd: >-
-      mkdir -p {{ experiment_output | dirname }} &&
+      mkdir -p {{ experiment_output | dirname | quote }} &&
       exec {{ (experiment_command + experiment_own + experiment_release) | map('quote') | join(' ') }}
-      > {{ experiment_output }}
+      > {{ experiment_output | quote }}
     chdir: "{{ experiment_source_dir }}"
   environment:
     COLUMNS: "78"  # the output is indented
@@ -51,5 +51,7 @@
         Repeat one fault  raftlab experiment run leader-killed {{ experiment_selected }}
   vars:
     experiment_selected: >-
-      --server {{ experiment_server | quote }}{{ '' if experiment_platform == 'local' else ' --on kubernetes' }}
+      --server {{ experiment_server | quote }}{{ '' if experiment_platform == 'local' else ' --on kubernetes' }}{{
+      ' --context ' ~ experiment_context | quote ~ ' --namespace ' ~ experiment_namespace | quote
+      ~ ' --registry ' ~ experiment_registry | quote if experiment_platform == 'kubernetes' }}
   when: experiment_server != ""

@@ -1,2 +1,3 @@
 ---
-experiment_output: build/output.log  # the `lab` callback plugin streams each line
+# The `lab` callback plugin streams each line of this file. With another plugin, the output is the task's result.
+experiment_output: "{{ lookup('ansible.builtin.env', 'LAB_PROGRESS') or '/dev/stdout' }}"

@@ -11,8 +11,6 @@
       - --removed={{ logs_removed_dir }}
       - --run-client={{ logs_run_client | bool }}
       - "{{ logs_dir }}"
-  environment:
-    LAB_PROGRESS: "{{ 'build/output.log' | realpath }}"  # the `lab` callback plugin shows its lines at once
   register: logs_collected
   changed_when: true
   failed_when: false

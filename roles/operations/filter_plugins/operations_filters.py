@@ -1,4 +1,4 @@
-"""The state of the cluster, from its StatefulSet and the statuses of the nodes that responded to `raftctl status`."""
+"""The state of the cluster, from its StatefulSet, its pods, and the nodes that responded to `raftctl status`."""
 
 from typing import Any
 
@@ -41,6 +41,30 @@ def unready_voters(statuses: list[Status]) -> list[str]:
     return [voter for voter in voters if voter not in ready]
 
 
+def compare_images(after: str, before: str) -> str:
+    """Say what an upgrade did to the images. Each line has a pod's image and, once it has been pulled, its ID."""
+    new_names, new_ids = _names_and_ids(after)
+    old_names, old_ids = _names_and_ids(before)
+
+    if not new_names:
+        return "Images: unknown, because kubectl lists no pods."
+    if not old_names:
+        return f"The nodes run {new_names}. Before, kubectl listed no pods."
+    if new_names != old_names:
+        return f"Images changed: the nodes run {new_names}, instead of {old_names}."
+    if old_ids and new_ids - old_ids:
+        return f"Images changed: the nodes run another build of {new_names}."
+    return (
+        f"Images unchanged: the nodes still run {new_names}. "
+        "To run other code, make its images available to the cluster, and set image.tag in lab_chart_values."
+    )
+
+
+def _names_and_ids(listing: str) -> tuple[str, set[str]]:
+    rows = [line.split() for line in listing.splitlines() if line.strip()]
+    return " and ".join(sorted({row[0] for row in rows})), {row[1] for row in rows if len(row) > 1}
+
+
 class FilterModule:
     """Ansible loads these filters with the role."""
 
@@ -49,4 +73,5 @@ class FilterModule:
             "operations_only_nodes": only_nodes,
             "operations_newest_leader": newest_leader,
             "operations_unready_voters": unready_voters,
+            "operations_compare_images": compare_images,
         }

@@ -35,7 +35,6 @@
           - --namespace={{ operations_namespace }}
           - --release={{ operations_release }}
           - --timeout-s={{ operations_ready_timeout_s }}
-          - --progress={{ 'build/output.log' | realpath }}  # the `lab` callback plugin shows its lines at once
       changed_when: false
 
     - name: Wait until the nodes respond

@@ -4,10 +4,16 @@ operations_helm: [helm, "--kube-context={{ operations_context }}", "--namespace=
 operations_uninstall: "{{ (operations_helm + ['uninstall', operations_release]) | map('quote') | join(' ') }}"
 operations_labels: app.kubernetes.io/instance={{ operations_release }},app.kubernetes.io/component=server
 operations_restored_file: "{{ operations_backup | regex_replace('[.]volumes[.]tar[.]gz$', '.volumes.backup') }}"
+operations_unreachable_registry: ""  # the chart's default, if an upgrade must not fall back to it
+operations_list_images: "{{ operations_kubectl + ['get', 'pods', '--selector=' ~ operations_labels, operations_row] }}"
+operations_row: >-
+  --output=jsonpath={range .items[*]}{.spec.containers[?(@.name=="raft")].image}
+  {.status.containerStatuses[?(@.name=="raft")].imageID}{"\n"}{end}
 
 # The StatefulSet, which `find.yml` reads. kubectl selects a pod that is ready, if there is one.
 operations_set: "{{ (operations_found.stdout | from_json)['items'] | operations_only_nodes }}"
 operations_name: "{{ operations_set.metadata.name }}"
+operations_image: "{{ (operations_set.spec.template.spec.containers | selectattr('name', 'eq', 'raft'))[0].image }}"
 operations_exec: >-
   {{ operations_kubectl + ['exec', '--stdin', 'statefulset/' ~ operations_name, '--container=raft', '--'] }}
 operations_scale: >-

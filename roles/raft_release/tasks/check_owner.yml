@@ -23,9 +23,9 @@
     that: raft_release_owner in [raft_release_marks['managed-by'], raft_release_marks['used-by']]
     fail_msg: >-
       namespace {{ raft_release_namespace }}: it already exists but does not belong to the lab. Choose another
-      lab_namespace. To let the lab use this one, run `kubectl label namespace {{ raft_release_namespace }} used-by={{
-      raft_release_owner }}`. The lab then replaces the release {{ raft_release_name }} with its volumes and keys, and
-      nothing else.
+      lab_namespace. To let the lab use this one, run `kubectl --context {{ raft_release_context | quote }} label
+      namespace {{ raft_release_namespace }} used-by={{ raft_release_owner }}`. The lab then deletes or replaces the
+      release {{ raft_release_name }} with its volumes and keys, and nothing else.
     quiet: true
   when: raft_release_exists
 

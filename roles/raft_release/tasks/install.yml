@@ -1,9 +1,6 @@
 ---
-- name: Read Helm's version
-  ansible.builtin.command:
-    argv: [helm, version, --short]
-  register: raft_release_helm_version
-  changed_when: false
+- name: Select Helm's options
+  ansible.builtin.import_tasks: ../../tools/tasks/helm_options.yml
   when: raft_release_converge
 
 - name: Install the chart
@@ -13,8 +10,5 @@
   changed_when: true
   vars:
     raft_release_options: >-
-      {{ ['--install', '--values=-', '--labels=' ~ raft_release_label] + raft_release_helm_4_options }}
-    # Without these options, Helm 4 does not revert changes made with kubectl.
-    raft_release_helm_4_options: >-
-      {{ ['--server-side=true', '--force-conflicts']
-         if raft_release_helm_version.stdout | default('') is match('v4') else [] }}
+      {{ ['--install', '--values=-', '--labels=' ~ raft_release_label]
+         + tools_helm_options.stdout | default('') | split }}

@@ -12,7 +12,6 @@
       - --release={{ raft_release_name }}
       - --timeout-s={{ raft_release_ready_timeout_s }}
       - --dump={{ raft_release_dump_dir }}
-      - --progress=build/output.log  # the `lab` callback plugin shows its lines at once
     chdir: "{{ '.' | realpath }}"  # the user's directory, to which the printed path is relative
   register: raft_release_waited
   changed_when: false

@@ -16,15 +16,13 @@
       Put {{ tools_tool.name }} {{ tools_tool.version }} on PATH.
     quiet: true
 
-# The `lab` callback plugin shows the lines of this file at once, but other messages only at the end of the step.
 - name: Announce the compilation, which takes several minutes
-  ansible.builtin.lineinfile:
-    path: build/output.log
-    line: >-
+  ansible.builtin.debug:
+    msg: >-
       Compiling {{ tools_tool.name }} {{ tools_tool.version }} with Go, because the download failed.
       This takes several minutes.
-    create: true
-    mode: "0644"
+  vars:
+    lab_show_at_once: true
 
 - name: Build the tool
   ansible.builtin.include_tasks: "build_{{ tools_tool.name }}.yml"
