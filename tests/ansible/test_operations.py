@@ -178,11 +178,32 @@ def test_restored_release_uses_the_registry_of_the_lab(play, tmp_path, settings,
     roles = [{"name": "lab_platform"}, {"name": "operations", "tasks_from": "install_empty"}]
     playbook = write_playbook(tmp_path, [{"ansible.builtin.include_role": role} for role in roles])
 
-    done = play(playbook, environment=fake_docker(tmp_path, "echo amd64"), **lab, **settings)
+    done = play(playbook, environment=fake_docker(tmp_path, "echo amd64"), backup="a.backup", **lab, **settings)
 
     assert done.returncode == 0, done.output
     assert json.loads((tmp_path / "values").read_text()).get("image") == image
     assert ("the chart's default images" in done.output) == (image is None)
+
+
+@pytest.mark.parametrize(
+    ("settings", "expected"),
+    [
+        ({}, {"replicas": 5, "image": {"tag": "{{ old }}"}}),
+        ({"lab_nodes": 3, "lab_chart_values": {"image": {"tag": "new"}}}, {"replicas": 3, "image": {"tag": "new"}}),
+        ({"lab_namespace": "another"}, {"replicas": 3}),
+    ],
+)
+def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(play, tmp_path, settings, expected):
+    install_stubs(tmp_path)
+    saved = json.dumps({"replicas": 5, "startCluster": True, "image": {"tag": "{{ old }}"}})
+    (tmp_path / "a.values.yaml").write_text(f"# From the release raft in namespace raft\n{saved}")
+    task = {"ansible.builtin.include_role": {"name": "operations", "tasks_from": "install_empty"}}
+    options = {"environment": fake_docker(tmp_path, "exit 1"), "backup": f"{tmp_path}/a", **ELSEWHERE}
+
+    done = play(write_playbook(tmp_path, [task]), **options, **settings)
+
+    assert done.returncode == 0, done.output
+    assert json.loads((tmp_path / "values").read_text()) == {**expected, "startCluster": False}
 
 
 def test_failed_backup_keeps_the_previous_one(play, tmp_path):

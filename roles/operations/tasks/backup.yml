@@ -2,7 +2,7 @@
 - name: Find the release
   ansible.builtin.import_tasks: check_exists.yml
 
-- name: Take a backup, and check that it can be restored
+- name: Take a backup, check that it can be restored, and save the values and the Secret beside it
   ansible.builtin.shell:
     cmd: |
       set -e
@@ -12,6 +12,7 @@
       {{ (operations_exec + ['raftctl', '--timeout-s=60', 'backup', '-']) | map('quote') | join(' ') }} > "$new"
       {{ ansible_playbook_python | quote }} -m raft_zmq.cli.ctl backup check "$new"
       mv "$new" "$file"
+      {{ operations_release_files | map('quote') | join(' ') }} save "$file"
   register: operations_checked
   changed_when: true
   when: not ansible_check_mode

@@ -4,6 +4,13 @@ operations_helm: [helm, "--kube-context={{ operations_context }}", "--namespace=
 operations_uninstall: "{{ (operations_helm + ['uninstall', operations_release]) | map('quote') | join(' ') }}"
 operations_labels: app.kubernetes.io/instance={{ operations_release }},app.kubernetes.io/component=server
 operations_restored_file: "{{ operations_backup | regex_replace('[.]volumes[.]tar[.]gz$', '.volumes.backup') }}"
+operations_release_files:
+  - "{{ ansible_playbook_python }}"
+  - -m
+  - raftlab.last_backup.release_files
+  - --context={{ operations_context }}
+  - --namespace={{ operations_namespace }}
+  - --release={{ operations_release }}
 operations_unreachable_registry: ""  # the chart's default, if an upgrade must not fall back to it
 operations_list_images: "{{ operations_kubectl + ['get', 'pods', '--selector=' ~ operations_labels, operations_row] }}"
 operations_row: >-

@@ -1,0 +1,196 @@
+"""A release's values and Secret, which backup.yml saves beside a backup, and with which restore.yml recreates it.
+
+The files have the names and contents that the manual's commands give them, so either way can restore the other's.
+"""
+
+import json
+import re
+from pathlib import Path
+from typing import Any
+
+import click
+import yaml
+
+from raft_zmq.cli.backup_files import MODE
+from raft_zmq.client import command_line
+from raft_zmq.errors import RaftLabError, SettingsError
+from raft_zmq.own_files import replacing
+from raftlab.remote import programs
+from raftlab.remote.kubernetes.pods import find_nodes
+from raftlab.remote.kubernetes.release import Release, release_name_option, release_options
+
+Document = dict[str, Any]
+
+_HEADER = "# From the release {name} in namespace {namespace}\n"
+_ANY_HEADER = re.compile(_HEADER.format(name=r"(\S+)", namespace=r"(\S+)"))
+_INSTANCE = "app.kubernetes.io/instance"
+# Helm 4 reports a conflict if it must change a field that kubectl has set, such as the label with the chart's version.
+_STABLE_LABELS = (_INSTANCE, "app.kubernetes.io/component", "app.kubernetes.io/managed-by")
+_NOT_IGNORED = 1  # exit code of `git check-ignore`
+
+
+def save(release: Release, backup: Path) -> list[str]:
+    """Write the files that can be read, and describe the result. The backup is valid without them."""
+    said = []
+    for kind, read in (("values", _read_values), ("secret", _read_secret)):
+        file = _beside(backup, kind)
+        try:
+            said += _replace(file, read(release), release)
+        except (RaftLabError, OSError) as error:
+            said.append(f"The backup lacks the release's {kind}, which a restore needs for the old clients: {error}")
+            said += _set_aside(file)
+    return said
+
+
+def _beside(backup: Path, kind: str) -> Path:
+    return backup.with_name(f"{backup.name}.{kind}.yaml")
+
+
+def _read_values(release: Release) -> Document:
+    """The user's values in the last revision that worked, with the number of pods that `kubectl scale` may have set."""
+    revisions = _helm(release, "history")
+    last = max(revisions, key=lambda revision: (revision["status"] == "deployed", revision["revision"]))
+    if not re.match(r"raft-\d", last["chart"]):
+        raise RaftLabError(f"They are for the chart {last['chart']}. Save them with `helm get values`.")
+
+    values = _helm(release, "get", "values", f"--revision={last['revision']}") or {}
+    return {**values, "replicas": find_nodes(release)["spec"]["replicas"]}
+
+
+def _helm(release: Release, *arguments: str) -> Any:
+    helm = ["helm", f"--kube-context={release.context}", f"--namespace={release.namespace}"]
+    output, error = programs.capture([*helm, *arguments, release.name, "--output=json"])
+    if error:
+        raise RaftLabError(error)
+    return json.loads(output)
+
+
+def _read_secret(release: Release) -> Document | None:
+    """The Secret that the nodes mount, which may be the user's own; None if they use no keys."""
+    volumes = find_nodes(release)["spec"]["template"]["spec"].get("volumes", [])
+    config: Document = next((volume for volume in volumes if volume["name"] == "config"), {})
+
+    for source in config.get("projected", {}).get("sources", []):
+        if "secret" in source:
+            found = release.kubectl("get", "secret", source["secret"]["name"], "--output=json")
+            return _for_a_new_release(json.loads(found), release)
+    return None
+
+
+def _for_a_new_release(secret: Document, release: Release) -> Document:
+    """Drop what ties a Secret to its old cluster, and let Helm adopt the one that the chart has made."""
+    metadata = {"name": secret["metadata"]["name"], "namespace": release.namespace}
+    labels = secret["metadata"].get("labels", {})
+
+    if labels.get(_INSTANCE) == release.name:
+        metadata["labels"] = {name: labels[name] for name in _STABLE_LABELS if name in labels}
+        metadata["annotations"] = {
+            "meta.helm.sh/release-name": release.name,
+            "meta.helm.sh/release-namespace": release.namespace,
+            "helm.sh/resource-policy": "keep",
+        }
+    return {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": secret.get("data", {})}
+
+
+def _replace(file: Path, content: Document | None, release: Release) -> list[str]:
+    if content is None:
+        return _set_aside(file)
+
+    header = _HEADER.format(name=release.name, namespace=release.namespace)
+    with replacing(file, MODE) as new:
+        new.write_text(header + yaml.safe_dump(content), encoding="utf-8")
+
+    warning = " Git does not ignore it, so add it to .gitignore." if _would_be_committed(file) else ""
+    return [f"Saved {file}, which only you can read.{warning}"]
+
+
+def _set_aside(file: Path) -> list[str]:
+    """Rename the file of an earlier backup with this name. It may hold retired keys, or the only copy of valid ones."""
+    if not file.is_file():
+        return []
+
+    earlier = file.replace(file.with_name(f"earlier.{file.name}"))
+    return [f"Moved the file of an earlier backup to {earlier}."]
+
+
+def _would_be_committed(file: Path) -> bool:
+    try:
+        return programs.run(["git", "check-ignore", "--", file.name], cwd=file.parent).returncode == _NOT_IGNORED
+    except SettingsError:  # git is not installed
+        return False
+
+
+def put_back(release: Release, backup: Path) -> Document:
+    """Create the saved Secret, unless it exists. Returns the `values_file` to install with, or "", and a `message`."""
+    values_file, secret_file = _beside(backup, "values"), _beside(backup, "secret")
+    if not values_file.exists() and not secret_file.exists():
+        return {"values_file": "", "message": ""}
+
+    if not _is_from(release, values_file, secret_file):
+        unused = f"The files beside the backup are not from the release {release.name} in namespace {release.namespace}"
+        return {"values_file": "", "message": f"{unused}, so their values and keys are not used."}
+
+    said = []
+    if values_file.exists():
+        _load(values_file)  # before anything is created
+        said.append(f"The release gets the values in {values_file}.")
+    if secret_file.exists():
+        said.append(_create_secret(release, secret_file))
+    said.append("Saved keys and clients are as of the day of the backup, so repeat any later rotation or revocation.")
+
+    return {"values_file": str(values_file.absolute()) if values_file.exists() else "", "message": " ".join(said)}
+
+
+def _is_from(release: Release, values_file: Path, secret_file: Path) -> bool:
+    """Whether the files are this release's. The context does not count, because a lost cluster may get a new one."""
+    for file in (secret_file, values_file):
+        if file.exists() and (header := _ANY_HEADER.match(file.read_text(encoding="utf-8", errors="replace"))):
+            return header.groups() == (release.name, release.namespace)
+
+    # Saved with kubectl. Only the chart's own Secret names its release.
+    metadata = _load(secret_file).get("metadata", {}) if secret_file.exists() else {}
+    name = metadata.get("labels", {}).get(_INSTANCE, release.name)
+    return (name, metadata.get("namespace")) == (release.name, release.namespace)
+
+
+def _load(file: Path) -> Document:
+    try:
+        content = yaml.safe_load(file.read_bytes()) or {}
+    except yaml.YAMLError:  # its message would quote the line, which may hold a secret
+        content = None
+
+    if not isinstance(content, dict):
+        raise SettingsError(f"{file} is not a mapping in YAML. Correct it, or move it away to restore without it.")
+    return content
+
+
+def _create_secret(release: Release, file: Path) -> str:
+    saved = _load(file)
+    if "name" not in saved.get("metadata", {}) or "cluster.secret" not in saved.get("data", {}):
+        raise SettingsError(f"{file} has no Secret with a cluster.secret. Move it away to restore with new keys.")
+
+    name = saved["metadata"]["name"]
+    if release.kubectl("get", "secret", name, "--ignore-not-found", "--output=name"):
+        return f"The Secret {name} exists and stays as it is, so {file} is not used."
+
+    release.capture("create", "namespace", release.namespace)  # if it is still missing, the next command says so
+    release.kubectl("create", "--filename=-", text=json.dumps(_for_a_new_release(saved, release)))
+    return f"Created the Secret {name} from {file}."
+
+
+@click.command()
+@click.argument("action", type=click.Choice(["save", "put-back"]))
+@click.argument("backup", type=click.Path(path_type=Path))
+@release_options
+@release_name_option
+def release_files(action: str, backup: Path, context: str, namespace: str, release: str) -> None:
+    """Save the files beside BACKUP, or put them back and print the result as JSON."""
+    selected = Release(context, namespace, release)
+    try:
+        click.echo("\n".join(save(selected, backup)) if action == "save" else json.dumps(put_back(selected, backup)))
+    except OSError as error:
+        raise SettingsError(f"Cannot use {error.filename}: {error.strerror}. Fix that, or move it away.") from None
+
+
+if __name__ == "__main__":
+    command_line.run(release_files, "backup")

@@ -1,0 +1,143 @@
+"""The values and the Secret beside a backup, with stand-ins for kubectl and Helm."""
+
+import json
+import subprocess
+
+import pytest
+import yaml
+
+from raft_zmq.errors import SettingsError
+from raftlab.last_backup.release_files import put_back, save
+from raftlab.remote import programs
+from raftlab.remote.kubernetes.release import Release
+
+RELEASE = Release("prod", "shop", "raft")
+KEYS = {"cluster.secret": "b2xk"}
+LABELS = {"app.kubernetes.io/instance": "raft", "app.kubernetes.io/managed-by": "Helm", "helm.sh/chart": "raft-0.9.0"}
+SECRET = {"metadata": {"name": "keys", "namespace": "shop", "uid": "1", "labels": LABELS}, "data": KEYS}
+CONFIG = {"name": "config", "projected": {"sources": [{"configMap": {}}, {"secret": {"name": "keys"}}]}}
+NODES = {
+    "metadata": {"name": "raft", "labels": LABELS, "annotations": {"raft-zmq/replicas": "3"}},
+    "spec": {"replicas": 5, "template": {"spec": {"volumes": [CONFIG]}}},
+}
+REVISIONS = [
+    {"revision": number, "status": status, "chart": "raft-0.9.0"}
+    for number, status in enumerate(["superseded", "deployed", "failed"], start=1)
+]
+
+
+class Cluster:
+    """Responds to a command that contains one of the keys in `outputs`, and forbids any other."""
+
+    def __init__(self):
+        self.created = []
+        self.outputs = {
+            "get statefulset": json.dumps({"items": [NODES]}),
+            "get secret keys --output=json": json.dumps(SECRET),
+            "get secret keys --ignore-not-found": "",
+            "history raft": json.dumps(REVISIONS),
+            "get values --revision=2": '{"backup": {"schedule": "0 3 * * *"}}',
+            "create --filename": "",
+        }
+
+    def run(self, command, **options):
+        if command[0] == "git":
+            return subprocess.run(command, capture_output=True, **options)
+        if options.get("input"):
+            self.created.append(json.loads(options["input"]))
+
+        found = [output for words, output in self.outputs.items() if words in " ".join(command)]
+        return subprocess.CompletedProcess(command, 0 if found else 1, "".join(found), "" if found else "forbidden")
+
+
+@pytest.fixture
+def cluster(monkeypatch):
+    cluster = Cluster()
+    monkeypatch.setattr(programs, "run", cluster.run)
+    return cluster
+
+
+@pytest.fixture
+def backup(cluster, tmp_path):
+    save(RELEASE, tmp_path / "a")
+    return tmp_path / "a"
+
+
+def test_files_are_private(backup):
+    modes = {file.name: file.stat().st_mode & 0o777 for file in backup.parent.iterdir()}
+
+    assert modes == {"a.values.yaml": 0o600, "a.secret.yaml": 0o600}
+
+
+def test_values_are_those_in_force(backup):
+    saved = yaml.safe_load(backup.with_suffix(".values.yaml").read_text())
+
+    assert saved == {"backup": {"schedule": "0 3 * * *"}, "replicas": 5}
+
+
+def test_values_of_a_parent_chart_are_not_saved(cluster, tmp_path):
+    cluster.outputs["history raft"] = json.dumps([{**REVISIONS[1], "chart": "shop-1.0.0"}])
+
+    assert "shop-1.0.0" in save(RELEASE, tmp_path / "a")[0]
+    assert not (tmp_path / "a.values.yaml").exists()
+
+
+@pytest.mark.parametrize(("ignored", "warns"), [("*.yaml", False), ("", True)])
+def test_file_that_git_would_commit_is_named(cluster, tmp_path, ignored, warns):
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    (tmp_path / ".gitignore").write_text(ignored)
+
+    assert ("Git does not ignore it" in save(RELEASE, tmp_path / "a")[1]) == warns
+
+
+def test_backup_without_permission_does_not_get_the_keys_of_an_earlier_one(cluster, backup):
+    cluster.outputs.clear()
+
+    assert "forbidden" in save(RELEASE, backup)[0]
+    assert put_back(RELEASE, backup) == {"values_file": "", "message": ""}
+    assert backup.with_name("earlier.a.secret.yaml").exists()
+
+
+@pytest.mark.parametrize("by_hand", [False, True])
+def test_same_release_gets_both_back_on_a_new_cluster(cluster, backup, by_hand):
+    if by_hand:
+        backup.with_suffix(".values.yaml").write_text("null\n")
+        backup.with_suffix(".secret.yaml").write_text(yaml.safe_dump(SECRET))
+
+    result = put_back(Release("new", "shop", "raft"), backup)
+
+    (secret,) = cluster.created
+    assert secret["data"] == KEYS
+    assert secret["metadata"]["annotations"]["meta.helm.sh/release-name"] == "raft"
+    assert "helm.sh/chart" not in secret["metadata"]["labels"]
+    assert result["values_file"] == f"{backup}.values.yaml"
+    assert "as of the day of the backup" in result["message"]
+
+
+@pytest.mark.parametrize("by_hand", [False, True])
+@pytest.mark.parametrize("other", [Release("prod", "test", "raft"), Release("prod", "shop", "second")])
+def test_other_release_gets_neither(cluster, backup, other, by_hand):
+    if by_hand:
+        backup.with_suffix(".values.yaml").write_text("replicas: 5\n")
+        backup.with_suffix(".secret.yaml").write_text(yaml.safe_dump(SECRET))
+
+    assert put_back(other, backup)["values_file"] == ""
+    assert cluster.created == []
+
+
+def test_existing_secret_stays(cluster, backup):
+    cluster.outputs["get secret keys --ignore-not-found"] = "secret/keys\n"
+
+    assert "stays as it is" in put_back(RELEASE, backup)["message"]
+    assert cluster.created == []
+
+
+@pytest.mark.parametrize(("suffix", "text"), [(".secret.yaml", ""), (".values.yaml", "a: [confidential")])
+def test_damaged_file_is_named_before_any_change(cluster, backup, suffix, text):
+    backup.with_suffix(suffix).write_text(text)
+
+    with pytest.raises(SettingsError, match=f"a{suffix}") as raised:
+        put_back(RELEASE, backup)
+
+    assert "confidential" not in str(raised.value)
+    assert cluster.created == []
