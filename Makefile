@@ -201,7 +201,8 @@ site: $(VENV) ## write the lab as a static web page to build/site
 	@raftlab site --build-only build/site
 
 clean: ## delete generated files, but no *.backup; after `make destroy`
-	@[ ! -d artifacts ] || find artifacts -depth ! -name '*.backup' ! -name '*.volumes.tar.gz' \( ! -type d -o -empty \) -delete
+	@[ ! -d artifacts ] || find artifacts -depth ! -name '*.backup' ! -name '*.backup.*.yaml' ! -name '*.volumes.tar.gz' \
+	  \( ! -type d -o -empty \) -delete
 	@[ ! -d artifacts ] || echo 'Kept the backups in artifacts/. To delete them too: rm -r artifacts'
 	rm -rf build .venv .ansible .mypy_cache .ruff_cache .pytest_cache .hypothesis .import_linter_cache
 	rm -rf *.egg-info

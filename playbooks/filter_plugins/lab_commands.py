@@ -100,7 +100,10 @@ def corrected_command(selection: Settings, settings: Settings) -> str:
 
     It keeps every other option, such as --check, and the settings in the environment, such as LAB_CONVERGE.
     """
-    names_of_clusters = {"kube_context", "lab_kube_context"}
+    # On its platform, the other playbooks of the run still need lab_kube_context.
+    needed = {"lab_kube_context"} if settings["lab_platform"] == "kubernetes" else set()
+    names_of_clusters = {"kube_context", "lab_kube_context"} - needed
+
     kept = {name: settings[name] for name in settings if _is_in_environment(name) and name not in names_of_clusters}
     added = {**kept, **selection}
 

@@ -14,11 +14,12 @@
     msg: |-
       {{ lab_setting }} names the cluster {{ lab_context }}, but the target of the step `{{ lab_step }}` would be {{
         lab_description }}{{ ', which are not from that cluster' if lab_step == 'validate' }}. It has changed nothing.
+      To accept that target, omit or unset {{ lab_setting }}.
       {% if lab_step == 'validate' %}
       To collect and check the logs of {{ lab_context }}, run:
         {{ lab_context | lab_collect_command(lab_changed_settings) }}
       {% elif lab_step in ['cluster', 'drill'] and lab_later_steps | length == 1 %}
-      This step works only on the lab's own cluster. To run it there, omit {{ lab_setting }}.
+      This step works only on the lab's own cluster.
       {% elif lab_setting not in lab_given_settings %}
       To act on {{ lab_context }}, give the import these vars: {{ lab_selection | to_json }}
       {% elif lab_step in lab_release_steps %}
@@ -36,8 +37,12 @@
     - lab_ignored | length > 0
   vars:
     # For a release, kube_context outranks lab_kube_context, which may say where the lab is.
-    lab_names: "{{ (lab_named_contexts.items() | list)[: 1 if lab_step in lab_release_steps + ['validate'] else 2] }}"
-    lab_ignored: "{{ lab_names | rejectattr(1, 'eq', lab_target[0] | string) }}"
+    lab_outranked: >-
+      {{ ['lab_kube_context'] if 'kube_context' in lab_named_contexts and lab_step in lab_release_steps + ['validate']
+         else [] }}
+    lab_ignored: >-
+      {{ lab_named_contexts.items() | rejectattr(0, 'in', lab_outranked)
+         | rejectattr(1, 'eq', lab_target[0] | string) }}
     lab_setting: "{{ lab_ignored[0][0] }}"
     lab_context: "{{ lab_ignored[0][1] }}"
     lab_selection: >-

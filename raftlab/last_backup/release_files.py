@@ -132,8 +132,9 @@ def put_back(release: Release, backup: Path) -> Document:
 
     said = []
     if values_file.exists():
-        _load(values_file)  # before anything is created
-        said.append(f"The release gets the values in {values_file}.")
+        node_settings = _load(values_file).get("raft") or {}
+        caution = ", which allow fault injection" if node_settings.get("fault_injection") else ""
+        said.append(f"The release gets the values in {values_file}{caution}.")
     if secret_file.exists():
         said.append(_create_secret(release, secret_file))
     said.append("Saved keys and clients are as of the day of the backup, so repeat any later rotation or revocation.")

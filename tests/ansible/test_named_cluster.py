@@ -153,6 +153,15 @@ def test_printed_command_acts_on_the_named_cluster_alone(machine, playbook):
     assert (machine / "lab" / "local" / "cluster.yaml").exists()
 
 
+def test_printed_command_overrides_a_standing_name_for_the_whole_run(machine):
+    (machine / "standing.yml").write_text("all: {vars: {kube_context: other}}")
+    playbooks = shlex.join(str(ROOT / PLAYBOOKS[name]) for name in ("cluster", "scale"))
+    lab = "-e lab_platform=kubernetes -e lab_kube_context=mine -e lab_registry=registry.invalid"
+    refused = check_refusal(f"ansible-playbook {playbooks} -i standing.yml -e @settings.json {lab}", machine)
+
+    assert enter(refused.printed_command, machine).contexts == {"mine"}
+
+
 @pytest.mark.parametrize(
     ("playbook", "options", "context"),
     [
@@ -216,9 +225,10 @@ def test_corrected_command_keeps_what_protects_the_data(monkeypatch):
     entered = "ansible-playbook site.yml --check -e 'kube_context=a b=c' -e d=e -e kube_context=mine"
     monkeypatch.setattr(sys, "argv", shlex.split(entered))
     monkeypatch.setenv("LAB_CONVERGE", "true")
-    monkeypatch.delenv("MAKELEVEL", raising=False)
+    for name in ("MAKELEVEL", "LAB_PLATFORM"):
+        monkeypatch.delenv(name, raising=False)
 
-    command = corrected_command({"lab_kube_context": "mine"}, {"lab_converge": "true", "lab_base_python": "3.13"})
+    command = corrected_command({"lab_kube_context": "mine"}, {"lab_converge": "true", "lab_platform": "auto"})
 
     kept = "--check -e 'kube_context=a b=c' -e d=e -e lab_converge=true"
     assert command == f"ansible-playbook site.yml {kept} -e lab_kube_context=mine"

@@ -92,10 +92,12 @@ def test_upgrade_says_whether_the_images_changed(before, after, said):
     assert compare_images(after, before).startswith(said)
 
 
-@pytest.mark.parametrize(("registry", "values"), [("", {}), ("example.org/team", {"image": {"tag": "src-1"}})])
+@pytest.mark.parametrize(
+    ("registry", "values"), [("localhost:5001", {}), ("mine", {"image": {"registry": "mine", "tag": "src-1"}})]
+)
 def test_tag_of_a_build_is_used_only_where_it_was_pushed(play, tmp_path, registry, values):
     install_stubs(tmp_path)
-    built = {"images_source_tag": "src-1", "images_tag": "src-1", "lab_registry": registry}
+    built = {"images_built_for": registry, "images_tag": "src-1", "lab_registry": "mine"}
 
     play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), **built, **ELSEWHERE)
 
@@ -188,14 +190,18 @@ def test_restored_release_uses_the_registry_of_the_lab(play, tmp_path, settings,
 @pytest.mark.parametrize(
     ("settings", "expected"),
     [
-        ({}, {"replicas": 5, "image": {"tag": "{{ old }}"}}),
-        ({"lab_nodes": 3, "lab_chart_values": {"image": {"tag": "new"}}}, {"replicas": 3, "image": {"tag": "new"}}),
+        ({}, {"replicas": 5, "image": {"registry": "a", "tag": "{{ old }}"}}),
+        (
+            {"lab_nodes": 3, "lab_chart_values": {"image": {"tag": "new"}}},
+            {"replicas": 3, "image": {"registry": "a", "tag": "new"}},
+        ),
+        ({"operations_registry": "b"}, {"replicas": 5, "image": {"registry": "b", "tag": ""}}),
         ({"lab_namespace": "another"}, {"replicas": 3}),
     ],
 )
 def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(play, tmp_path, settings, expected):
     install_stubs(tmp_path)
-    saved = json.dumps({"replicas": 5, "startCluster": True, "image": {"tag": "{{ old }}"}})
+    saved = json.dumps({"replicas": 5, "startCluster": True, "image": {"registry": "a", "tag": "{{ old }}"}})
     (tmp_path / "a.values.yaml").write_text(f"# From the release raft in namespace raft\n{saved}")
     task = {"ansible.builtin.include_role": {"name": "operations", "tasks_from": "install_empty"}}
     options = {"environment": fake_docker(tmp_path, "exit 1"), "backup": f"{tmp_path}/a", **ELSEWHERE}

@@ -5,8 +5,8 @@ lab_step: roles  # a play of your own that uses the roles
 lab_reading_steps: [check, collect_logs]
 lab_release_steps: [check, collect_logs, backup, restore, scale, upgrade, roles]
 
-# 1. kube_context selects the cluster for lab_release_steps, and for no other step. If it is only a standing value, a
-# run that has worked on the lab, such as site.yml, also reads the lab.
+# 1. kube_context selects the cluster for lab_release_steps, and for no other step. If it is a standing value (from
+# lab.yml or an inventory), a run that has worked on the lab, such as site.yml, also reads the lab.
 lab_follows_kube_context: >-
   {{ kube_context is defined and lab_step in lab_release_steps
      and not (lab_step in lab_reading_steps and lab_is_found and 'kube_context' not in lab_named_contexts) }}
@@ -51,12 +51,17 @@ lab_own_release: "{{ [raft_release_context, raft_release_namespace, raft_release
 
 # 4. The lab supplies images only where it can push them. deploy.yml always uses the build of the current sources.
 # upgrade.yml and restore.yml do so on kind without kube_context, or if the same run has pushed it for their target.
-# An empty registry or tag leaves the choice to the release's and the user's values.
+# Otherwise, the images come from the release's and the user's values. A tag in lab_chart_values always wins.
 lab_needs_current_build: >-
   {{ lab_step == 'deploy' and lab_target_platform != 'local'
      or lab_step in ['restore', 'upgrade'] and lab_target_platform == 'kind' }}
-lab_target_registry: >-
+lab_target_registry: >-  # as the pods reach it; empty if the lab has none there
   {{ lab_platform_registry_inside | default('') if not lab_follows_kube_context
      else lab_default_values.image.registry if kube_context == lab_kind_context else '' }}
-lab_target_tag: "{{ '' if lab_has_built_elsewhere else images_tag | default('') }}"
-lab_has_built_elsewhere: "{{ images_source_tag is defined and not (lab_target_registry or lab_registry) }}"
+lab_build_registry: "{{ lab_registry if images_built_for == lab_registry else lab_target_registry }}"
+lab_target_image: >-  # `-e images_tag=…` gives a tag without a build
+  {{ {} if images_tag is not defined or lab_applied_values.image.tag | default('')
+     else {'tag': images_tag} if images_built_for is not defined
+     else {'tag': images_tag, 'registry': raft_release_values.image.registry | default(lab_build_registry)}
+       if lab_build_registry
+     else {} }}

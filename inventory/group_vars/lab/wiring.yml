@@ -73,6 +73,7 @@ lab_description: >-
   {{ 'the simulators' if lab_step == 'simulate'
      else 'the registry ' ~ publish_registry if lab_step == 'publish'
      else 'the logs in ' ~ validate_dir | relpath if lab_step == 'validate'
+     else 'lab_kube_context, which is empty' if lab_platform_asked == 'kubernetes' and not lab_target[0]
      else lab_target | lab_describe_target }}
 
 lab_given_values: "{{ lookup('lab_values', lab_chart_values) if lab_chart_values is string else lab_chart_values }}"
@@ -188,8 +189,7 @@ operations_namespace: "{{ lab_namespace }}"
 operations_release: "{{ lab_release }}"
 operations_chart: "{{ lab_root }}/chart"
 operations_values: >-
-  {{ lab_applied_values if not lab_target_tag or lab_applied_values.image.tag | default('')
-     else lab_applied_values | combine({'image': {'tag': lab_target_tag}}, recursive=true) }}
+  {{ lab_applied_values | combine({'image': lab_target_image} if lab_target_image else {}, recursive=true) }}
 # Any other chart names its own images.
 operations_registry: "{{ lab_target_registry if lab_operates_with_own_chart else '' }}"
 lab_operates_with_own_chart: "{{ operations_chart | realpath == (lab_root ~ '/chart') | realpath }}"

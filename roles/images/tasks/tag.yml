@@ -20,3 +20,4 @@
 - name: Add the hash of your own Raft
   ansible.builtin.set_fact:
     images_tag: "{{ images_source_tag }}{{ '-' ~ images_raft_hash if images_raft }}"
+    images_built_for: "{{ images_registry }}"

@@ -14,12 +14,15 @@
     operations_size: {replicas: "{{ operations_nodes | int }}"}
     operations_images: "{{ {'image': {'registry': operations_registry}} if operations_registry else {} }}"
     operations_is_resized: "{{ operations_nodes | int != 3 or 'lab_nodes' in lab_given_settings | default([]) }}"
+    operations_has_moved: >-
+      {{ operations_registry
+         and operations_saved_values.image.registry | default('') not in ['', operations_registry] }}
     # The saved values outrank the defaults, but not what this run asks for.
     operations_layers:
       - "{{ operations_size | combine(operations_images) }}"
       - "{{ operations_saved_values }}"
       - "{{ operations_size if operations_is_resized else {} }}"
-      - "{{ operations_images if operations_values.image.tag is defined else {} }}"
+      - "{{ {'image': {'registry': operations_registry, 'tag': ''}} if operations_has_moved else {} }}"
       - "{{ operations_values }}"
       - {startCluster: false}
     operations_new_values: "{{ operations_layers | combine(recursive=true) }}"
@@ -39,7 +42,9 @@
       when: operations_saved.message != "" or operations_is_unsure
       vars:
         lab_show_at_once: true
-        operations_is_unsure: "{{ not operations_registry and operations_values.image.registry is not defined }}"
+        operations_is_unsure: >-
+          {{ operations_values.image.registry is not defined
+             and (not operations_registry or 'image' in operations_saved_values and not operations_has_moved) }}
         operations_advice: >-
           The new release uses {{ 'the saved' if 'image' in operations_saved_values else "the chart's default" }}
           images. If this cluster cannot pull them, run `{{ operations_uninstall }}`, and repeat the restore with your

@@ -125,6 +125,12 @@ def test_other_release_gets_neither(cluster, backup, other, by_hand):
     assert cluster.created == []
 
 
+def test_values_of_the_lab_come_with_a_warning(backup):
+    backup.with_suffix(".values.yaml").write_text("raft: {fault_injection: true}")
+
+    assert "allow fault injection" in put_back(RELEASE, backup)["message"]
+
+
 def test_existing_secret_stays(cluster, backup):
     cluster.outputs["get secret keys --ignore-not-found"] = "secret/keys\n"
 
