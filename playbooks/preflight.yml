@@ -21,9 +21,10 @@
     - name: Select the target
       ansible.builtin.import_tasks: tasks/target.yml
 
-    - name: Evaluate the environment once  # otherwise every later task compiles its templates again
+    - name: Evaluate the environment and the steps once  # otherwise later tasks compile their templates again
       ansible.builtin.set_fact:
         lab_environment: "{{ lab_environment }}"
+        lab_selected_steps: "{{ lab_selected_steps }}"
 
     - name: Check that the lab has its own cluster for your manifests
       ansible.builtin.assert:

@@ -1,5 +1,6 @@
 ---
 # Ends the run if lab_later_steps need a package that this Ansible lacks. These tasks only read.
+# filter_plugins/lab_packages.py lists the steps that need none.
 - name: Find the lab
   ansible.builtin.import_tasks: platform.yml
   when: lab_later_steps | intersect(['preflight', 'cluster', 'build']) | length > 0

@@ -34,7 +34,7 @@ def test_step_is_one_line_on_screen(tmp_path: Path) -> None:
         r"  Target: local nodes\n✓ Check this machine +[0-9.]+ s\nDone: ok=\d+ changed=0\n",
         run("-e", "lab_platform=local"),
     )
-    assert "lab_platform : Check the name of the platform]" in (tmp_path / "build" / "ansible.log").read_text()
+    assert "lab_platform : Set the platform]" in (tmp_path / "build" / "ansible.log").read_text()
 
 
 def test_forced_color_in_a_pipe_has_no_spinner(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -240,4 +240,4 @@ def test_modules_read_their_input_with_a_buffer(tmp_path: Path, monkeypatch: pyt
 
 
 def test_verbose_run_shows_all_tasks() -> None:
-    assert "lab_platform : Check the name of the platform]" in run("-v", "-e", "lab_platform=local")
+    assert "lab_platform : Set the platform]" in run("-v", "-e", "lab_platform=local")

@@ -21,7 +21,7 @@ lab_has_local_nodes: "{{ (lab_local_dir ~ '/cluster.yaml') is exists }}"
 lab_is_only_local: >-
   {{ lab_step in ['check', 'collect_logs', 'validate', 'backup', 'scale', 'upgrade']
      and lab_platform_asked == 'auto' and 'lab_cluster_name' not in lab_given_settings
-     and lab_is_found and not lab_has_kind_cluster and lab_has_local_nodes }}
+     and lab_has_local_nodes and lab_is_found and lab_platform_used == 'kind' and not lab_has_kind_cluster }}
 
 lab_target_platform: >-
   {{ 'kubernetes' if lab_follows_kube_context else 'local' if lab_is_only_local else lab_platform_used }}

@@ -84,6 +84,9 @@ lab_requested: >-
   {{ {} | lab_requested(lab_raft and lab_raft | realpath, lab_nodes) if lab_platform_used == 'local'
      else raft_release_values | lab_requested(lab_raft and lab_raft | realpath, lab_nodes) }}
 
+lab_must_be_found: >-
+  {{ lab_is_needed
+     and (not lab_is_found or lab_platform_checked is defined and lab_platform_checked != lab_platform_inputs) }}
 lab_platform_asked: "{{ lab_platform }}"
 lab_platform_kube_context: "{{ lab_kube_context }}"
 lab_platform_kube_registry: "{{ lab_registry }}"

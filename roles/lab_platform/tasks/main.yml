@@ -1,68 +1,44 @@
 ---
-- name: Check the name of the platform
-  ansible.builtin.assert:
-    that: lab_platform_asked in ["auto", "kind", "kubernetes", "local"]
-    fail_msg: >-
-      lab_platform: expected auto, kind, kubernetes or local, found '{{ lab_platform_asked }}'.
-      Set LAB_PLATFORM in the environment or use -e lab_platform=….
-    quiet: true
-
-- name: Check the number of nodes
-  ansible.builtin.assert:
-    that: item.found is match(item.pattern)
-    fail_msg: "{{ item.name }}: expected a whole number {{ item.range }}, found '{{ item.found }}'."
-    quiet: true
-  loop:
-    - {name: lab_nodes, pattern: "^[1-9][0-9]?$", range: from 1 to 99, found: "{{ lab_platform_nodes | string }}"}
-    - {name: lab_cluster_workers, pattern: "^[0-9]$", range: from 0 to 9, found: "{{ lab_platform_workers | string }}"}
-  loop_control:
-    label: "{{ item.name }}"
-
-- name: Check lab_converge  # a typo must not delete the data
-  ansible.builtin.assert:
-    that: lab_platform_converge | string | lower in ["true", "yes", "1", "false", "no", "0"]
-    fail_msg: "lab_converge: expected true or false, found '{{ lab_platform_converge }}'."
-    quiet: true
-
-- name: Check the name of the run
-  ansible.builtin.assert:
-    that:
-      - lab_platform_run_id is match('^[A-Za-z0-9][A-Za-z0-9._-]*$')
-      - lab_platform_run_id != 'latest'
-    fail_msg: >-
-      lab_run_id: expected letters, digits, '.', '_' and '-', and not 'latest', which refers to the most recent run,
-      found '{{ lab_platform_run_id }}'. If you omit lab_run_id, the current time is used.
-    quiet: true
-
-- name: Check the values for the chart
-  ansible.builtin.assert:
-    that: lab_platform_chart_values is mapping
-    fail_msg: >-
-      lab_chart_values: expected a mapping as in chart/values.yaml or a file with one, found
-      '{{ lab_platform_chart_values }}'. Example: -e '{"lab_chart_values": {"storage": {"size": "4Gi"}}}'.
-    quiet: true
-
-- name: Check the name of the client  # the lab waits for the pod `client`
-  ansible.builtin.assert:
-    that: lab_platform_client == 'client'
-    fail_msg: >-
-      lab_chart_values: expected client.name to be client, found '{{ lab_platform_client }}'. Remove client.name, or
-      install the chart with helm.
-    quiet: true
+- name: Check the settings  # in one task, because each playbook pays for every task here
+  ansible.builtin.fail:
+    msg: "{{ (lab_platform_rules | rejectattr('holds') | first).error }}"
+  when: lab_platform_rules | rejectattr('holds') | length > 0
   vars:
-    lab_platform_client: "{{ lab_platform_chart_values.client.name | default('client', true) }}"
-
-- name: Check that the cluster and the registry are set
-  ansible.builtin.assert:
-    that:
-      - lab_platform_kube_context | length > 0
-      - lab_platform_kube_registry | length > 0
-    fail_msg: >-
-      lab_platform kubernetes: expected lab_kube_context and lab_registry, found '{{ lab_platform_kube_context }}' and
-      '{{ lab_platform_kube_registry }}'. Set them in inventory/group_vars/lab/lab.yml: a context from `kubectl config
-      get-contexts`, and a registry that the cluster can pull from.
-    quiet: true
-  when: lab_platform_asked == "kubernetes"
+    lab_platform_rules:
+      - holds: "{{ lab_platform_asked in ['auto', 'kind', 'kubernetes', 'local'] }}"
+        error: >-
+          lab_platform: expected auto, kind, kubernetes or local, found '{{ lab_platform_asked }}'.
+          Set LAB_PLATFORM in the environment or use -e lab_platform=….
+      - holds: "{{ lab_platform_nodes | string is match('^[1-9][0-9]?$') }}"
+        error: "lab_nodes: expected a whole number from 1 to 99, found '{{ lab_platform_nodes }}'."
+      - holds: "{{ lab_platform_workers | string is match('^[0-9]$') }}"
+        error: "lab_cluster_workers: expected a whole number from 0 to 9, found '{{ lab_platform_workers }}'."
+      # A typo must not delete the data.
+      - holds: "{{ lab_platform_converge | string | lower in ['true', 'yes', '1', 'false', 'no', '0'] }}"
+        error: "lab_converge: expected true or false, found '{{ lab_platform_converge }}'."
+      - holds: "{{ lab_platform_run_id is match('^[A-Za-z0-9][A-Za-z0-9._-]*$') and lab_platform_run_id != 'latest' }}"
+        error: >-
+          lab_run_id: expected letters, digits, '.', '_' and '-', and not 'latest', which refers to the most recent run,
+          found '{{ lab_platform_run_id }}'. If you omit lab_run_id, the current time is used.
+      - holds: "{{ lab_platform_chart_values is mapping }}"
+        error: >-
+          lab_chart_values: expected a mapping as in chart/values.yaml or a file with one, found
+          '{{ lab_platform_chart_values }}'. Example: -e '{"lab_chart_values": {"storage": {"size": "4Gi"}}}'.
+      # The lab waits for the pod `client`.
+      - holds: "{{ lab_platform_chart_values.client.name | default('client', true) == 'client' }}"
+        error: >-
+          lab_chart_values: expected client.name to be client, found '{{ lab_platform_chart_values.client.name }}'.
+          Remove client.name, or install the chart with helm.
+      - holds: "{{ lab_platform_asked != 'kubernetes' or lab_platform_kube_context and lab_platform_kube_registry }}"
+        error: >-
+          lab_platform kubernetes: expected lab_kube_context and lab_registry, found '{{ lab_platform_kube_context }}'
+          and '{{ lab_platform_kube_registry }}'. Set them in inventory/group_vars/lab/lab.yml: a context from `kubectl
+          config get-contexts`, and a registry that the cluster can pull from.
+      - holds: "{{ lab_platform_raft == '' or lab_platform_raft is file }}"
+        error: "RAFT: expected a Python file or a program, but there is no file '{{ lab_platform_raft }}'."
+      - holds: "{{ lab_platform_server == '' or lab_platform_server is file }}"
+        error: >-
+          SERVER: expected a file created by `raftlab server new`, but there is no file '{{ lab_platform_server }}'.
 
 - name: Check whether a container engine is running
   ansible.builtin.command:
@@ -99,21 +75,6 @@
     lab_platform_checked: "{{ lab_platform_inputs }}"
   vars:
     lab_platform_detected: "{{ 'kind' if lab_platform_engine.rc == 0 else 'local' }}"
-
-- name: Check the file with your own Raft
-  ansible.builtin.assert:
-    that: lab_platform_raft is file
-    fail_msg: "RAFT: expected a Python file or a program, but there is no file '{{ lab_platform_raft }}'."
-    quiet: true
-  when: lab_platform_raft != ""
-
-- name: Check the file that describes your server
-  ansible.builtin.assert:
-    that: lab_platform_server is file
-    fail_msg: >-
-      SERVER: expected a file created by `raftlab server new`, but there is no file '{{ lab_platform_server }}'.
-    quiet: true
-  when: lab_platform_server != ""
 
 # Each checkout has its own lab. The first one on a machine has the plain name, the second one the suffix -2, and so on.
 # Each registry has its own port. Labels on its container store the checkout and the port.

@@ -1,0 +1,4 @@
+---
+- name: Reject settings that would be ignored
+  ansible.builtin.fail:
+    msg: "{{ query('lab_ignored_settings') | join(' ') }}"
