@@ -71,3 +71,11 @@ def test_removal_is_offered_only_for_the_labs_logs(tmp_path, collected_from, lab
     lab = defaultdict(str, folder=tmp_path, context=labs_context, destroy_command="make destroy")
 
     assert ("make destroy" in next_steps(lab)) == is_offered
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize(("reasons", "pod"), [([], "raft-0"), (["raft-0 has no pod."], "raft-2")])
+def test_suggested_pod_works(tmp_path, reasons, pod):
+    (tmp_path / "verdict.json").write_text(json.dumps({"ending": {"leader": "raft-2", "reasons": reasons}}))
+
+    assert f"kubectl exec {pod} " in next_steps(defaultdict(str, folder=tmp_path, context="kind-lab", release="raft"))

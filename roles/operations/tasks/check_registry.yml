@@ -2,10 +2,12 @@
 # A packaged chart has its registry as a default. An upgrade keeps the user's values, but not the old defaults.
 - name: Read the image in the user's values  # and no other value, because extraEnv may hold a password
   ansible.builtin.shell:
-    cmd: >-
-      values=$({{ operations_helm | map('quote') | join(' ') }} get values {{ operations_release | quote }} -o json) &&
-      printf %s "$values" | {{ ansible_playbook_python | quote }} -c
-      'import json, sys; print(json.dumps((json.load(sys.stdin) or {}).get("image", {})))'
+    cmd: |
+      set -eo pipefail
+      values=$({{ operations_helm | map('quote') | join(' ') }} get values {{ operations_release | quote }} -o json)
+      printf %s "$values" | {{ ansible_playbook_python | quote }} -c \
+        'import json, sys; print(json.dumps((json.load(sys.stdin) or {}).get("image", {})))'
+    executable: bash
   register: operations_kept_image
   changed_when: false
   check_mode: false

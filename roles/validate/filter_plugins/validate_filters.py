@@ -63,6 +63,9 @@ def _log_command(lab: Lab) -> str:
 def _steps_on_kubernetes(lab: Lab) -> Iterator[Step]:
     release, namespace = lab["release"], lab["namespace"]
     pod = f"{release}-0" if "raft" in release else f"{release}-raft-0"  # as the chart names it
+    ending = _read(lab, "verdict.json").get("ending") or {}
+    if ending.get("reasons"):  # that pod may be one that does not work
+        pod = ending.get("leader") or pod
 
     yield "Select the lab", f"kubectl config use-context {shlex.quote(lab['context'])}"
     yield "Use the cluster", f"kubectl exec {pod} -n {namespace} -- raftctl status"
