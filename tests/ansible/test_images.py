@@ -56,5 +56,5 @@ def test_first_failed_build_is_the_last(play: Run, tmp_path: Path) -> None:
 
 def test_incomplete_raft_is_rejected_before_the_build(play: Run) -> None:
     own = {"lab_raft": "raftlab/learning/template.py", "images_registry": "any", "images_architecture": "amd64"}
-    done = play("playbooks/build.yml", lab_platform_used="kind", **own)
+    done = play("playbooks/build.yml", lab_platform_used="kind", lab_platform_context="kind-lab", **own)
     assert "template.py is incomplete. Line 47: current_term is 3; expected 5" in " ".join(done.output.split())
