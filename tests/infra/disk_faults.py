@@ -18,8 +18,8 @@ def lose_volume(release: Releases, pod: str) -> None:
 
 
 def corrupt_disk(release: Releases, pod: str) -> None:
-    """Overwrite the pod's data, so that its node keeps crashing."""
-    release.kubectl("exec", pod, "--", "sh", "-c", 'for file in data/*; do echo garbage >"$file"; done')
+    """Replace the data directory with a file, so that the node keeps crashing. It would repair damaged files."""
+    release.kubectl("exec", pod, "--", "sh", "-c", "mv data lost && touch data")
     release.kubectl("delete", "pod", pod)
 
     restarts = ("get", "pod", pod, "--ignore-not-found", "--output=jsonpath={..restartCount}")

@@ -4,7 +4,6 @@ All tests share two releases in a namespace of their own: `raft`, and `raft2` fr
 namespace has a quota for everything that a container can request.
 """
 
-import json
 import re
 import secrets
 import shutil
@@ -27,7 +26,6 @@ from tests.infra.releases import CHART, SMALL, Releases, wait_for
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(600)]
 
-REVOKED_WITHIN_S = 120.0
 REASON_S = 280.0  # on a busy machine, a process needs minutes to use more than 16 MiB
 MEMORY_LIMIT = "--set=resources.limits.memory"
 OBSTACLES = [  # an option, Helm's error, and an event
@@ -274,50 +272,11 @@ def test_writes_continue_when_a_full_memory_limit_is_raised(releases: Releases, 
     assert done.returncode == 0, done.stderr
 
 
-def test_one_client_is_added_and_revoked_without_a_restart(releases: Releases) -> None:
-    releases.wait_until_ready()
-    pods = releases.pods()
-    releases.upgrade("raft", "--set=auth.clients.shop.role=read-write")
-    write = (
-        "umask 077; raftctl keys client shop >/dev/shm/shop.yaml && raftctl --config=/dev/shm/shop.yaml --timeout-s=3"
-    )
-
-    def accepted() -> bool:
-        return releases.in_pod("sh", "-c", f"{write} put key value").returncode == 0
-
-    wait_for(accepted, REVOKED_WITHIN_S, "a write of the new client")
-    releases.upgrade("raft", "--set=auth.clients.shop.role=none")
-    wait_for(lambda: not accepted(), REVOKED_WITHIN_S, "the rejection of the client")
-    assert releases.in_pod("raftctl", "put", "key", "value").returncode == 0
-    assert releases.pods() == pods
-
-
-def test_a_revoked_client_is_rejected_without_a_restart(releases: Releases) -> None:
-    """One command replaces the secret, which revokes the keys of all nodes and clients."""
-    releases.wait_until_ready()
-    pods = releases.pods()
-    printed = releases.in_pod("sh", "-c", "umask 077; raftctl keys client lab >/dev/shm/client.yaml")
-    assert printed.returncode == 0, printed.stderr
-
-    def succeeds(command: str) -> bool:
-        return releases.in_pod("sh", "-c", command).returncode == 0
-
-    old_client = "raftctl --config=/dev/shm/client.yaml --timeout-s=3 put key value"
-    assert succeeds(old_client)
-    secret = secrets.token_hex(32)
-    patch = {"stringData": {"cluster.secret": secret}}
-    releases.kubectl("patch", "secret", "raft-secret", f"--patch={json.dumps(patch)}")
-    new_client = f"grep -q {secret} /etc/raft/cluster.secret && raftctl --timeout-s=3 put key value"
-    took_s = wait_for(lambda: succeeds(new_client), REVOKED_WITHIN_S, "writes with the new secret")
-    assert not succeeds(old_client)
-    assert releases.pods() == pods
-    print(f"rejected after {took_s:.0f} s")
-
-
 def test_enabling_the_client_without_a_majority_restarts_no_node(releases: Releases) -> None:
     """The lab runs this upgrade while readiness still lags behind its last fault."""
     releases.upgrade("raft", "--set=client.enabled=false")
     releases.wait_until_ready()
+    releases.kubectl("exec", "raft-0", "--", "raftctl", "put", "key", "value")
     releases.kubectl("scale", "statefulset/raft", "--replicas=1")
     releases.wait_for_status("No majority: 1 of 3 voters responding; 1 more must respond")
     assert "Start raft-1 or raft-2" in releases.in_pod("raftctl", "status").stdout

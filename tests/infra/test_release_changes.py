@@ -1,4 +1,4 @@
-"""Scale, upgrade, drain, restore and lose a release of the chart, while recorded clients work."""
+"""Upgrade a release with the playbook, and roll it back, while recorded clients work."""
 
 import pytest
 
@@ -7,9 +7,12 @@ from tests.performance.rows import release
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(1800)]
 
+ACTIONS = ("upgrade of all pods", "rollback of all pods")  # test_sequences.py covers the benchmark's other changes
 
-def test_changes_lose_no_write(capsys: pytest.CaptureFixture[str]) -> None:
+
+def test_changes_lose_no_write(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
     """`make bench BENCH="--only release"` also compares how long clients wait with the targets."""
+    monkeypatch.setattr(release, "ACTIONS", {name: release.ACTIONS[name] for name in ACTIONS})
     measured = release.measure(Plan(quick=True))
     figures = {figure.what: figure for figure in measured.figures}
     with capsys.disabled():

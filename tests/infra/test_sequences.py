@@ -1,0 +1,38 @@
+"""No procedure of docs/operate undoes a promise, whichever came before it. RAFT_SEED chooses another order."""
+
+import os
+import secrets
+
+import pytest
+
+from tests.infra.conftest import newest_image, run
+from tests.infra.sequences.admin import Admin
+from tests.infra.sequences.machines import three_machines
+from tests.infra.sequences.procedures import install
+from tests.infra.sequences.sequence import draw, perform
+
+pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(3600)]
+
+
+@pytest.fixture
+def cluster(tmp_path, monkeypatch):
+    """The name of a new cluster, which is also the tag of the lab's images in it."""
+    name = f"seq-{secrets.token_hex(3)}"
+    monkeypatch.setenv("KUBECONFIG", str(tmp_path / "kubeconfig"))
+    images = {target: f"raft-zmq-{target}:{name}" for target in ("server", "client")}
+    for target, image in images.items():
+        run("docker", "tag", newest_image(target).name, image)
+
+    try:
+        with three_machines(name, list(images.values())):
+            yield name
+    finally:
+        run("docker", "image", "rm", *images.values())
+
+
+def test_promises_hold_after_each_procedure(cluster, tmp_path):
+    seed = int(os.environ.get("RAFT_SEED", 1))
+    admin = Admin(f"kind-{cluster}", tmp_path, seed)
+    install(admin, tag=cluster)
+
+    perform(admin, draw(seed))
