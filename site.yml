@@ -21,6 +21,8 @@
 - name: Delete the old cluster
   ansible.builtin.import_playbook: playbooks/replace_cluster.yml
   when: lab_steps is subset(lab_selected_steps) and not simulate_fail_now | default(false) | bool
+  vars:
+    lab_later_steps: *steps
 
 - name: Run the safety tests
   ansible.builtin.import_playbook: playbooks/simulate.yml
@@ -32,6 +34,7 @@
 - name: Create the cluster
   ansible.builtin.import_playbook: playbooks/cluster.yml
   vars:
+    lab_later_steps: *steps
     lab_deploys_next: "{{ 'deploy' in lab_selected_steps and lab_server == '' }}"
 
 - name: Start the nodes

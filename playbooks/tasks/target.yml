@@ -1,7 +1,13 @@
 ---
 # Every playbook starts here. inventory/group_vars/lab/target.yml decides where it acts, and these tasks check that.
-# They run in each play, because each import of a playbook can have its own settings. Even a skipped task takes time,
-# so lab_due lists the files in order, each with the condition under which it runs.
+# They run in each play, because each import of a playbook can have its own settings.
+- name: Skip a step of site.yml that local nodes do not need  # its preflight has checked the same settings
+  ansible.builtin.meta: end_host
+  when:
+    - lab_step in ["cluster", "build"] and lab_step not in ansible_run_tags
+    - "'preflight' in lab_later_steps and lab_platform_used == 'local'"
+
+# Even a skipped task takes time, so lab_due lists the files in order, each with the condition under which it runs.
 - name: Check the request, and find the lab
   ansible.builtin.include_tasks: "{{ lab_file }}"
   loop: &due "{{ lab_due.items() | selectattr(1) | map('first') }}"
