@@ -1,4 +1,4 @@
-"""Upgrade a release with the playbook, and roll it back, while recorded clients work."""
+"""Scale and upgrade a release with the playbooks, and roll it back, while recorded clients work."""
 
 import pytest
 
@@ -7,7 +7,8 @@ from tests.performance.rows import release
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(1800)]
 
-ACTIONS = ("upgrade of all pods", "rollback of all pods")  # test_sequences.py covers the benchmark's other changes
+# test_sequences.py covers the benchmark's other changes, but runs no playbook.
+ACTIONS = ("scale from 3 to 5 nodes", "scale from 5 to 3 nodes", "upgrade of all pods", "rollback of all pods")
 
 
 def test_changes_lose_no_write(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
