@@ -13,7 +13,8 @@ from raft_zmq.core.interface import RaftFactory
 from raft_zmq.wire.commands import Get
 from raftlab import rules
 from raftlab.checker.explaining.usual_causes import COMMITS_WHAT_ALL_HAVE
-from raftlab.safety.peers import ELECTION_S, EVENTS_MAX, HEARTBEAT_S, REACTION_S, Peers, Terms
+from raftlab.learning.lessons.scripted_events import without_repetitions
+from raftlab.safety.peers import ELECTION_S, HEARTBEAT_S, REACTION_S, Peers, Terms
 from raftlab.safety.scenario import NotReachedError, with_details
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.options import Options
@@ -66,12 +67,11 @@ class Stage:
         return peers
 
     def play(self, script: Callable[["Stage"], None]) -> None:
-        """Run the script, and add its last events to a violation."""
+        """Run the script, and add its events to a violation."""
         try:
             script(self)
         except ViolationError as error:
-            first, *rest = self._events
-            raise with_details(error, why=(first, *rest[-EVENTS_MAX:])) from None
+            raise with_details(error, why=tuple(map(str, without_repetitions(self._events)))) from None
 
 
 def _require(condition: object, otherwise: str) -> None:

@@ -46,7 +46,6 @@ MESSAGE_S = 0.001
 REACTION_S = 0.05  # a design may handle a message at its next tick
 HEARTBEAT_S = 0.2  # or send and commit entries only with its next heartbeat
 ELECTION_S = 20.0
-EVENTS_MAX = 5  # shown with a violation
 SENDS_WHAT_MATCHES = msgspec.structs.replace(rules.LOG_MATCHING, decided="sent")  # blames a message, not a log change
 
 Terms = tuple[int, ...]  # a log, as the terms of its entries

@@ -97,6 +97,21 @@ def test_committing_the_most_common_match_index_is_unsafe(changed):
     assert result_of(changed((majority, most_common)), "MajorityCommits").failure.unsafe
 
 
+@pytest.mark.parametrize("source", ["VoteReply", "AppendReply", "RequestVote"])
+def test_second_vote_is_found_whichever_message_raised_the_term(changed, source):
+    is_newer = "        if message.term > self.current_term:\n"
+    is_forgotten = f"type(cause := getattr(self, 'cause', None)) is {source} and cause is not request"
+    program = changed(
+        (is_newer, f"{is_newer}            self.cause = message\n"),
+        ("self.voted_for = candidate", f"self.voted_for = self.voted_for if {is_forgotten} else candidate"),
+    )
+
+    failure = result_of(program, "OneVote").failure
+
+    assert "votes for both" in failure.problem
+    assert failure.unsafe
+
+
 def test_literal_step_5_is_not_told_to_follow_step_5(changed):
     program = changed(
         (

@@ -46,6 +46,11 @@ FOLLOWERS = {
     "raises a new term": (INSTALL, "if args.LastIncludedIndex > rf.lastIndex() { args.LastIncludedTerm = args.Term }"),
     "candidate frees its vote": ("isCurrent := ", FREES_VOTE % "candidate"),
     "follower frees its vote": ("isCurrent := ", FREES_VOTE % "follower"),
+    "records only a new term's vote": (
+        "rf.observeTerm(args.Term)\n\treply.Term",
+        "if args.Term == rf.currentTerm { defer func(vote int) { rf.votedFor = vote }(rf.votedFor) }",
+    ),
+    "records a refused vote": ("isFree := ", "if rf.votedFor == nobody { rf.votedFor = args.CandidateId }"),
     "acknowledges its snapshot": ("if !isCurrent ||", BEFORE_SNAPSHOT % "rf.base"),
     "acknowledges the request": ("if !isCurrent ||", BEFORE_SNAPSHOT % "args.PrevLogIndex + len(args.Entries)"),
 }
@@ -133,6 +138,18 @@ def test_second_vote_is_unsafe_only_if_the_winner_may_have_the_first(examine, ro
     result = examine("OneVote", f"{role} frees its vote")
     assert "vote_granted=True" in result.failure.problem
     assert result.failure.unsafe == is_unsafe
+
+
+def test_second_vote_in_a_term_learned_from_a_reply(examine):
+    failure = examine("OneVote", "records only a new term's vote").failure
+    assert "votes for both n2 and n3" in failure.problem
+    assert failure.unsafe
+
+
+def test_refusal_after_a_rejected_request_is_not_blamed_on_the_logs(examine):
+    failure = examine("UpToDateLog", "records a refused vote").failure
+    assert "only when you grant" in failure.hint
+    assert any(event.startswith("n3 sends RequestVote") for event in failure.events)
 
 
 def test_half_of_the_servers_intersect_every_majority(examine):

@@ -10,6 +10,10 @@ NEWER_TERM = (
     "Rules for Servers, All Servers (§5.1): on a higher term, update current_term and become a follower.",
     "Compare the term of every message with current_term, including the term of a reply.",
 )
+VOTE_STAYS_FREE = (
+    "RequestVote, step 2 (§5.2): a server that has not voted in this term votes for an up-to-date candidate.",
+    "Record a vote only when you grant it. A request in your current term can still win your vote.",
+)
 WINS_ELECTION = (
     "Rules for Servers, Candidates (§5.2): a candidate with votes from a majority of the servers becomes leader.",
     "This scenario needs a leader, so fix the elections of lesson 1 first.",

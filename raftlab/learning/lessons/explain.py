@@ -12,6 +12,7 @@ from raftlab.checker.verdict import Violation
 from raftlab.learning.lessons import advice, run_page
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab, Scenario
+from raftlab.learning.lessons.scripted_events import without_repetitions
 from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import SAVES, Solo, show
 from raftlab.learning.runtime.adapter import Adapter, NewRaft
@@ -30,7 +31,7 @@ from raftlab.rules import PROMISE_IS_DURABLE
 from raftlab.simulator.checker import ViolationError
 from raftlab.texts import Text, said
 
-EVENTS_MAX = 12
+EVENTS_MAX = 12  # of a cluster, whose servers send all messages themselves
 HIDDEN = Text("Your class violates this rule in a hidden scenario.")
 CALLERS_MAX = 3
 
@@ -171,7 +172,7 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
     failure = Failure(problem=said(error), rule=scenario.rule, hint=scenario.hint)
     lines: Sequence[int] = []
     if made is not None:
-        failure.events = made.events[-EVENTS_MAX:]
+        failure.events = made.events[-EVENTS_MAX:] if isinstance(made, Cluster) else without_repetitions(made.events)
 
     match error:
         case StalledError():

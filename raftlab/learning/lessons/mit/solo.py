@@ -95,7 +95,7 @@ class MitSolo(Solo):
         A solution's disk format is private, so the server gets into this state through RPCs.
         """
         super().start(*terms, term=term, voted_for=voted_for, servers=servers, snapshot=snapshot)
-        described = list(self.events)
+        self.events = [Text("n1 starts in term {0} with {1}", 0, Text("an empty log"))]
         checks_disk = self._checks_disk
         self._checks_disk = False
 
@@ -115,7 +115,6 @@ class MitSolo(Solo):
         if found != (term, len(terms), snapshot) or voted_for not in (None, self.raft.voted_for):
             raise unreachable()
 
-        self.events = described
         self.sent = []
         self.lines = []
         self.handler = []
@@ -132,6 +131,7 @@ class MitSolo(Solo):
 
     def restart(self) -> None:
         """Crash the server and start it from its Persister. Replies to its earlier calls are lost."""
+        self.events.append(Text("crash {0}", ME))
         self._instance = self.simulation.make(0, self._servers, self.simulation.kill(self._instance))
         self._peers.open = []
         self._last_applied = 0
@@ -287,7 +287,6 @@ class MitSolo(Solo):
     def _keep_following(self, leader: str, request: AppendEntries) -> None:
         """Give the server time to apply entries. Repeating the request prevents an election, and changes nothing."""
         sent = list(self.sent)
-        events = list(self.events)
         handler = self.handler
 
         for _ in range(round(SETTLE_S / REACTION_S)):
@@ -296,9 +295,8 @@ class MitSolo(Solo):
                 break  # if that is wrong, a panic on the next request would hide the cause
             self._request(leader, request)
 
-        # The repetitions are not part of the scenario.
+        # The scenario checks the reaction to its own request.
         self.sent = sent
-        self.events = events
         self.handler = handler
 
     def command(self, command: bytes | Configuration = b"x") -> bool:  # noqa: ARG002 - a command names its entry
@@ -392,6 +390,8 @@ class MitSolo(Solo):
         body = self._probes.reply(answer)
         if answer.reply is not None:
             self._show(Text("{0} sends {1}", call.to, _show(answer.reply, names_entries=True)))
+        else:
+            self._show(Text("{0} acknowledges the snapshot", call.to))
 
         self._peers.open.remove(call)
         self.simulation.reply(call.event, body)

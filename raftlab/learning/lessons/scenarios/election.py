@@ -102,8 +102,29 @@ def one_vote(lab: Lab) -> None:
 
     selected = [*cases(RequestVote, TERM, OLDER), *cases(AppendEntries | VoteReply, TERM, OLDER)]
     after_voting = (case for case in selected if case.vote and (case.message.term == TERM or not case.log))
-    check_all(lab, after_voting, _keeps_vote)
+    deposed = (case for case in cases(VoteReply | AppendReply, NEWER) if case.vote == ME and not case.log)
+    check_all(lab, [*after_voting, *deposed], _keeps_vote)
     _defeated_candidate_keeps_vote(lab)
+
+    try:
+        _votes_once_after_a_rejection(lab)
+    except NotApplicableError as error:  # an MIT solution for part A has no log yet
+        lab.skipped.append(error)
+
+
+def _votes_once_after_a_rejection(lab: Lab) -> None:
+    """Let n1 learn the term from a candidate with a stale log."""
+    server = lab.server(1, term=1, servers=5)
+    if not server.grants_vote("n4", RequestVote(NEWER, 0, 0)):  # lesson 1 need not compare the logs
+        _votes_once(server)
+
+
+def _votes_once(server: Solo) -> None:
+    """Let two candidates compete for n1's vote in a term that another message has started."""
+    last = server.raft.log[-1]
+    request = RequestVote(NEWER, last.index, last.term)
+    votes_twice = server.grants_vote("n2", request) and server.grants_vote("n3", request)
+    expect(not votes_twice, "n1 votes for both n2 and n3 in term {0}.", NEWER, decided="sent", unsafe=True)
 
 
 def _defeated_candidate_keeps_vote(lab: Lab) -> None:
@@ -123,6 +144,10 @@ def _defeated_candidate_keeps_vote(lab: Lab) -> None:
 
 
 def _keeps_vote(server: Solo, case: Case) -> None:
+    if case.message.term == NEWER:
+        _votes_once(server)
+        return
+
     because = Text("n1 already voted for {0} in term {1}", case.vote, TERM)
     if case.message == VoteReply(TERM, False):
         server.receive("n3", case.message)  # now a candidate has lost the election

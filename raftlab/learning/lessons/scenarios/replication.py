@@ -129,7 +129,8 @@ def up_to_date_log(lab: Lab) -> None:
 
     Hint: Compare the terms of the last entries first. Log length matters only if those terms are equal.
     """
-    selected = (case for case in cases(RequestVote, TERM, NEWER) if case.log)
+    # NEWER comes first: a server that passes those cases compares logs correctly.
+    selected = (case for case in cases(RequestVote, NEWER, TERM) if case.log)
     check_all(lab, (case for case in selected if case.message.term > TERM or not case.vote), _compares, needs_log=True)
 
 
@@ -140,8 +141,11 @@ def _compares(server: Solo, case: Case) -> None:
     because = Text("n1's log ends with entry {0} from term {1}", index, term)
     if (request.last_log_term, request.last_log_index) < (term, index):
         server.refuses_vote(because)
-    elif (request.term > TERM or not case.vote) and not may_ignore(server, case):
+    elif request.term > TERM and not may_ignore(server, case):
         server.replies(because, vote_granted=True)
+    elif not case.vote:
+        with advice.checking(advice.VOTE_STAYS_FREE):
+            server.replies(Text("n1 has not voted in term {0} yet", TERM), vote_granted=True)
 
 
 def follower_copies_log(lab: Lab) -> None:
