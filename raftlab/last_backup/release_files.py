@@ -23,6 +23,7 @@ Document = dict[str, Any]
 
 _HEADER = "# From the release {name} in namespace {namespace}\n"
 _ANY_HEADER = re.compile(_HEADER.format(name=r"(\S+)", namespace=r"(\S+)"))
+_OUR_CHART = re.compile(r"raft-\d")
 _INSTANCE = "app.kubernetes.io/instance"
 # Helm 4 reports a conflict if it must change a field that kubectl has set, such as the label with the chart's version.
 _STABLE_LABELS = (_INSTANCE, "app.kubernetes.io/component", "app.kubernetes.io/managed-by")
@@ -50,10 +51,11 @@ def _read_values(release: Release) -> Document:
     """The user's values in the last revision that worked, with the number of pods that `kubectl scale` may have set."""
     revisions = _helm(release, "history")
     last = max(revisions, key=lambda revision: (revision["status"] == "deployed", revision["revision"]))
-    if not re.match(r"raft-\d", last["chart"]):
+    if not _OUR_CHART.match(last["chart"]):
         raise RaftLabError(f"They are for the chart {last['chart']}. Save them with `helm get values`.")
 
     values = _helm(release, "get", "values", f"--revision={last['revision']}") or {}
+    values.pop("upgradeWithout", None)  # it would turn off a guard of the new release
     return {**values, "replicas": find_nodes(release)["spec"]["replicas"]}
 
 
@@ -127,7 +129,7 @@ def put_back(release: Release, backup: Path) -> Document:
         return {"values_file": "", "message": ""}
 
     if not _is_from(release, values_file, secret_file):
-        unused = f"The files beside the backup are not from the release {release.name} in namespace {release.namespace}"
+        unused = f"The files beside the backup do not name the release {release.name} in namespace {release.namespace}"
         return {"values_file": "", "message": f"{unused}, so their values and keys are not used."}
 
     said = []
@@ -150,7 +152,8 @@ def _is_from(release: Release, values_file: Path, secret_file: Path) -> bool:
 
     # Saved with kubectl. Only the chart's own Secret names its release.
     metadata = _load(secret_file).get("metadata", {}) if secret_file.exists() else {}
-    name = metadata.get("labels", {}).get(_INSTANCE, release.name)
+    labels = metadata.get("labels", {})
+    name = labels.get(_INSTANCE) if _OUR_CHART.match(labels.get("helm.sh/chart", "")) else release.name
     return (name, metadata.get("namespace")) == (release.name, release.namespace)
 
 

@@ -75,6 +75,14 @@ def test_values_are_those_in_force(backup):
     assert saved == {"backup": {"schedule": "0 3 * * *"}, "replicas": 5}
 
 
+def test_override_for_one_upgrade_is_not_saved(cluster, tmp_path):
+    cluster.outputs["get values --revision=2"] = '{"upgradeWithout": "raft-1"}'
+
+    save(RELEASE, tmp_path / "a")
+
+    assert "upgradeWithout" not in (tmp_path / "a.values.yaml").read_text()
+
+
 def test_values_of_a_parent_chart_are_not_saved(cluster, tmp_path):
     cluster.outputs["history raft"] = json.dumps([{**REVISIONS[1], "chart": "shop-1.0.0"}])
 
@@ -123,6 +131,22 @@ def test_other_release_gets_neither(cluster, backup, other, by_hand):
 
     assert put_back(other, backup)["values_file"] == ""
     assert cluster.created == []
+
+
+def test_own_secret_may_come_from_another_chart(cluster, backup):
+    metadata = SECRET["metadata"] | {"labels": {"app.kubernetes.io/instance": "vault"}}
+    backup.with_suffix(".values.yaml").write_text("auth: {existingSecret: keys}")
+    backup.with_suffix(".secret.yaml").write_text(yaml.safe_dump(SECRET | {"metadata": metadata}))
+
+    assert put_back(RELEASE, backup)["values_file"]
+    assert [secret["data"] for secret in cluster.created] == [KEYS]
+
+
+def test_values_of_unknown_origin_are_not_called_foreign(backup):
+    backup.with_suffix(".values.yaml").write_text("auth: {mode: none}")
+    backup.with_suffix(".secret.yaml").write_text("")
+
+    assert "do not name the release raft" in put_back(RELEASE, backup)["message"]
 
 
 def test_values_of_the_lab_come_with_a_warning(backup):
