@@ -16,9 +16,6 @@ from pathlib import Path
 
 import pytest
 
-from raft_zmq.client.client import RaftClient
-from raft_zmq.client.config import load
-from raft_zmq.errors import RejectedError
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import QUOTA, run
 from tests.infra.named_tests import ROOT
@@ -35,12 +32,6 @@ OBSTACLES = [  # an option, Helm's error, and an event
     ("auth.existingSecret=missing", "post-install", 'secret "missing" not found'),
     ("priorityClassName=missing", "no PriorityClass with name missing", ""),
 ]
-
-
-def fill(client: RaftClient) -> None:
-    """Write 200 MB."""
-    for number in range(200):
-        client.put(b"%d" % number, bytes(1_000_000))
 
 
 @pytest.fixture(scope="module")
@@ -254,22 +245,6 @@ def test_gitops_can_change_the_encryption(releases: Releases) -> None:
     apply("auth.mode=none", "startCluster=false")
     assert releases.in_pod("raftctl", "get", "kept", pod="gitops-0").stdout == "value\n"
     releases.kubectl("delete", "statefulset,pvc", "--selector=app.kubernetes.io/instance=gitops")
-
-
-def test_writes_continue_when_a_full_memory_limit_is_raised(releases: Releases, tmp_path: Path) -> None:
-    releases.upgrade("raft", f"{MEMORY_LIMIT}=128Mi")
-    releases.wait_until_ready()
-    with (
-        releases.forwarded("pod/raft-0", tmp_path) as config,
-        RaftClient(load(config)) as client,
-        pytest.raises(RejectedError, match="memory"),
-    ):
-        fill(client)
-    assert [restarts for _, restarts in releases.pods("raft").values()] == [0, 0, 0]
-    releases.upgrade("raft", f"{MEMORY_LIMIT}=512Mi")
-    releases.wait_until_ready()
-    done = releases.in_pod("raftctl", "put", "key", "value")
-    assert done.returncode == 0, done.stderr
 
 
 def test_enabling_the_client_without_a_majority_restarts_no_node(releases: Releases) -> None:

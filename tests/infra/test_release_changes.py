@@ -1,4 +1,4 @@
-"""Scale and upgrade a release with the playbooks, and roll it back, while recorded clients work."""
+"""Upgrade a release with its playbook, and roll it back, while recorded clients work."""
 
 import pytest
 
@@ -7,8 +7,8 @@ from tests.performance.rows import release
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(1800)]
 
-# test_sequences.py covers the benchmark's other changes, but runs no playbook.
-ACTIONS = ("scale from 3 to 5 nodes", "scale from 5 to 3 nodes", "upgrade of all pods", "rollback of all pods")
+# test_sequences.py covers the benchmark's other changes, and test_check_playbook.py runs scale.yml.
+ACTIONS = ("upgrade of all pods", "rollback of all pods")
 
 
 def test_changes_lose_no_write(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:

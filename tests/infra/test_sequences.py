@@ -13,6 +13,8 @@ from tests.infra.sequences.sequence import draw, perform
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(3600)]
 
+SEED = 13  # retires keys in all three ways before a reinstallation, a failed upgrade and a lost namespace
+
 
 @pytest.fixture
 def cluster(tmp_path, monkeypatch):
@@ -31,7 +33,7 @@ def cluster(tmp_path, monkeypatch):
 
 
 def test_promises_hold_after_each_procedure(cluster, tmp_path):
-    seed = int(os.environ.get("RAFT_SEED", 1))
+    seed = int(os.environ.get("RAFT_SEED", SEED))
     admin = Admin(f"kind-{cluster}", tmp_path, seed)
     install(admin, tag=cluster)
 

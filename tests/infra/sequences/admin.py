@@ -11,7 +11,7 @@ import yaml
 from tests.infra.manual import Step
 from tests.infra.releases import Releases
 from tests.infra.sequences.nodes import KEYS_ARRIVE_S, Nodes
-from tests.infra.sequences.shop import Shop
+from tests.infra.sequences.shop import HANDOVER_S, Shop
 from tests.infra.terminal import Terminal
 
 PAUSE_RANGE_S = (0.5, 3.0)
@@ -42,7 +42,7 @@ class Admin:
         """Perform the steps, and check that the application works after each."""
         for step in steps:
             self.follow([step])
-            self.shop.wait_for_invoice()
+            self.shop.wait_for_invoice(HANDOVER_S)
 
     def _perform(self, step: Step) -> None:
         if step.is_values:

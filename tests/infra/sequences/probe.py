@@ -19,6 +19,6 @@ def read_markers(configuration: str) -> list[str] | None:
 
 if __name__ == "__main__":
     configurations = json.load(sys.stdin)
-    with ThreadPoolExecutor() as pool:  # each rejected key waits for the timeout
+    with ThreadPoolExecutor(len(configurations)) as pool:  # each rejected key waits for the timeout
         results = pool.map(read_markers, configurations.values())
     print(json.dumps(dict(zip(configurations, results, strict=True))))

@@ -10,7 +10,7 @@ from tests.infra.manual import CONFIRMED, NEWEST_BACKUP, replaced, steps
 from tests.infra.named_tests import ROOT
 from tests.infra.sequences.admin import Admin
 from tests.infra.sequences.promises import crowded_pods, wait_for_ready_voters
-from tests.infra.sequences.shop import LOCK_TTL_S
+from tests.infra.sequences.shop import HANDOVER_S
 from tests.infra.terminal import CommandFailedError
 
 SLOW_PAUSE_S = 10  # enough for an empty node to become a voter
@@ -18,6 +18,7 @@ UPGRADE_TIMEOUT_S = 60  # Helm gives the rollback the same time
 ROTATION = ("security.md", "Rotate the cluster secret")
 SCALING = ("kubernetes.md", "Scale the cluster")
 RESTORE = ("recovery.md", "Restore a backup")
+NEW_NAME = {"monday": "friday"}  # the restore of a scheduled backup writes monday.backup
 
 
 def install(admin: Admin, tag: str) -> None:
@@ -33,7 +34,7 @@ def install(admin: Admin, tag: str) -> None:
     admin.shop.wait_for_invoice()
 
     admin.shop.store.kubectl("delete", "pod", admin.shop.lock_holder)
-    admin.shop.wait_for_invoice(timeout_s=0.6 * LOCK_TTL_S)  # the other replica takes over before the lock expires
+    admin.shop.wait_for_invoice(HANDOVER_S)
 
 
 def raise_memory_limit(admin: Admin) -> None:
@@ -169,13 +170,16 @@ def restore_scheduled_backup(admin: Admin) -> None:
 def lose_namespace(admin: Admin) -> None:
     """Lose the release and the values file. The application keeps running with its old configuration."""
     kept_number = admin.shop.last_number()
-    admin.follow(steps("recovery.md", "Take a backup"))
+    values = admin.values()
+    admin.follow(replaced(steps("recovery.md", "Take a backup"), NEW_NAME))
 
     admin.nodes.kubectl("delete", "namespace", "raft")
     admin.shop.allow_loss_after(kept_number)
 
-    admin.terminal.enter("cp monday.backup.values.yaml my-values.yaml")
-    admin.follow(steps("recovery.md", "Recreate a lost release") + steps(*RESTORE, "raftctl restore"))
+    admin.terminal.enter("cp friday.backup.values.yaml my-values.yaml")
+    assert admin.values() == values, "the backup has other values"
+    recreation = steps("recovery.md", "Recreate a lost release") + steps(*RESTORE, "raftctl restore")
+    admin.follow(replaced(recreation, NEW_NAME))
 
     managers = admin.nodes.kubectl("get", "secret/raft-secret", "--output=jsonpath={..managedFields[*].manager}")
     assert set(managers.split()) == {"helm"}, f"Helm 4 cannot upgrade the labels of a Secret that {managers} manage"

@@ -14,8 +14,7 @@ def check_promises(admin: Admin) -> None:
     _check_values(admin)
 
     admin.nodes.wait_for_keys()
-    _check_retired_keys(admin)
-    _check_markers(admin)
+    _check_keys(admin)
 
     admin.shop.wait_for_invoice()
     _check_backup_schedule(admin)
@@ -48,22 +47,17 @@ def _check_values(admin: Admin) -> None:
     assert limits_gib == {int(limit.removesuffix("Gi"))}, f"the nodes have {limits_gib} GiB, instead of {limit}"
 
 
-def _check_retired_keys(admin: Admin) -> None:
-    if not admin.retired_configurations:
-        return
-
-    for client, markers in admin.nodes.read_markers(admin.retired_configurations).items():
-        assert markers is None, f"a retired key reads data: {client}"
-
-
-def _check_markers(admin: Admin) -> None:
-    configurations = {client: admin.configuration(client) for client in admin.clients}
+def _check_keys(admin: Admin) -> None:
+    """A rejected key gets no response, which proves something only while the valid keys get one."""
+    valid = {client: admin.configuration(client) for client in admin.clients}
 
     def all_clients_read() -> bool:
-        results = admin.nodes.read_markers(configurations).values()
-        for markers in results:
+        results = admin.nodes.read_markers(valid | admin.retired_configurations)
+        for client in admin.retired_configurations:
+            assert results.pop(client) is None, f"a retired key reads data: {client}"
+        for markers in results.values():
             assert markers in (None, admin.markers), f"the cluster has {markers}, instead of {admin.markers}"
-        return None not in results
+        return None not in results.values()
 
     wait_for(all_clients_read, 60, f"a response to the clients {admin.clients}")
 

@@ -5,6 +5,7 @@ import re
 from tests.infra.releases import Releases, wait_for
 
 LOCK_TTL_S = 30
+HANDOVER_S = 0.6 * LOCK_TTL_S  # without an outage, no replica waits for the lock to expire
 INVOICE = re.compile(r"(?m)^\[pod/([^/]+)/\S+ (\S+) invoice (\d+) with token \d+$")
 
 
