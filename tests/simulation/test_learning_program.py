@@ -36,7 +36,7 @@ def test_go_example_passes(lesson, go_example):
     [
         ("exit 3", "exited instead of waiting"),
         ("read line; exit 3", "exited instead of waiting"),
-        ("read line; echo hello", "invalid response"),
+        ("read line; echo hello", "exited instead of waiting"),
         ("read line; echo '{\"role\": 1}'", r"Expected `str`, got `int` - at `\$.role`"),
     ],
 )

@@ -13,6 +13,7 @@ import select
 import signal
 import socket
 import sys
+import time
 from collections.abc import Callable, Iterator
 from functools import partial
 from io import TextIOWrapper
@@ -24,7 +25,7 @@ import msgspec
 from raft_zmq.errors import SettingsError
 from raftlab.learning.runtime.attributes import Attributes
 from raftlab.learning.runtime.kinds import KINDS, describe
-from raftlab.learning.runtime.limits import CALL_S_MAX, IMPORT_S_MAX, limit_process
+from raftlab.learning.runtime.limits import CALL_S_MAX, EXIT_S_MAX, IMPORT_S_MAX, limit_process
 from raftlab.learning.runtime.load import import_class
 from raftlab.learning.runtime.printing import Printing
 from raftlab.learning.runtime.processes import NUMBER_BYTES, Loaded
@@ -33,6 +34,7 @@ from raftlab.texts import Text, said, to_json
 Serve = Callable[[bool, int, int], None]  # arguments: whether to trace, event pipe, response pipe
 
 _GRADER_CHECK_INTERVAL_S = 0.5
+_EXIT_CHECK_INTERVAL_S = 0.002
 
 
 def main(file: str, method: str = "", *, is_free: bool = False) -> None:
@@ -88,17 +90,18 @@ def _ending_with_the_grader(control: socket.socket) -> Iterator[None]:
 
 
 def _start_servers(control: socket.socket, serve: Serve) -> None:
-    """Fork a server for each message that carries pipes. Any other message is the number of a server to kill."""
+    """Fork a server for each message that carries three pipes.
+
+    Any other message is the number of a server to end. If it carries a socket, the exit code is written there.
+    """
     processes: dict[int, int] = {}
     started = 0
     while True:
         number, descriptors, _, _ = socket.recv_fds(control, NUMBER_BYTES, 3)
         if not number:
             os.killpg(0, signal.SIGKILL)
-        if not descriptors:
-            process = processes.pop(int.from_bytes(number))
-            os.kill(process, signal.SIGKILL)
-            os.waitpid(process, 0)
+        if len(descriptors) <= 1:
+            _end_server(processes.pop(int.from_bytes(number)), *descriptors)
             continue
         started += 1
         processes[started] = os.fork()
@@ -111,6 +114,28 @@ def _start_servers(control: socket.socket, serve: Serve) -> None:
             serve(bool(number[-1]), events, responses)
         for descriptor in descriptors:
             os.close(descriptor)
+
+
+def _end_server(process: int, report: int | None = None) -> None:
+    """Kill a server. With `report`, first let it exit by itself, and write its exit code to that socket."""
+    if report is not None:
+        with os.fdopen(report, "w") as output:
+            if (code := _wait_for_exit(process)) is not None:
+                output.write(str(code))
+                return
+    os.kill(process, signal.SIGKILL)
+    os.waitpid(process, 0)
+
+
+def _wait_for_exit(process: int) -> int | None:
+    """Return the exit code, or None if the process keeps running."""
+    until_s = time.monotonic() + EXIT_S_MAX
+    while time.monotonic() < until_s:
+        exited, status = os.waitpid(process, os.WNOHANG)
+        if exited:
+            return os.waitstatus_to_exitcode(status)
+        time.sleep(_EXIT_CHECK_INTERVAL_S)
+    return None
 
 
 def _run_program(file: str, _watched: bool, events: int, responses: int) -> None:

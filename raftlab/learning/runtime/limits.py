@@ -15,6 +15,7 @@ CALL_S_MAX = 2.0  # CPU time for a Python class, which can then report the line 
 # One process
 IMPORT_S_MAX = 5.0  # CPU time to import a Python class; other programs start when they get their first event
 LOAD_S_MAX = 60.0
+EXIT_S_MAX = 2.0  # from closing its output to exiting; after that, the exit code stays unknown
 PROCESS_S_MAX = 60  # CPU time
 MEMORY_BYTES_MAX = 1 << 30
 FILE_BYTES_MAX = 100 << 20

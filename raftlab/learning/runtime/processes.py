@@ -15,6 +15,7 @@ import subprocess
 import sys
 import time
 import weakref
+from abc import ABC, abstractmethod
 from collections.abc import Collection
 from functools import partial
 from itertools import islice
@@ -25,6 +26,7 @@ import msgspec
 
 from raft_zmq.errors import SettingsError
 from raftlab.learning import Configuration, Entry
+from raftlab.learning.runtime.exits import explain_exit
 from raftlab.learning.runtime.kinds import RAFT, Kind
 from raftlab.learning.runtime.limits import (
     CALL_S_MAX,
@@ -37,6 +39,7 @@ from raftlab.learning.runtime.limits import (
     environment,
 )
 from raftlab.learning.runtime.program import Print, ProgramError
+from raftlab.learning.runtime.responses import decode, explain_invalid, is_debug_message
 from raftlab.learning.runtime.watch import student_lines
 from raftlab.remote.linux.process_group import send_signal
 from raftlab.texts import Text, changed, from_json, said
@@ -68,9 +71,11 @@ class Host:
 
         With `free`, the program runs without limits and inherits this process's output, as on a real node.
         """
-        self._file, self._scratch, self._is_free = file.resolve(), scratch, free
+        self._file, self._scratch, self.is_free = file.resolve(), scratch, free
         self.is_class, self._method = is_class, kind.method
         self.name = Text("Your class") if is_class else Text("Your program")
+        self.stem = file.stem
+        self.has_responded = False  # which shows that the program flushes its output
         self.failures = 0  # timed-out calls and host crashes
         self.decoder: msgspec.json.Decoder[Any] = msgspec.json.Decoder(kind.program.response, dec_hook=from_json)
         self._servers: weakref.WeakSet[ServerProcess] = weakref.WeakSet()
@@ -82,7 +87,7 @@ class Host:
         self.program: Any = kind.program.of(self._file, self.start_server, handles, self._loaded.methods)
 
     def _start(self) -> Loaded:
-        options = [*([self._method] if self.is_class else []), *(["--free"] if self._is_free else [])]
+        options = [*([self._method] if self.is_class else []), *(["--free"] if self.is_free else [])]
         control, theirs = socket.socketpair()
         output = subprocess.DEVNULL if self._scratch else None
         with theirs:
@@ -140,11 +145,11 @@ class Host:
         if len(self._servers) >= PROCESSES_MAX:
             gc.collect()
         (their_events, events), (responses, their_responses) = os.pipe(), os.pipe()
-        output, their_output = (None, os.dup(2)) if self._is_free else os.pipe()
+        output, their_output = (None, os.dup(2)) if self.is_free else os.pipe()
         theirs = [their_events, their_responses, their_output]
         self._started += 1
-        server = ServerProcess(self, report, events, responses, output)
-        weakref.finalize(server, _end_server, self._control, self._started, events, responses, output)
+        new_server = ClassProcess if self.is_class else ProgramProcess
+        server = new_server(self, report, Lifetime(self._control, self._started), events, responses, output)
         self._servers.add(server)
         try:
             socket.send_fds(self._control, [watched.to_bytes(NUMBER_BYTES)], theirs)
@@ -162,7 +167,7 @@ class Host:
         send_signal(self._process, signal.SIGPROF if self.is_class else signal.SIGKILL)
 
     def explain(self, trace: str, has_printed: bool = False) -> ProgramError:
-        """Explain why a process exited, based on its stack dump."""
+        """Explain why a Python process exited, based on its stack dump."""
         found = re.findall(r'File "([^"\n]+)", line (\d+)', trace)
         lines, place = student_lines(((path, int(line)) for path, line in found), str(self._file))
         if reason := re.search("Fatal Python error: .*", trace):
@@ -195,11 +200,35 @@ def _end(process: "subprocess.Popen[bytes]", control: socket.socket) -> None:
     process.wait()
 
 
-class ServerProcess:
+class Lifetime:
+    """Has the host end one server, at the latest when this object is garbage collected."""
+
+    def __init__(self, control: socket.socket, number: int) -> None:
+        self._control, self._number = control, number.to_bytes(NUMBER_BYTES)
+        self._kill = weakref.finalize(self, _kill_server, control, self._number)
+
+    def exit_code(self) -> int | None:
+        """End a server that has closed its output. Returns None if its exit code is unknown."""
+        if not self._kill.detach():
+            return None
+        ours, theirs = socket.socketpair()
+        with ours, contextlib.suppress(OSError):  # the host has exited, or does not respond
+            with theirs:
+                socket.send_fds(self._control, [self._number], [theirs.fileno()])
+            ours.settimeout(RESPONSE_S_MAX)
+            if code := ours.recv(READ_BYTES):
+                return int(code)
+        return None
+
+
+class ServerProcess(ABC):
     """The process for one server. It is killed when this object is garbage collected."""
 
-    def __init__(self, host: Host, report: Print, events: int, responses: int, output: int | None) -> None:
-        self._host, self._report = host, report
+    def __init__(
+        self, host: Host, report: Print, lifetime: Lifetime, events: int, responses: int, output: int | None
+    ) -> None:
+        self._host, self._report, self._lifetime = host, report, lifetime
+        weakref.finalize(self, _close, events, responses, output)
         self._events, self._responses, self._output = events, responses, output
         os.set_blocking(events, False)
         self._poll = select.poll()  # `select.select` would fail in a process with more than 1,024 open files
@@ -208,28 +237,27 @@ class ServerProcess:
             self._poll.register(output, select.POLLIN)
         self._received = self._printed = b""
         self._until_s = 0.0  # deadline for the response
+        self._event_type = ""
         self._is_interrupted = False
 
     def ask(self, event: dict[str, Any]) -> Any:
         """Send an event and return the response. Raises ProgramError."""
         self._until_s = time.monotonic() + RESPONSE_S_MAX
+        self._event_type = event["type"]
         try:
-            line = self._exchange(msgspec.json.encode(event) + b"\n")
-            return self._host.decoder.decode(line)
-        except msgspec.DecodeError as error:
-            if TRACE.match(line) or (not line.endswith(b"\n") and len(line) < LINE_BYTES_MAX):
-                rest = islice(iter(partial(self._exchange, bytes_max=TRACE_LINE_BYTES_MAX), b""), TRACE_LINES_MAX)
-                trace = b"".join([line, *rest]).decode(errors="replace")
-                raise self._host.explain(trace, bool(self._printed)) from None
-            found = line[:200].decode(errors="replace").strip()
-            problem = Text("{0}: invalid response: {1}. Found: {2}", self._host.name, error, found)
-            if not line.startswith(b"{"):
-                problem = Text("{0}. Print your own messages to standard error.", problem)
-            raise ProgramError(problem) from None
+            return self._response(self._exchange(msgspec.json.encode(event) + b"\n"))
         finally:
             if self._printed:
                 self._report(self._printed.decode(errors="replace"))
                 self._printed = b""
+
+    @abstractmethod
+    def _response(self, line: bytes) -> Any:
+        """Return the response, given the first line after the event. Raises ProgramError."""
+
+    @abstractmethod
+    def _interrupt(self) -> None:
+        """Handle a response that is overdue. Raises ProgramError if no further output can be expected."""
 
     def _exchange(self, event: bytes = b"", bytes_max: int = LINE_BYTES_MAX) -> bytes:
         """Write the event and read the next line, which is unterminated if the server has exited."""
@@ -273,27 +301,90 @@ class ServerProcess:
 
     def _read_output(self, output: int) -> None:
         text = os.read(output, PRINTED_BYTES_MAX)
-        self._printed = (self._printed + text)[-PRINTED_BYTES_MAX:]
+        self._keep_printed(text)
         if not text:  # the server has closed it
             self._poll.unregister(output)
             self._output = None
 
+    def _keep_printed(self, text: bytes) -> None:
+        self._printed = (self._printed + text)[-PRINTED_BYTES_MAX:]
+
+    def _count_timeout(self) -> Text:
+        """Count a timeout as a failure of the program, and describe it."""
+        self._host.failures += 1
+        return Text("{0} did not respond within {1} s.", self._host.name, RESPONSE_S_MAX)
+
+
+class ClassProcess(ServerProcess):
+    """The process for a Python class, which dumps its stack when it crashes or is interrupted."""
+
+    def _response(self, line: bytes) -> Any:
+        try:
+            return self._host.decoder.decode(line)
+        except msgspec.DecodeError as error:
+            if not (TRACE.match(line) or _is_end_of_output(line)):
+                raise ProgramError(explain_invalid(self._host.name, line, error)) from None
+        rest = islice(iter(partial(self._exchange, bytes_max=TRACE_LINE_BYTES_MAX), b""), TRACE_LINES_MAX)
+        trace = b"".join([line, *rest]).decode(errors="replace")
+        raise self._host.explain(trace, bool(self._printed))
+
     def _interrupt(self) -> None:
-        """Make a Python class dump its stack. Raises ProgramError if no further output can be expected."""
         self._host.interrupt()
-        if self._is_interrupted or not self._host.is_class:
-            self._host.failures += 1
-            problem = Text("{0} did not respond within {1} s.", self._host.name, RESPONSE_S_MAX)
-            if not self._host.is_class:
-                problem = Text("{0} Write one line per event, and flush standard output after each line.", problem)
-            raise ProgramError(problem)
+        if self._is_interrupted:
+            raise ProgramError(self._count_timeout())
         self._is_interrupted = True
         self._until_s += RESPONSE_S_MAX
 
 
-def _end_server(control: socket.socket, number: int, *descriptors: int | None) -> None:
+class ProgramProcess(ServerProcess):
+    """The process for a program in another language, whose responses may be mixed with debug messages."""
+
+    def _response(self, line: bytes) -> Any:
+        line = self._skip_debug_messages(line)
+        try:
+            response = decode(line, self._host.decoder)
+        except (msgspec.DecodeError, UnicodeDecodeError) as error:
+            if not _is_end_of_output(line):
+                raise ProgramError(explain_invalid(self._host.name, line, error)) from None
+            printed = self._printed.decode(errors="replace")
+            raise ProgramError(explain_exit(self._lifetime.exit_code(), printed, self._host.stem)) from None
+        self._host.has_responded = True
+        return response
+
+    def _skip_debug_messages(self, line: bytes) -> bytes:
+        """Treat debug messages like standard error, and return the first other line."""
+        while is_debug_message(line):
+            if self._host.is_free:
+                sys.stderr.write(line.decode(errors="replace"))
+            else:
+                self._keep_printed(line)
+            if time.monotonic() > self._until_s:
+                self._interrupt()
+            line = self._exchange()
+        return line
+
+    def _interrupt(self) -> None:
+        self._host.interrupt()
+        problem = Text(
+            "{0} Look for an infinite loop or a blocking call where it handles the {1} event.",
+            self._count_timeout(),
+            f"`{self._event_type}`",
+        )
+        if not self._host.has_responded:
+            problem = Text("{0} Write one line per event, and flush standard output after each line.", problem)
+        raise ProgramError(problem)
+
+
+def _is_end_of_output(line: bytes) -> bool:
+    return not line.endswith(b"\n") and len(line) < LINE_BYTES_MAX
+
+
+def _close(*descriptors: int | None) -> None:
     for descriptor in descriptors:
         if descriptor is not None:
             os.close(descriptor)
+
+
+def _kill_server(control: socket.socket, number: bytes) -> None:
     with contextlib.suppress(OSError):  # the host has exited
-        control.send(number.to_bytes(NUMBER_BYTES))
+        control.send(number)

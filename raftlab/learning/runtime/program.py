@@ -230,7 +230,7 @@ class Program(Remote):
             self._decided(name, lines)
         self.role, self.peers = role_name(state.role), state.peers
         self.current_term, self.voted_for = state.current_term, state.voted_for or None
-        if state.log is not None:
+        if state.log:  # a real log has its sentinel, so an empty one is only a language's zero value
             self.log = state.log
         if state.append:
             self.log[state.append[0].index - self.log[0].index :] = state.append
