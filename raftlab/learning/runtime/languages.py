@@ -71,9 +71,16 @@ JAVA_MEMORY = ("-Xms16m", "-Xmx512m")
 def _java(source: Path, program: Path) -> Command:
     """Each server is a separate process, so startup time matters more than peak performance."""
     text, package = _java_text(source)
-    classes = re.findall(r"^[ \t]*(?:public |final )*class (\w+)", text.partition("void main(")[0], re.MULTILINE)
     options = [*JAVA_MEMORY, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dfile.encoding=UTF-8"]
-    return ["java", *options, "-cp", program.parent, package + (classes or [source.stem])[-1]]
+    return ["java", *options, "-cp", program.parent, package + (_java_main_class(text) or source.stem)]
+
+
+def _java_main_class(text: str) -> str | None:
+    """The last top-level class that starts before the main method."""
+    code = JAVA_COMMENT_OR_LITERAL.sub(" ", text).partition("void main(")[0]
+    classes = re.finditer(r"\bclass\s+(\w+)", code)
+    top_level = [found[1] for found in classes if code.count("{", 0, found.end()) == code.count("}", 0, found.end())]
+    return top_level[-1] if top_level else None
 
 
 def _java_text(source: Path) -> tuple[str, str]:
@@ -87,6 +94,7 @@ def _java_text(source: Path) -> tuple[str, str]:
     return text, f"{package[1]}." if package else ""
 
 
+JAVA_COMMENT_OR_LITERAL = re.compile(r"""//[^\n]*|/\*.*?\*/|("{3}|["'])(?:\\.|[^\\])*?\1""", re.DOTALL)
 GO_MAIN = re.compile(rb"^func main\(", re.MULTILINE)
 GO_MAIN_PACKAGE = re.compile(rb"^package main\b", re.MULTILINE)
 TYPESCRIPT = Path(__file__).with_name("typescript.mjs")

@@ -6,10 +6,13 @@ package main
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
+	"io"
 	"os"
+	"runtime"
 )
 
-// Raft is one server in the cluster. The scenarios read the exported fields.
+// Raft is one server in the cluster. The scenarios read the exported fields, so leave your own unexported.
 type Raft struct {
 	me    string   // this server's name
 	Peers []string `json:"peers"` // the names of the other servers
@@ -51,8 +54,11 @@ func (r *Raft) onCommand(command json.RawMessage) bool {
 
 // -- What the node does for you ---------------------------------------------------------------------------------------
 
-// send sends a message. It may be lost, delayed or duplicated.
-func (r *Raft) send(to string, message Message) { r.do(Action{Type: "send", To: to, Message: &message}) }
+// send sends a message without blocking, so it needs no goroutine. The message may be lost, delayed or duplicated.
+func (r *Raft) send(to string, message Message) {
+	message.Entries = append([]Entry{}, message.Entries...) // a slice of the log would change with it
+	r.do(Action{Type: "send", To: to, Message: &message})
+}
 
 // setTimer calls onTimer after this delay. There is only one timer, so each call resets it.
 func (r *Raft) setTimer(seconds float64) { r.do(Action{Type: "timer", Seconds: seconds}) }
@@ -66,16 +72,19 @@ func (r *Raft) save() { r.do(Action{Type: "save"}) }
 // append adds an entry to the log, replacing any entries at or after its index.
 // Always change the log through this method, or the node will not see the change.
 func (r *Raft) append(entry Entry) {
+	if entry.Index <= r.log[0].Index || entry.Index > r.log[0].Index+len(r.log) {
+		panic("append: the entry's Index must be above that of log[0], and at most the last index plus 1")
+	}
 	r.log = append(r.log[:entry.Index-r.log[0].Index], entry)
-	if len(r.Append) > 0 && entry.Index <= r.Append[0].Index {
-		r.Append = r.Append[:0]
+	for len(r.Append) > 0 && entry.Index <= r.Append[len(r.Append)-1].Index {
+		r.Append = r.Append[:len(r.Append)-1]
 	}
 	r.Append = append(r.Append, entry)
 }
 
 // -- Messages ---------------------------------------------------------------------------------------------------------
 
-// Entry is a log entry (§5.3). Treat its command as opaque.
+// Entry is a log entry (§5.3). Treat its command as opaque. An entry without a command is a no-op.
 type Entry struct {
 	Index   int             `json:"index"`
 	Term    int             `json:"term"`
@@ -132,19 +141,39 @@ type line struct {
 }
 
 func (l *line) do(action Action) {
-	if action.Message != nil && action.Message.Entries == nil {
-		action.Message.Entries = []Entry{}
-	}
+	refuseGoroutines()
 	l.Actions = append(l.Actions, action)
+}
+
+// refuseGoroutines panics if a goroutine is running, because its actions could miss the response.
+func refuseGoroutines() {
+	if runtime.NumGoroutine() > 1 {
+		panic("do not start goroutines: send does not block, and setTimer replaces sleeping")
+	}
+}
+
+// MarshalJSON encodes an empty command as a no-op.
+func (e Entry) MarshalJSON() ([]byte, error) {
+	if len(e.Command) == 0 {
+		e.Command = json.RawMessage(`""`)
+	}
+	if !json.Valid(e.Command) {
+		return nil, errors.New("store each command as you received it; for a no-op, leave Command nil")
+	}
+	type fields Entry // without this method
+	return json.Marshal(fields(e))
 }
 
 func main() {
 	input, output := json.NewDecoder(bufio.NewReader(os.Stdin)), json.NewEncoder(os.Stdout)
+	os.Stdout = os.Stderr // keeps what you print out of the responses
 	raft := &Raft{}
 	for {
 		var received event
-		if input.Decode(&received) != nil {
+		if err := input.Decode(&received); err == io.EOF {
 			return
+		} else if err != nil {
+			panic(err)
 		}
 		raft.line = line{drawn: received.Random, Append: []Entry{}, Accepted: true, Actions: []Action{}}
 		switch received.Type {
@@ -159,8 +188,9 @@ func main() {
 		case "command":
 			raft.Accepted = raft.onCommand(received.Command)
 		}
-		if output.Encode(raft) != nil {
-			return
+		refuseGoroutines()
+		if err := output.Encode(raft); err != nil {
+			panic(err)
 		}
 	}
 }

@@ -4,8 +4,11 @@
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +21,7 @@ class MyRaft {
 
     // Figure 2, persistent state on all servers
     int currentTerm;
-    String votedFor; // "" if no vote has been cast
+    String votedFor = ""; // "" if no vote has been cast
     List<Entry> log; // log.get(0) is a sentinel that precedes the first entry
 
     // Figure 2, volatile state on all servers. The node applies the entries up to commitIndex.
@@ -52,7 +55,7 @@ class MyRaft {
 
     // -- Messages. matchIndex is the last index at which the logs match -----------------------------------------------
 
-    /** A log entry (§5.3). Treat its command as opaque. */
+    /** A log entry (§5.3). Treat its command as opaque. An entry whose command is null or "" is a no-op. */
     record Entry(int index, int term, Object command) {}
 
     interface Message {
@@ -70,14 +73,14 @@ class MyRaft {
 
     // -- What the node does for you -----------------------------------------------------------------------------------
 
-    /** Send a message. It may be lost, delayed or duplicated. */
+    /** Send a message without blocking, so it needs no thread. The message may be lost, delayed or duplicated. */
     void send(String to, Message message) {
-        actions.add(Json.map("type", "send", "to", to, "message", encode(message)));
+        act(Json.map("type", "send", "to", to, "message", encode(message)));
     }
 
     /** Call onTimer after this delay. There is only one timer, so each call resets it. */
     void setTimer(double seconds) {
-        actions.add(Json.map("type", "timer", "seconds", seconds));
+        act(Json.map("type", "timer", "seconds", seconds));
     }
 
     /** A random number between low and high, constant within an event. Use no other source of randomness. */
@@ -87,16 +90,14 @@ class MyRaft {
 
     /** Write currentTerm, votedFor and the log to disk. Required from lesson 3 on. */
     void save() {
-        actions.add(Json.map("type", "save"));
+        act(Json.map("type", "save"));
     }
 
     /** Add an entry to the log, replacing any at or after its index. The node does not see other log changes. */
     void append(Entry entry) {
         log.subList(entry.index() - log.get(0).index(), log.size()).clear();
         log.add(entry);
-        if (!added.isEmpty() && entry.index() <= added.get(0).index()) {
-            added.clear();
-        }
+        added.removeIf(earlier -> earlier.index() >= entry.index());
         added.add(entry);
     }
 
@@ -106,13 +107,28 @@ class MyRaft {
     private final List<Entry> added = new ArrayList<>();
     private final List<Object> actions = new ArrayList<>();
 
+    private void act(Object action) {
+        refuseThreads();
+        actions.add(action);
+    }
+
+    /** Exit if another thread is running, because its actions could miss the response. */
+    private static synchronized void refuseThreads() {
+        if (Thread.activeCount() > 1) {
+            System.err.println("Error: do not start threads: send does not block, and setTimer replaces sleeping");
+            System.exit(1);
+        }
+    }
+
     public static void main(String[] arguments) throws IOException {
+        PrintStream output = System.out;
+        System.setOut(System.err); // keeps what you print out of the responses
         MyRaft raft = new MyRaft();
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
             String response = Json.write(raft.respond(new Json(line).value())) + "\n";
-            System.out.write(response.getBytes(StandardCharsets.UTF_8));
-            System.out.flush();
+            output.write(response.getBytes(StandardCharsets.UTF_8));
+            output.flush();
         }
     }
 
@@ -126,7 +142,9 @@ class MyRaft {
                 me = (String) Json.get(event, "me");
                 peers = new ArrayList<>(Json.list(event, "peers").stream().map(String.class::cast).toList());
                 currentTerm = Json.integer(event, "current_term");
-                votedFor = (String) Json.get(event, "voted_for");
+                if (Json.get(event, "voted_for") instanceof String vote && !vote.isEmpty()) {
+                    votedFor = vote;
+                }
                 log = entries(event, "log");
                 start();
             }
@@ -135,6 +153,7 @@ class MyRaft {
             case "command" -> accepted = onCommand(Json.get(event, "command"));
             default -> { }
         }
+        refuseThreads();
         return Json.map("role", role, "current_term", currentTerm, "voted_for", votedFor, "commit_index", commitIndex,
                 "peers", peers, "append", encode(added), "accepted", accepted, "actions", actions);
     }
@@ -163,7 +182,7 @@ class MyRaft {
         } else if (message instanceof AppendEntries request) {
             fields.put("prev_log_index", request.prevLogIndex());
             fields.put("prev_log_term", request.prevLogTerm());
-            fields.put("entries", encode(request.entries()));
+            fields.put("entries", request.entries() == null ? List.of() : encode(request.entries()));
             fields.put("leader_commit", request.leaderCommit());
         } else if (message instanceof AppendReply reply) {
             fields.put("success", reply.success());
@@ -298,7 +317,7 @@ class Json {
                 separator = ",";
             }
             out.append(map.isEmpty() ? "{}" : "}");
-        } else if (value instanceof List<?> list) {
+        } else if (value instanceof Collection<?> list) {
             String separator = "";
             out.append('[');
             for (Object each : list) {
@@ -314,6 +333,10 @@ class Json {
                 out.append(special ? String.format("\\u%04x", (int) each) : String.valueOf(each));
             }
             out.append('"');
+        } else if (value instanceof byte[] bytes) {
+            write(Base64.getEncoder().encodeToString(bytes), out);
+        } else if (value instanceof Enum<?> constant) {
+            write(constant.name(), out);
         } else {
             out.append(value instanceof Double number && number == Math.rint(number) ? (Object) number.longValue() : value);
         }

@@ -1,10 +1,11 @@
 // My Raft. Keep Figure 2 of the paper handy: https://raft.github.io/raft.pdf
 //
 // Add one rule at a time, and test it with: raftlab grade my_raft.rs
-#![allow(dead_code, unused_variables)]
+#![allow(dead_code, unused_imports, unused_variables)]
 use std::io::{stdin, stdout, BufRead, Write};
+use std::{eprint as print, eprintln as println}; // keeps what you print out of the responses
 
-/// One server in the cluster. The scenarios read the fields up to commit_index.
+/// One server in the cluster. The scenarios read the fields up to commit_index. Initialize your own in main.
 struct Raft {
     me: String,         // this server's name
     peers: Vec<String>, // the names of the other servers
@@ -52,15 +53,13 @@ impl Raft {
     fn append(&mut self, entry: Entry) {
         self.log.truncate((entry.index - self.log[0].index) as usize);
         self.log.push(entry.clone());
-        if self.node.added.first().is_some_and(|first| entry.index <= first.index) {
-            self.node.added.clear();
-        }
+        self.node.added.retain(|earlier| earlier.index < entry.index);
         self.node.added.push(entry);
     }
 }
 
-/// A log entry (§5.3). Treat its command as opaque.
-#[derive(Clone)]
+/// A log entry (§5.3). Treat its command as opaque. An entry whose command is Json::Null is a no-op.
+#[derive(Clone, Debug, Default, PartialEq)]
 struct Entry {
     index: u64,
     term: u64,
@@ -68,6 +67,7 @@ struct Entry {
 }
 
 /// The requests and replies of Figure 2. match_index is the last index at which the logs match.
+#[derive(Clone, Debug)]
 enum Message {
     RequestVote { term: u64, last_log_index: u64, last_log_term: u64 },
     VoteReply { term: u64, vote_granted: bool },
@@ -76,7 +76,7 @@ enum Message {
 }
 
 /// The node methods that your server can call.
-#[derive(Default)]
+#[derive(Debug, Default)]
 struct Node {
     drawn: f64,
     added: Vec<Entry>,
@@ -218,8 +218,9 @@ fn encode_entries(entries: &[Entry]) -> Json {
 }
 
 /// A minimal JSON codec, because Rust's standard library does not include one.
-#[derive(Clone, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 enum Json {
+    #[default]
     Null,
     Bool(bool),
     Number(f64),

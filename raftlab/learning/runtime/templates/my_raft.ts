@@ -3,8 +3,8 @@
 // Add one rule at a time, and test it with: raftlab grade my_raft.ts
 import { createInterface } from "node:readline";
 
-/** A log entry (§5.3). Treat its command as opaque. */
-type Entry = { index: number; term: number; command: unknown };
+/** A log entry (§5.3). Treat its command as opaque. An entry without a command is a no-op. */
+type Entry = { index: number; term: number; command?: unknown };
 
 /** The requests and replies of Figure 2. match_index is the last index at which the logs match. */
 type Message =
@@ -61,14 +61,14 @@ class MyRaft {
 
   // -- What the node does for you
 
-  /** Send a message. It may be lost, delayed or duplicated. */
+  /** Send a message without blocking, so it needs no await. The message may be lost, delayed or duplicated. */
   send(to: string, message: Message): void {
-    this.actions.push({ type: "send", to, message });
+    this.act({ type: "send", to, message: structuredClone(message) });
   }
 
   /** Call onTimer after this delay. There is only one timer, so each call resets it. */
   setTimer(seconds: number): void {
-    this.actions.push({ type: "timer", seconds });
+    this.act({ type: "timer", seconds });
   }
 
   /** A random number between low and high, constant within an event. Use no other source of randomness. */
@@ -78,13 +78,13 @@ class MyRaft {
 
   /** Write current_term, voted_for and the log to disk. Required from lesson 3 on. */
   save(): void {
-    this.actions.push({ type: "save" });
+    this.act({ type: "save" });
   }
 
   /** Add an entry to the log, replacing any at or after its index. The node does not see other log changes. */
   append(entry: Entry): void {
     this.log.splice(entry.index - this.log[0].index, this.log.length, entry);
-    if (this.added.length > 0 && entry.index <= this.added[0].index) this.added = [];
+    this.added = this.added.filter((earlier) => earlier.index < entry.index);
     this.added.push(entry);
   }
 
@@ -93,25 +93,39 @@ class MyRaft {
   drawn = 0;
   added: Entry[] = [];
   actions: object[] = [];
+  isInEvent = false;
+
+  act(action: object): void {
+    if (!this.isInEvent) throw new Error("do not defer calls: send does not block, and setTimer replaces setTimeout");
+    this.actions.push(action);
+  }
 
   respond(event: any): object {
-    this.drawn = event.random;
+    this.isInEvent = true;
+    this.drawn = event.random ?? 0;
     this.added = [];
     this.actions = [];
     let accepted = true;
     if (event.type === "start") {
       const { me, peers, current_term, voted_for, log } = event;
-      Object.assign(this, { me, peers, current_term, voted_for, log });
+      Object.assign(this, { me, peers, current_term, log });
+      if (voted_for) this.voted_for = voted_for;
       this.start();
     } else if (event.type === "timer") this.onTimer();
     else if (event.type === "message") this.onMessage(event.sender, event.message);
     else if (event.type === "command") accepted = this.onCommand(event.command);
+    this.isInEvent = false;
     const { role, current_term, voted_for, commit_index, peers, added, actions } = this;
     return { role, current_term, voted_for, commit_index, peers, append: added, accepted, actions };
   }
 }
 
+const writeResponse = process.stdout.write.bind(process.stdout);
+process.stdout.write = process.stderr.write.bind(process.stderr); // keeps what you print out of the responses
+
 const raft = new MyRaft();
 for await (const line of createInterface({ input: process.stdin })) {
-  process.stdout.write(JSON.stringify(raft.respond(JSON.parse(line))) + "\n");
+  const response = JSON.stringify(raft.respond(JSON.parse(line)));
+  await new Promise((resolve) => setImmediate(resolve)); // so that an error in a promise is reported with its event
+  writeResponse(response + "\n");
 }
