@@ -6,7 +6,9 @@ from pathlib import Path
 import click
 
 from raft_zmq.errors import SettingsError
+from raftlab.learning.guide import DOCS, GUIDES
 from raftlab.learning.runtime.languages import LANGUAGES, TEMPLATES
+from raftlab.texts import language_of_terminal
 
 TEMPLATE = Path(__file__).with_name("template.py")
 SERVICE_TEMPLATE = Path(__file__).with_name("service_template.py")
@@ -26,8 +28,11 @@ def new(file: Path, service: bool) -> None:
         raise SettingsError(f"{file} already exists. Choose another name, or delete it first.")
     if file.suffix not in SUFFIXES or (service and file.suffix != ".py"):
         names = ".py" if service else f"{', '.join(SUFFIXES[:-1])} or {SUFFIXES[-1]}"
-        raise SettingsError(f"The file name {file} must end in {names}.")
+        raise SettingsError(f"The file name {file} must end in {names}, in lowercase.")
     template = TEMPLATE if file.suffix == ".py" else TEMPLATES / f"my_raft{file.suffix}"
     shutil.copyfile(SERVICE_TEMPLATE if service else template, file)
+
     source = "§8 of the paper" if service else "Figure 2 of the paper"
-    click.echo(f"Wrote {file}. Read {source}, implement its rules, and run:\n  raftlab grade {file}")
+    click.echo(f"Wrote {file}. The rules are in {source} and in this guide:")
+    click.echo(f"  {DOCS / GUIDES[language_of_terminal()]}")
+    click.echo(f"Implement them, and run:\n  raftlab grade {file}")

@@ -21,6 +21,7 @@ from raftlab import texts
 from raftlab.checker.words import shortened
 from raftlab.experiments.plan import catalog
 from raftlab.installed import sources
+from raftlab.learning.guide import DOCS, GUIDES
 from raftlab.remote.programs import end_of_build_log
 from raftlab.site import guide
 from raftlab.site.choices import choices
@@ -50,7 +51,7 @@ def is_current(folder: Path, course: str = "") -> bool:
 
 def _version(course: str) -> str:
     """Identify the sources of the site."""
-    documents = (guide.DOCS / name for name in guide.FILES.values())
+    documents = (DOCS / name for name in GUIDES.values())
     digest = hashlib.sha256(course.encode())
     for path in (*sources().values(), *map(catalog.find, catalog.names()), *documents):
         digest.update(path.read_bytes())

@@ -8,11 +8,9 @@ from pathlib import Path
 from markdown_it import MarkdownIt
 
 import raft_zmq
+from raftlab.learning.guide import DOCS, GUIDES
 
-_INSTALLED = Path(__file__).with_name("docs")
-DOCS = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[2] / "docs"  # in a checkout
-FILES = {"en": "learn/write-your-own.md", "es": "es/write-your-own.md"}
-SECTION = 1  # of these files: "Your class", after "Start"
+SECTION = 1  # of each guide: "Your class", after "Start"
 
 PAGE = """<!doctype html>
 <html lang="{language}"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
@@ -23,7 +21,7 @@ PAGE = """<!doctype html>
 
 def write(site: Path) -> None:
     """Write the pages in each language."""
-    for language, name in FILES.items():
+    for language, name in GUIDES.items():
         text = (DOCS / name).read_text(encoding="utf-8")
         _, *sections = re.split(r"^(?=## )", text, flags=re.MULTILINE)
         without_title = sections[SECTION].partition("\n")[2]

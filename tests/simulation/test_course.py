@@ -3,6 +3,7 @@
 import csv
 import json
 import multiprocessing
+import re
 import signal
 import time
 import zipfile
@@ -20,7 +21,7 @@ from raftlab.learning.command import grade
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.marks import LessonMarks
 from raftlab.learning.lessons.syllabus import Course
-from raftlab.learning.new import TEMPLATE
+from raftlab.learning.new import TEMPLATE, new
 from tests.simulation.mistakes import SOLUTION
 from tests.simulation.submissions import ELECTIONS, FIGURE_2, SOURCES
 
@@ -119,6 +120,45 @@ def test_files_of_the_course_follow_its_file():
         assert read_course(write("embedded.yaml", embedded)) == read_course(Path(NAME))
     run(grade, "my_raft.py", "--platform", "gradescope", "--course", "embedded.yaml")
     assert [test["max_score"] for test in json.loads(read("results.json"))["tests"]] == [5, 15]
+
+
+def linked_files(page):
+    return {(page.parent / target).resolve() for target in re.findall(r"\]\((?!https:)([^)#]+)", read(page))}
+
+
+@pytest.mark.parametrize(("handout", "rule"), [("TASK.md", "joint consensus"), ("TAREA.md", "consenso conjunto")])
+def test_handout_leads_to_the_guide_and_the_protocol(handout, rule):
+    run(course, "new", ".", "--package", "raft-zmq")
+
+    (guide,) = linked_files(Path(handout))
+
+    assert rule in " ".join(read(guide).split())
+    assert "json-protocol.md" in {file.name for file in linked_files(guide)}
+    assert [file for page in Path().rglob("*.md") for file in linked_files(page) if not file.exists()] == []
+
+
+def test_update_brings_the_guide_of_this_version():
+    old_part = f"<!-- begin: from {NAME} -->\nOld rules\n<!-- end: from {NAME} -->\nAsk in the forum.\n"
+    write(NAME, "lessons: 1")
+    write("TASK.md", old_part)
+    run(course, "new", ".", "--package", "raft-zmq")
+    (guide,) = linked_files(Path("TASK.md"))
+    current = read(guide)
+
+    write(guide, old_part)
+    run(course, "new", ".", "--package", "raft-zmq")
+
+    assert read(guide) == f"{current}Ask in the forum.\n"
+
+
+@pytest.mark.parametrize(("locale", "title"), [("fr_FR.UTF-8", "# Write your"), ("es_ES.UTF-8", "# Escriba su")])
+def test_new_template_names_the_guide(monkeypatch, locale, title):
+    monkeypatch.setenv("LC_ALL", locale)
+    monkeypatch.delenv("LANGUAGE", raising=False)
+
+    (guide,) = re.findall(r"(?m)^  (.+\.md)$", run(new, "my_raft.go"))
+
+    assert read(guide).startswith(title)
 
 
 @pytest.mark.slow

@@ -12,6 +12,7 @@ from raftlab.installed import address
 from raftlab.learning.classroom.course_file import NAME, CourseFile, as_file, as_line, course_in, read_course
 from raftlab.learning.classroom.gradebook import fill
 from raftlab.learning.classroom.terminal import say
+from raftlab.learning.guide import PAGES, standalone_page
 from raftlab.learning.lessons.grade import SERVICE_LESSON
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.syllabus import Course, rounded
@@ -43,7 +44,7 @@ NEW = (  # what each lesson adds to the student's class
     "`Configuration`",
     "`my_service.py`",
 )
-# The part of a file that depends on the course. The teacher can edit everything else.
+# The part of a file that depends on the course or on this version. The teacher can edit everything else.
 GENERATED = re.compile(rf"^[^\n]*begin: from {re.escape(NAME)}.*?end: from {re.escape(NAME)}[^\n]*", re.M | re.S)
 
 
@@ -66,9 +67,9 @@ def course() -> None:
 def new(folder: Path, package: str, lessons: tuple[str, ...], maximum: float | None) -> None:
     """Create or update the files for a course in FOLDER.
 
-    This generates the course file, handouts, starter code and autograders. FOLDER may be an existing repository.
+    This generates the course file, handouts, guide, starter code and autograders. FOLDER may be an existing repository.
     Instructions go to README.md, or to COURSE.md if a README.md already exists. After you edit raft-course.yaml, rerun
-    the command to update only the parts that depend on that file.
+    the command to update only the guide and the parts that depend on that file.
     """
     chosen = _course(folder, lessons, maximum)
     is_update = course_in(folder) is not None
@@ -130,6 +131,9 @@ def _contents(chosen: Course, package: str) -> dict[str, str]:
     for name, place in PLACES.items():
         text = (FILES / name).read_text(encoding="utf-8")
         contents[place] = re.sub("|".join(texts), lambda found: texts[found[0]], text)
+
+    for page in PAGES:
+        contents[f"guide/{page}"] = f"<!-- begin: from {NAME} -->\n{standalone_page(page)}\n<!-- end: from {NAME} -->\n"
     return contents
 
 

@@ -1,0 +1,22 @@
+"""The students' guide, which specifies the lessons: where this installation has it, and a copy to hand out."""
+
+import posixpath
+import re
+from pathlib import Path
+
+_INSTALLED = Path(__file__).parents[1] / "site" / "docs"
+DOCS = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[2] / "docs"  # in a checkout
+GUIDES = {"en": "learn/write-your-own.md", "es": "es/write-your-own.md"}
+PAGES = (*GUIDES.values(), "reference/common-mistakes.md", "reference/json-protocol.md")
+
+_RELATIVE_LINK = re.compile(r"\[(?P<words>[^][]+)\]\((?P<file>[\w./-]+\.\w+)(#[^)]*)?\)")
+
+
+def standalone_page(name: str) -> str:
+    """Return one of PAGES, with plain words instead of the links that lead to other files."""
+
+    def link_or_words(link: re.Match[str]) -> str:
+        target = posixpath.normpath(posixpath.join(posixpath.dirname(name), link["file"]))
+        return link[0] if target in PAGES else link["words"]
+
+    return _RELATIVE_LINK.sub(link_or_words, (DOCS / name).read_text(encoding="utf-8"))
