@@ -100,6 +100,17 @@ def test_points_get_into_the_file_of_a_platform(marks, file, column, rows, tmp_p
     assert [line.endswith(row) for line, row in zip(lines[1:], rows, strict=True)] == [True] * len(rows), lines
 
 
+@pytest.mark.parametrize(("ours", "theirs"), [("101", "101.0"), ("101", "101,00"), ("101.0", "101")])
+def test_id_with_decimals_is_named(ours, theirs, tmp_path):
+    with pytest.raises(SettingsError, match=f"It has {theirs} instead of the ID {ours}. Save"):
+        copied(tmp_path, f"Ana,80,83,x,{ours}\n", f'ID,Raft\n"{theirs}",\n', "Raft")
+
+
+def test_points_with_decimals_are_not_taken_for_ids(tmp_path):
+    lines, _ = copied(tmp_path, "ana-g,80,83,x,55\n", "Quiz,ID,Raft\n3.00,55,\n55.00,56,\n", "Raft")
+    assert lines[1:] == ["3.00,55,80", "55.00,56,"]
+
+
 def test_students_without_one_result_are_named(tmp_path):
     marks = "Ana,80,83,x,0042\nAna,7,83,x,0042\nBen,7,83,x,li_b\nEva,7,83,x,eva\n"
     lines, output = copied(tmp_path, marks, BLACKBOARD, "Raft")

@@ -8,6 +8,7 @@ import html
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import chain
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
@@ -38,7 +39,7 @@ def fill(marks: Path, grades: Path, column: str, feedback: str = "") -> tuple[Pa
     sheet = Worksheet(grades, column, feedback, [row[NAME] for row in rows])
     students, are_groups = _students(rows, sheet.people, sheet.target)
     if not students:
-        raise SettingsError(f"{grades} lists none of the students in {marks}. Expected a column of their IDs or names.")
+        raise SettingsError(f"{grades} lists none of the students in {marks}. {_why_unmatched(rows, sheet.people)}")
     times = Counter(cell for cell, _ in students)
     remarks, count = newer_copies(marks), 0
     for person, (cell, found) in zip(sheet.people, students, strict=True):
@@ -114,6 +115,15 @@ def _students(rows: Sequence[Row], people: Cells, target: int) -> tuple[Column, 
         for found in filter(None, numbers):
             ids[_key(found[0])] = ids[_key(found[1])]
     return max(_best(columns, ids), _best(columns, names), key=_count), False  # points can look like an ID
+
+
+def _why_unmatched(rows: Sequence[Row], people: Cells) -> str:
+    """Name an ID that has gained decimals. It is not accepted, because a column of points looks the same."""
+    ids = {number(row.get(ID, "")): row.get(ID) for row in rows}
+    for cell in chain.from_iterable(people):
+        if (value := number(cell)) and ids.get(value, cell) != cell:
+            return f"It has {cell} instead of the ID {ids[value]}. Save the IDs in both files without decimals."
+    return f"Expected a column of their IDs or names, such as {rows[0].get(ID) or rows[0][NAME]}."
 
 
 def _count(column: Column) -> int:
