@@ -82,6 +82,14 @@ def test_selection_and_faults_look_unlike_the_timer_and_the_player(page: Page) -
     assert page.evaluate("document.querySelector('.selected .selection').tagName") == "rect"
 
 
+def test_phone_shows_the_first_question_with_the_timers(reader: Page) -> None:
+    reader.browser.resize(390, 760)
+    reader.follow("task=2")  # the shared page may already show the first
+    reader.follow("task=1")
+    assert reader.is_in_view("#course .know")
+    assert reader.is_in_view("#drawing")
+
+
 @pytest.mark.parametrize("number", [7, 10], ids=["who can win", "Figure 8"])
 def test_phone_shows_the_question_with_the_logs(reader: Page, number: int) -> None:
     reader.follow(f"task={number}")

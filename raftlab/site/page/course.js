@@ -42,6 +42,7 @@ export class Course {
     this.element.removeAttribute("aria-busy");
     this.task = update.task;
     this.number = this.task.number;
+    this.element.classList.toggle("first", this.number === 0);
     this.result = null;
     this.chosen.clear();
     store(STORED, String(this.number));
@@ -50,6 +51,7 @@ export class Course {
     const wasInside = this.element.contains(document.activeElement);
     this.show();
     if (wasInside) this.element.querySelector(".know").focus();
+    if (onPhone.matches && this.number === 0) document.querySelector("#drawing").scrollIntoView({ block: "nearest" });
   }
 
   async answer() {
