@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from raft_zmq.errors import SettingsError
 from raftlab.learning import Entry
 from raftlab.learning.runtime.languages import TEMPLATES, built
 from raftlab.learning.runtime.processes import Host
@@ -156,3 +157,10 @@ def test_concurrent_call_is_refused(language, code):
 def test_unusable_value_in_go_is_explained(code, template, problem):
     with pytest.raises(ProgramError, match=problem):
         on_timer("go", code, template)
+
+
+@pytest.mark.go
+def test_uppercase_extension_is_named_as_the_cause():
+    Path("my_raft.GO").write_text(current("go"), encoding="utf-8")
+    with pytest.raises(SettingsError, match=r"Rename the file to my_raft\.go"):
+        built(Path("my_raft.GO"))

@@ -13,6 +13,7 @@ import msgspec
 from raft_zmq.errors import SettingsError
 from raftlab.learning.classroom import archives
 from raftlab.learning.classroom.archives import Space, is_archive, is_useless
+from raftlab.learning.classroom.untouched import is_untouched
 from raftlab.learning.runtime.languages import LANGUAGES, is_program_file
 from raftlab.mit.solution import defines_make, several_solutions
 
@@ -22,7 +23,7 @@ TEST = re.compile(r"(^|/)(tests?/|test_)")  # tests may contain a copy of the cl
 NOT_OWN = {"examples", "artifacts", "gradescope"}  # our solution, old builds and course scripts
 HAS_RAFT = re.compile(rb"^[ \t]+(async[ \t]+)?def[ \t]+on_message\b", re.MULTILINE)
 HAS_SERVICE = re.compile(rb"^[ \t]+def[ \t]+apply\b", re.MULTILINE)
-SENDS = re.compile(rb"\.send\b")  # the template does not
+SENDS = re.compile(rb"\.send\b")  # an abandoned start in Python does not
 NOTEBOOK_COMMAND = re.compile(r"^([ \t]*)(%%?[a-z].*|!(?!=).*)$", re.MULTILINE)  # such as !pip install
 OTHER_LANGUAGE = re.compile(r"\s*%%(?!time|capture)")  # for example, a shell script cell
 WRITES_FILE = re.compile(r"\s*%%(write)?file +(?P<appends>(-a|--append) +)?(.*/)?(?P<name>\w[\w.-]*) *\n")
@@ -53,8 +54,8 @@ def is_submission(path: Path) -> bool:
 def source_name(path: Path) -> str:
     """The name that this source file should have, or "". Browsers, mail clients and Windows may append .txt."""
     name = path.stem if path.suffix.lower() == ".txt" else path.name
-    if Path(name).suffix.lower() in (*SOURCES, ".ipynb"):
-        return name
+    if (suffix := Path(name).suffix.lower()) in (*SOURCES, ".ipynb"):
+        return Path(name).stem + suffix  # compilers accept only lowercase
     return f"{name}.py" if path.suffix.lower() == ".txt" and HAS_RAFT.search(path.read_bytes()) else ""
 
 
@@ -81,13 +82,22 @@ def gather(files: Files, folder: Path) -> list[str]:
                 problems.append(str(error))
     for path in list(_files(folder)):
         if (name := source_name(path)) not in ("", path.name):
-            path = path.replace(path.with_name(name))
+            path = _renamed(path, path.with_name(name))
         if path.suffix.lower() == ".ipynb":
             try:
                 _write_cells(path)
             except msgspec.DecodeError as error:
                 problems.append(f"Cannot read the notebook {path.name}: {error}.")
     return list(dict.fromkeys(problems))
+
+
+def _renamed(file: Path, target: Path) -> Path:
+    """Rename the file, unless that would replace a solution with a template."""
+    content_before = target.read_bytes() if target.is_file() else b""
+    file.replace(target)
+    if content_before and is_untouched(target):
+        target.write_bytes(content_before)
+    return target
 
 
 def _places(files: Files) -> Iterator[tuple[Path, Path]]:
@@ -137,16 +147,16 @@ def find_raft(submission: Path) -> Path:
     files = _own_files(submission)
     scripts = [path for path in files if path.suffix.lower() == ".py"]
     rafts = [path for path in scripts if HAS_RAFT.search(path.read_bytes())]
-    return _choose(
-        submission,
+    kinds = _templates_last(
         [path for path in rafts if SENDS.search(path.read_bytes())],
         [path for path in files if defines_make(path)],  # the course's repository also has programs
         [path for path in files if path.suffix.lower() in LANGUAGES and _is_main(path)],
         [path for path in files if path.suffix.lower() in LANGUAGES],
         [path for path in files if is_program_file(path)],  # after the source that it was built from
         rafts,
-        [path for path in scripts if not is_service(path)],  # loading these reports what is missing
     )
+    other_scripts = [path for path in scripts if not is_service(path)]  # loading these reports what is missing
+    return _choose(submission, *kinds, other_scripts)
 
 
 def has_raft(path: Path) -> bool:
@@ -164,7 +174,8 @@ def find_service(submission: Path) -> Path:
     """The file that contains the lesson 8 service. Raises SettingsError."""
     if not submission.is_dir():
         return submission
-    return _choose(submission, [path for path in _own_files(submission) if is_service(path)], method="apply")
+    services = [path for path in _own_files(submission) if is_service(path)]
+    return _choose(submission, *_templates_last(services), method="apply")
 
 
 def is_service(file: Path) -> bool:
@@ -190,6 +201,12 @@ def _own_files(submission: Path) -> list[Path]:
     own = [path for path in files if not NOT_OWN & set(path.relative_to(submission).parts)]
     has_work = any(source_name(path) or is_program_file(path) for path in own)
     return own if has_work else [path for path in files if source_name(path)]
+
+
+def _templates_last(*kinds: list[Path]) -> list[list[Path]]:
+    """These groups without their untouched templates, followed by the whole groups."""
+    edited = [[path for path in kind if not is_untouched(path)] for kind in kinds]
+    return [*edited, *kinds]
 
 
 def _choose(submission: Path, *kinds: Collection[Path], method: str = "on_message") -> Path:

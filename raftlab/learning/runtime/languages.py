@@ -194,6 +194,9 @@ def _build(source: Path, program: Path) -> None:
         raise SettingsError(Text("Cannot build {0}: {1}", source, problem))
     if code < 0:
         found = Text("The compiler was killed by signal {0}. {1}\n{2}", -code, PROCESS_LIMITS, found)
+    if code and not source.suffix.islower():
+        renamed = source.with_suffix(source.suffix.lower()).name
+        found = Text("{0}\nRename the file to {1}, because compilers expect a lowercase extension.", found, renamed)
     if code:
         raise SettingsError(Text("Cannot build {0} with {1} or newer:\n{2}", source, language.version, found))
     if language.launch is not None:
