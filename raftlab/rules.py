@@ -59,7 +59,7 @@ VOTE_NEVER_CHANGES = Rule(
     "One vote per term",
     "Figure 2, §5.2",
     "Each server votes for at most one candidate in a term.",
-    "Grant a vote only if voted_for is None or the candidate.",
+    "Grant a vote only if voted_for is empty or the candidate.",
     "voted_for",
     failure="a server changed its vote within a term",
 )
@@ -95,7 +95,7 @@ DURABLE_TERM_NEVER_GOES_BACK = Rule(
     "Terms never decrease",
     "§5.1, Figure 2",
     "The persisted term never decreases, even across restarts.",
-    "Start with the current_term that is passed to __init__.",
+    "Start with the current_term that the node provides at startup.",
     "current_term",
     failure="a server's persisted term decreased",
 )

@@ -1020,7 +1020,7 @@ MISTAKES = (
         "        whole, self.log = self.log, self.log[:1]\n        self.use_latest_configuration()\n"
         "        self.log = whole\n        self.restart_election_timer()\n",
         InLesson(7, "§6", is_unsafe=True),
-        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="In __init__", prefix="LatestConfiguration"),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="At startup", prefix="LatestConfiguration"),
     ),
     Mistake(
         "keeps counting a server whose addition was overwritten",

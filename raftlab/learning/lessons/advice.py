@@ -79,7 +79,7 @@ SNAPSHOT_REPLY = (
 )
 RESTORES_CONFIGURATION = (
     "§6: a server uses the latest configuration in its log, whether or not it is committed.",
-    "In __init__, search the whole log for the latest configuration, including the entries after commit_index.",
+    "At startup, search the whole log for the latest configuration, including the entries after commit_index.",
 )
 CAMPAIGNS_UNTIL_REMOVED = (
     "Thesis 4.2.2: a server still starts elections until its removal is committed.",

@@ -94,7 +94,7 @@ def _ignores(server: Solo, case: Case) -> None:
 def one_vote(lab: Lab) -> None:
     """RequestVote, step 2 (§5.2): a server votes for at most one candidate per term.
 
-    Hint: Grant the vote only if voted_for is None or the candidate. Then record the candidate in voted_for.
+    Hint: Grant the vote only if voted_for is empty or the candidate. Then record the candidate in voted_for.
     """
     server = lab.server(term=1)
     server.receive("n2", RequestVote(2, 0, 0))
@@ -240,7 +240,7 @@ def follower_among_built_in_nodes(lab: Lab) -> None:
 def start_election(lab: Lab) -> None:
     """Rules for Servers, Candidates (§5.2): increment the term, vote for yourself, reset the timer and request votes.
 
-    Hint: on_timer is called when the timer from node.set_timer expires. Set the timer in __init__ and at the start of
+    Hint: on_timer is called when the timer from node.set_timer expires. Set the timer at startup and at the start of
     each election.
     """
     server = lab.server(1, 3, term=4)

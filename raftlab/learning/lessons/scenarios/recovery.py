@@ -11,14 +11,14 @@ from raftlab.texts import Text
 
 FIRST_TIMEOUT = (
     "§5.2: a server starts as a follower and waits for a leader.",
-    "In __init__, set the timer to a random election timeout.",
+    "At startup, set the timer to a random election timeout.",
 )
 
 
 def use_stored_state(lab: Lab) -> None:
     """Figure 2, persistent state: after a restart, a server recovers its term, vote and log.
 
-    Hint: The node passes current_term, voted_for and log to __init__.
+    Hint: The node provides current_term, voted_for and log at startup.
     """
     server = lab.server(1, 2, term=5, voted_for="n2")
     server.is_now("this is the term and vote stored on disk", current_term=5, voted_for="n2", role="follower")
