@@ -27,7 +27,7 @@ def headings(path: Path) -> set[str]:
 
 def test_links_lead_to_files_and_headings():
     broken = []
-    for path in tracked("*.md"):
+    for path in tracked("*.md", ":!*/course_files/*"):  # test_course.py follows their links in a generated course
         for target, heading in LINK.findall(path.read_text()):
             page = path.parent / target if target else path
             if not page.exists() or (heading and heading not in headings(page)):
