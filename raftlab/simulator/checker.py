@@ -2,7 +2,7 @@
 
 import hashlib
 from collections.abc import Callable, Iterator, Sequence
-from itertools import chain
+from itertools import chain, takewhile
 from typing import ParamSpec, Protocol
 
 from raft_zmq.core.config import KEPT_LOGS
@@ -61,6 +61,12 @@ def _unsynced_memberships(core: RaftCore) -> Iterator[Membership]:
     for entry in log.entries(max(log.stable_index + 1, log.first_index), log.last_index):
         if entry.kind == EntryKind.CONFIGURATION:
             yield decode(entry.data)
+
+
+def _latest_change(memberships: Memberships) -> tuple[int, Membership]:
+    """The latest configuration, with the index at which it took effect. Later entries may have repeated it."""
+    _, latest = memberships[-1]
+    return list(takewhile(lambda each: each[1] == latest, reversed(memberships)))[-1]
 
 
 class ViolationError(InvariantError):
@@ -200,10 +206,10 @@ class InvariantChecker:
             memberships.pop()
         for entry in ready.entries:
             if entry.kind == EntryKind.CONFIGURATION:
-                previous_index, previous = memberships[-1]
+                previous_index, previous = _latest_change(memberships)
                 new = decode(entry.data)
-                # Followers copy entries that were checked on the leader. The initial configuration changes nothing.
-                if after.role == LEADER and entry.term == after.term and entry.index > 1:
+                # Followers copy what was checked on the leader. An initial or repeated configuration changes nothing.
+                if after.role == LEADER and entry.term == after.term and entry.index > 1 and new != previous:
                     self._check(invariants.majorities_overlap, after.node_id, previous, new)
                     self._check(invariants.one_change_at_a_time, after, server.core.log, previous_index, entry)
                 memberships.append((entry.index, new))

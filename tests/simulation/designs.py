@@ -123,12 +123,15 @@ CALLS = (  # as with the paper's RPCs, the leader infers match_index from its ow
         "max(match_index, self.calls.get(reply.round, min(reply.match_index, self.log[0].index)))",
     ),
 )
+REPEATS_CONFIGURATION = (  # a term's first entry is the unchanged configuration, instead of a no-op
+    ('append_as_leader(b"")', "append_as_leader(self.log[self.configuration_index - self.log[0].index].command)"),
+)
 
 DESIGNS = {  # each choice is in at least one, together with choices that do not hide it
     "slowest": TICKS + ONLY_HEARTBEATS + ONE_ENTRY + STEP_BY_STEP + CALLS,
     "messages wait": TICKS + LATER + EAGER + CALLS,
     "candidates repeat their requests": TICKS + AGAIN + ONLY_HEARTBEATS + LOYAL,
-    "timeouts of the paper": PAPER_TIMES + STEP_BY_STEP + OVERLAP + SELECTIVE,
+    "timeouts of the paper": PAPER_TIMES + STEP_BY_STEP + OVERLAP + SELECTIVE + REPEATS_CONFIGURATION,
     "ignores candidates while it has a leader": TICKS + STICKY + PIPELINE,
 }
 

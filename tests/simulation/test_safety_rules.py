@@ -11,7 +11,7 @@ from raftlab.learning.runtime.failure import expect
 from raftlab.safety import from_lessons, own_raft
 from raftlab.safety.every_call import State, broken_by_call, broken_by_start
 from raftlab.safety.run import run_tests
-from tests.simulation.designs import SOLUTION
+from tests.simulation.designs import REPEATS_CONFIGURATION, SOLUTION
 from tests.simulation.mistakes import Mistake
 
 LOG = [Entry(0, 0), Entry(1, 1), Entry(2, 2)]
@@ -117,3 +117,9 @@ def test_leader_that_refuses_its_own_removal_is_not_accused(tmp_path):
 
     assert not result.violations
     assert "The change was not committed" in result.not_tested[0]
+
+
+def test_leader_may_repeat_its_configuration_as_its_first_entry(tmp_path):
+    ((old, new),) = REPEATS_CONFIGURATION
+
+    assert result_with(old, new, "ReElection", tmp_path).passed == ["ReElection"]
