@@ -62,7 +62,7 @@ def _show(tests: SafetyTests) -> None:
     for not_tested in tests.not_tested:
         print_wrapped(console, not_tested, "Not tested: ")
     if tests.passed:
-        print_wrapped(console, f"{', '.join(tests.passed)}.", f"Passed {counted(len(tests.passed), 'scenario')}: ")
+        console.print(f"Passed {counted(len(tests.passed), 'scenario')}.")
     for missing in tests.missing:
         print_wrapped(console, missing, "Inconclusive: ")
 

@@ -48,7 +48,7 @@ def run_tests(file: Path | None, only: str = "") -> SafetyTests:
 
     outcomes = [outcome for outcome in chain(*zip_longest(*(found for found, _ in shares))) if outcome]
     if not outcomes:
-        raise SettingsError(f"There is no scenario {only!r} for {code}. Omit --only to see the names.")
+        raise SettingsError(f"There is no scenario {only!r} for {code}. Use --json instead of --only to list them.")
     return _combine(code, outcomes, not_tested=shares[0][1], file=file)
 
 
