@@ -8,8 +8,15 @@ _INSTALLED = Path(__file__).parents[1] / "site" / "docs"
 DOCS = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[2] / "docs"  # in a checkout
 GUIDES = {"en": "learn/write-your-own.md", "es": "es/write-your-own.md"}
 PAGES = (*GUIDES.values(), "reference/common-mistakes.md", "reference/json-protocol.md")
+IN_COURSE = "guide"  # the folder with a course's copy
 
 _RELATIVE_LINK = re.compile(r"\[(?P<words>[^][]+)\]\((?P<file>[\w./-]+\.\w+)(#[^)]*)?\)")
+
+
+def find_guide(language: str) -> Path:
+    """Return the copy of the course in the current directory, or else the installed one."""
+    handed_out = Path(IN_COURSE, GUIDES[language])
+    return handed_out if handed_out.is_file() else DOCS / GUIDES[language]
 
 
 def standalone_page(name: str) -> str:

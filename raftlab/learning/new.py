@@ -6,7 +6,7 @@ from pathlib import Path
 import click
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.guide import DOCS, GUIDES
+from raftlab.learning.guide import find_guide
 from raftlab.learning.runtime.languages import LANGUAGES, TEMPLATES
 from raftlab.texts import language_of_terminal
 
@@ -34,5 +34,5 @@ def new(file: Path, service: bool) -> None:
 
     source = "§8 of the paper" if service else "Figure 2 of the paper"
     click.echo(f"Wrote {file}. The rules are in {source} and in this guide:")
-    click.echo(f"  {DOCS / GUIDES[language_of_terminal()]}")
+    click.echo(f"  {find_guide(language_of_terminal())}")
     click.echo(f"Implement them, and run:\n  raftlab grade {file}")

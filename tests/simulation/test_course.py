@@ -161,6 +161,11 @@ def test_new_template_names_the_guide(monkeypatch, locale, title):
     assert read(guide).startswith(title)
 
 
+def test_new_template_prefers_the_guide_of_the_course():
+    run(course, "new", ".", "--package", "raft-zmq")
+    assert "\n  guide/learn/write-your-own.md\n" in run(new, "my_raft.go")
+
+
 @pytest.mark.slow
 def test_student_cannot_choose_the_course_on_a_platform():
     write(NAME, "lessons: 1")

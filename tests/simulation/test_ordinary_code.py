@@ -104,6 +104,17 @@ def test_sent_message_does_not_change_afterwards(language, code):
     assert response.actions[0].message.entries == (Entry(1, 1),)
 
 
+@each_language(
+    go="fmt.Print(r.log[0].Command == nil)",
+    java="System.out.print(log.get(0).equals(new Entry(0, 0, null)));",
+    rs='print!("{}", self.log[0] == Entry::default());',
+    ts="console.log(this.log[0].command === null);",
+)
+def test_no_op_comes_back_as_the_guide_writes_it(language, code):
+    _, printed = on_timer(language, code)
+    assert printed.strip() == "true"
+
+
 @each_language(java="System.out.print(votedFor);", ts="console.log(this.voted_for);")
 def test_vote_that_is_declared_null_starts_as_null(language, code):
     _, printed = on_timer(language, code, lambda name: re.sub(r'(voted_?[fF]or) = "";', r"\1 = null;", current(name)))

@@ -12,7 +12,7 @@ from raftlab.installed import address
 from raftlab.learning.classroom.course_file import NAME, CourseFile, as_file, as_line, course_in, read_course
 from raftlab.learning.classroom.gradebook import fill
 from raftlab.learning.classroom.terminal import say
-from raftlab.learning.guide import PAGES, standalone_page
+from raftlab.learning.guide import IN_COURSE, PAGES, standalone_page
 from raftlab.learning.lessons.grade import SERVICE_LESSON
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.syllabus import Course, rounded
@@ -133,7 +133,8 @@ def _contents(chosen: Course, package: str) -> dict[str, str]:
         contents[place] = re.sub("|".join(texts), lambda found: texts[found[0]], text)
 
     for page in PAGES:
-        contents[f"guide/{page}"] = f"<!-- begin: from {NAME} -->\n{standalone_page(page)}\n<!-- end: from {NAME} -->\n"
+        text = standalone_page(page)
+        contents[f"{IN_COURSE}/{page}"] = f"<!-- begin: from {NAME} -->\n{text}\n<!-- end: from {NAME} -->\n"
     return contents
 
 

@@ -15,10 +15,10 @@ TEMPLATE_DIGESTS = {
         "cf03fd9d7026",
         "8205899fa38e",
     ],
-    ".go": ["3f228e4a224e", "148479717bbe"],
-    ".java": ["2429ee3e01cb", "8becdafc7f9f", "4ab3851e6d59"],
-    ".rs": ["f146bce2ab57", "f05adb14a48c"],
-    ".ts": ["a9cd17bd6afd", "e2f142eb0588", "3d4da11585dc"],
+    ".go": ["3f228e4a224e", "547622a78c26"],
+    ".java": ["2429ee3e01cb", "8becdafc7f9f", "e2179a32cbda"],
+    ".rs": ["f146bce2ab57", "d4e43ce19231"],
+    ".ts": ["a9cd17bd6afd", "e2f142eb0588", "7b17f713097f"],
 }
 COMMENT = re.compile(rb"(#|//).*")
 NOT_A_WORD = re.compile(rb"\W+")

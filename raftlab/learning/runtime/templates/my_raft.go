@@ -164,6 +164,16 @@ func (e Entry) MarshalJSON() ([]byte, error) {
 	return json.Marshal(fields(e))
 }
 
+// UnmarshalJSON decodes the command of a no-op as nil, so that all copies of an entry are equal.
+func (e *Entry) UnmarshalJSON(data []byte) error {
+	type fields Entry // without this method
+	err := json.Unmarshal(data, (*fields)(e))
+	if string(e.Command) == `""` {
+		e.Command = nil
+	}
+	return err
+}
+
 func main() {
 	input, output := json.NewDecoder(bufio.NewReader(os.Stdin)), json.NewEncoder(os.Stdout)
 	os.Stdout = os.Stderr // keeps what you print out of the responses

@@ -55,8 +55,12 @@ class MyRaft {
 
     // -- Messages. matchIndex is the last index at which the logs match -----------------------------------------------
 
-    /** A log entry (§5.3). Treat its command as opaque. An entry whose command is null or "" is a no-op. */
-    record Entry(int index, int term, Object command) {}
+    /** A log entry (§5.3). Treat its command as opaque. An entry whose command is null is a no-op. */
+    record Entry(int index, int term, Object command) {
+        Entry {
+            if ("".equals(command)) command = null; // so that all copies of a no-op are equal
+        }
+    }
 
     interface Message {
         int term();

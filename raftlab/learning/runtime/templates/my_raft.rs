@@ -8,7 +8,7 @@ use std::{eprint as print, eprintln as println}; // keeps what you print out of 
 /// One server in the cluster. The scenarios read the fields up to commit_index. Initialize your own in main.
 struct Raft {
     me: String,         // this server's name
-    peers: Vec<String>, // the names of the other servers
+    peers: Vec<String>, // the names of the other servers. Send in this order, because a HashMap's is random
     role: &'static str, // follower, candidate or leader
 
     // Figure 2, persistent state on all servers
@@ -73,6 +73,17 @@ enum Message {
     VoteReply { term: u64, vote_granted: bool },
     AppendEntries { term: u64, prev_log_index: u64, prev_log_term: u64, entries: Vec<Entry>, leader_commit: u64 },
     AppendReply { term: u64, success: bool, match_index: u64 },
+}
+
+impl Message {
+    fn term(&self) -> u64 {
+        match *self {
+            Message::RequestVote { term, .. }
+            | Message::VoteReply { term, .. }
+            | Message::AppendEntries { term, .. }
+            | Message::AppendReply { term, .. } => term,
+        }
+    }
 }
 
 /// The node methods that your server can call.
@@ -205,7 +216,10 @@ fn entries(list: &Json) -> Vec<Entry> {
     let entry = |each: &Json| Entry {
         index: each.get("index").integer(),
         term: each.get("term").integer(),
-        command: each.get("command").clone(),
+        command: match each.get("command") {
+            Json::Text(text) if text.is_empty() => Json::Null, // so that all copies of a no-op are equal
+            command => command.clone(),
+        },
     };
     list.list().iter().map(entry).collect()
 }

@@ -3,7 +3,7 @@
 // Add one rule at a time, and test it with: raftlab grade my_raft.ts
 import { createInterface } from "node:readline";
 
-/** A log entry (§5.3). Treat its command as opaque. An entry without a command is a no-op. */
+/** A log entry (§5.3). Treat its command as opaque. An entry whose command is null is a no-op. */
 type Entry = { index: number; term: number; command?: unknown };
 
 /** The requests and replies of Figure 2. match_index is the last index at which the logs match. */
@@ -123,9 +123,11 @@ class MyRaft {
 const writeResponse = process.stdout.write.bind(process.stdout);
 process.stdout.write = process.stderr.write.bind(process.stderr); // keeps what you print out of the responses
 
+const decodeNoOp = (key: string, value: unknown) => (key === "command" && value === "" ? null : value);
+
 const raft = new MyRaft();
 for await (const line of createInterface({ input: process.stdin })) {
-  const response = JSON.stringify(raft.respond(JSON.parse(line)));
+  const response = JSON.stringify(raft.respond(JSON.parse(line, decodeNoOp)));
   await new Promise((resolve) => setImmediate(resolve)); // so that an error in a promise is reported with its event
   writeResponse(response + "\n");
 }
