@@ -115,6 +115,7 @@ def _failed_replication(
     after_rejections = (
         Text("After a rejection, or a late or duplicated reply, nextIndex does not move to an entry that matches."),
         Text("The leader sends the wrong prevLogTerm, or the follower rejects a request that matches."),
+        Text("A new leader keeps matchIndex from an earlier term, so nextIndex cannot move below it."),
     )
     in_silence = (
         Text("The leader does not send a lost request again, or keeps its progress from an earlier term."),

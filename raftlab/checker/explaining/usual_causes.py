@@ -107,6 +107,7 @@ USUAL_CAUSES: dict[Rule, Causes] = {
             "matchIndex is taken from the leader's own log, a rejection, or a reply or leadership from an earlier "
             "term.",
             "Half of the servers count as a majority, or the leader counts its own replica before syncing it.",
+            "A leader that leaves the cluster counts itself, or also commits the entries after its removal.",
         )
     ),
     rules.LEADER_COMMITS_ITS_OWN_TERM: Causes(

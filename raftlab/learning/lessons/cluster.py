@@ -3,12 +3,15 @@
 from abc import ABC, abstractmethod
 from typing import Any
 
+from raft_zmq.core.inputs import Received
 from raft_zmq.core.interface import RaftFactory, Role
 from raft_zmq.core.membership import Member
-from raft_zmq.core.messages import EntryKind
+from raft_zmq.core.messages import AppendEntries, EntryKind, PeerMessage
 from raft_zmq.core.raft import Raft
 from raftlab.checker.facts import Fault
+from raftlab.learning import LearnerRaft
 from raftlab.learning.lessons import advice
+from raftlab.learning.lessons.every_read import latest_members
 from raftlab.learning.runtime.failure import (
     RuleBrokenError,
     StalledError,
@@ -134,6 +137,25 @@ class Cluster(BaseCluster):
         """Drop all outgoing messages from this server. Incoming messages still arrive."""
         self.note(Text("all messages from {0} are dropped", name))
         self.world.network.cut(one_way(name, self.names, deaf=False), keep_in_flight=True)
+
+    def repeat_requests(self) -> None:
+        """From now on, deliver each request with new entries twice in a row, before a follower's next tick.
+
+        Retries are not repeated, because the copies would multiply if a leader responds to each reply.
+        """
+        world = self.world
+        repeated: set[tuple[str, int, int]] = set()  # receiver, term and last index
+
+        def repeat(sender: str, to: str, message: PeerMessage, arrives_s: float | None) -> None:
+            if arrives_s is None or not isinstance(message, AppendEntries) or not message.entries:
+                return
+            if (request := (to, message.term, message.entries[-1].index)) not in repeated:
+                repeated.add(request)
+                copy = Received(sender, world.servers[sender].disk.incarnation, message, "")
+                world.at(arrives_s - world.now_s, world.network.repeat, to, copy)
+
+        self.note("for the whole run, new entries arrive twice")
+        world.network.on_send = repeat
 
     def is_up(self, name: str) -> bool:
         return self.world.servers[name].up
@@ -316,6 +338,28 @@ class Cluster(BaseCluster):
         """The members according to the leader; [] if there is no leader."""
         leader = self.world.leader()
         return [voter.node_id for voter in leader.core.status().membership.voters] if leader else []
+
+    def configuration_of(self, name: str) -> frozenset[str]:
+        """The latest members in the log of this class, even if unsaved; none if no class runs under this name."""
+        raft = self._running_classes().get(name)
+        return latest_members(raft.log) if raft else frozenset()
+
+    def causes_in_peers(self) -> tuple[str, ...]:
+        """Name a server whose peers contradict its log. That can break any rule, so no rule's advice covers it."""
+        cause = (
+            "{0} does not use the latest configuration in its log, which counts even if it is not committed (§6). Its "
+            "peers are {1} instead of {2}."
+        )
+        for name, raft in self._running_classes().items():
+            peers = sorted(set(raft.peers) - {name})
+            expected = sorted(self.configuration_of(name) - {name})
+            if expected and peers != expected:
+                return (Text(cause, name, peers, expected),)
+        return ()
+
+    def _running_classes(self) -> dict[str, LearnerRaft]:
+        cores = {name: server.core for name, server in self.world.servers.items() if server.up}
+        return {name: core.raft for name, core in cores.items() if hasattr(core, "raft")}  # a built-in server has none
 
     def propose_members(self, *names: str) -> None:
         """Ask the leader for this configuration, once."""

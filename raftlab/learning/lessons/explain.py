@@ -204,6 +204,10 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
         case _:
             pass
 
+    if isinstance(made, Cluster) and failure.rule:
+        for cause in made.causes_in_peers():
+            failure.hint = Text("{0} {1}", cause, failure.hint)
+
     show_lines(failure, lines, str(program.path))
     return failure
 

@@ -43,6 +43,7 @@ class Random(msgspec.Struct, frozen=True):
     rule: ClassVar = RULE
     hint: ClassVar = "Look at the last few faults in the event list, and work out what each server should have done."
     replicates: bool = True  # whether the servers must agree on a command at the end, not just on a leader
+    repeats: bool = False  # whether every second run duplicates requests, which the MIT labs' network never does
 
     def draw(self, seed: object) -> list[Step]:
         rng = random.Random(f"{seed}/learning")
@@ -56,6 +57,8 @@ class Random(msgspec.Struct, frozen=True):
         cluster = lab.cluster(servers, **self.options)
         for _ in range(NEW_MEMBERS if grows else 0):
             cluster.add_server()
+        if self.repeats and lab.scenario.seed % 2 and isinstance(cluster, Cluster):
+            cluster.repeat_requests()
 
         for step in steps:
             _do(cluster, step)
