@@ -11,6 +11,7 @@ import msgspec
 from raft_zmq.core.interface import RaftFactory
 from raft_zmq.errors import RaftLabError
 from raftlab import rules
+from raftlab.checker.explaining.usual_causes import causes_in_simulator
 from raftlab.learning.lessons import explain, lab
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.features import FEATURES, MEMBERSHIP, SNAPSHOTS, absent_in, with_usual_timeouts
@@ -22,9 +23,8 @@ from raftlab.learning.runtime.load import is_program
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.program import ProgramError
 from raftlab.rules import Rule
-from raftlab.safety import figure_2, from_lessons, mixed_faults, progress
+from raftlab.safety import figure_2, from_lessons, lost_entries, mixed_faults, progress
 from raftlab.safety.every_call import Checked
-from raftlab.safety.mixed_faults import MixedFaults
 from raftlab.safety.scenario import (
     EXCUSES,
     NOT_SAFETY,
@@ -97,13 +97,14 @@ class OwnRaft:
             run = partial(progress.bare_majority, options=options, ignored=IGNORED, seed=seed)
             yield self._majority(f"BareMajority{seed}", run, is_search=True)
 
-        yield from self._mixed_runs("MixedFaults", MixedFaults.play, mixed_faults.SEEDS)
-        yield from self._mixed_runs("LostEntries", MixedFaults.lose_entries, mixed_faults.LOST_ENTRIES_SEEDS)
+        yield from self._random_runs("MixedFaults", mixed_faults.play, mixed_faults.SEEDS)
+        yield from self._random_runs("LostEntries", lost_entries.play, lost_entries.SEEDS)
 
-    def _mixed_runs(self, name: str, play: Callable[[MixedFaults], None], seeds: Iterable[int]) -> Iterator[Scenario]:
+    def _random_runs(self, name: str, play: Callable[..., None], seeds: Iterable[int]) -> Iterator[Scenario]:
+        run = partial(play, has_snapshots=SNAPSHOTS not in self._absent, changes_members=MEMBERSHIP not in self._absent)
         for seed in seeds:
-            mixed = lab.Scenario(f"{name}{seed}", rule="", hint="", run=partial(self._mix_faults, play), seed=seed)
-            yield self._with_fixtures(MEMBERSHIP, mixed, is_search=True)
+            scenario = lab.Scenario(f"{name}{seed}", rule="", hint="", run=run, seed=seed)
+            yield self._with_fixtures(MEMBERSHIP, scenario, is_search=True)
 
     def _from_lessons(self) -> Iterator[Scenario]:
         for lesson in LESSONS:
@@ -112,11 +113,6 @@ class OwnRaft:
             for scenario in from_lessons.included(lesson):
                 is_search = scenario.name not in from_lessons.ROOT_CAUSES
                 yield self._with_fixtures(lesson.number, scenario, is_search=is_search)
-
-    def _mix_faults(self, play: Callable[[MixedFaults], None], fixtures: lab.Lab) -> None:
-        has_snapshots = SNAPSHOTS not in self._absent
-        changes_members = MEMBERSHIP not in self._absent
-        play(MixedFaults(fixtures, has_snapshots=has_snapshots, changes_members=changes_members))
 
     def _script(self, name: str, run: Callable[[RaftFactory], None]) -> Scenario:
         """A scenario in which a script plays the peers of one server."""
@@ -201,6 +197,8 @@ class OwnRaft:
             case _:
                 raise error
 
+        if fixtures.made and isinstance(cluster := fixtures.made[-1], Cluster):
+            causes = (*cluster.causes_in_peers(), *(causes or causes_in_simulator(rule)))
         found = with_details(violated(rule, str(said(error))), usual_causes=causes)
         raise self._explained(found, lesson, scenario)
 

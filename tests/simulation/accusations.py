@@ -7,6 +7,7 @@ from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
 from raftlab.safety.every_call import Checked
+from raftlab.safety.lost_entries import SINGLE_SERVER
 from raftlab.safety.run import outcome_of
 from raftlab.safety.scenario import NOT_SAFETY, Outcome
 from tests.simulation.planting import scenarios_in_this_process
@@ -29,9 +30,10 @@ def lost_points(file, lessons):
 
 
 def failed_safety_tests(file, is_selected):
-    """The selected scenarios that do not pass."""
+    """The selected scenarios that do not pass. A correct design need not work as a single server."""
     with scenarios_in_this_process(file) as scenarios:
         outcomes = [outcome_of(scenario) for scenario in scenarios if is_selected(scenario.name)]
 
     assert outcomes
-    return [outcome for outcome in outcomes if outcome != Outcome(outcome.scenario)]
+    failed = [outcome for outcome in outcomes if outcome != Outcome(outcome.scenario)]
+    return [outcome for outcome in failed if not outcome.not_reached.startswith(SINGLE_SERVER)]

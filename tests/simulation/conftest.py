@@ -5,7 +5,7 @@ import sys
 import pytest
 
 from raftlab.learning.runtime import endless, processes
-from raftlab.safety import mixed_faults, progress
+from raftlab.safety import lost_entries, mixed_faults, progress
 from tests.waiting import TIMEOUT_S
 
 
@@ -25,12 +25,13 @@ def late_after_output(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 def few_majorities(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Only the first seeds of BareMajority and MixedFaults, which include five servers.
+    """Only the first seeds of BareMajority, MixedFaults and LostEntries, which include five servers.
 
     They run for the example, and in test_stalls.py.
     """
     monkeypatch.setattr(progress, "SEEDS", progress.SEEDS[:4])
     monkeypatch.setattr(mixed_faults, "SEEDS", mixed_faults.SEEDS[:3])
+    monkeypatch.setattr(lost_entries, "SEEDS", lost_entries.SEEDS[:4])
 
 
 @pytest.fixture(autouse=True)

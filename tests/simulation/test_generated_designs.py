@@ -12,7 +12,7 @@ from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.observer import Observer
-from raftlab.safety import mixed_faults, progress
+from raftlab.safety import lost_entries, mixed_faults, progress
 from raftlab.safety.run import run_tests
 from tests.simulation.accusations import IN_LESSONS, failed_safety_tests, lost_points
 from tests.simulation.generated_designs import CHOICES, IN_THE_MANUAL, name_of, pairwise_designs, write
@@ -36,6 +36,7 @@ def test_correct_design_is_not_accused(design, tmp_path, monkeypatch):
     """The designs share the seeds of the random runs, because those take most of the time."""
     for runs in (progress, mixed_faults):
         monkeypatch.setattr(runs, "SEEDS", [runs.SEEDS[DESIGNS.index(design) % len(runs.SEEDS)]])
+    monkeypatch.setattr(lost_entries, "SEEDS", lost_entries.SEEDS[DESIGNS.index(design) % 7 :: 7])
     file = write(design, tmp_path)
     lessons = [lesson for lesson in LESSONS if design.get(OPTIONAL_LESSONS.get(lesson.number), True)]
 

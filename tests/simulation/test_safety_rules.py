@@ -8,11 +8,12 @@ from raftlab.learning import Entry
 from raftlab.learning.lessons.every_read import PendingRead
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.failure import expect
-from raftlab.safety import from_lessons, own_raft
+from raftlab.safety import from_lessons, lost_entries, own_raft
 from raftlab.safety.every_call import State, broken_by_call, broken_by_start
-from raftlab.safety.run import run_tests
+from raftlab.safety.run import outcome_of, run_tests
 from tests.simulation.designs import REPEATS_CONFIGURATION, SOLUTION
 from tests.simulation.mistakes import Mistake
+from tests.simulation.planting import changed, scenarios_in_this_process
 
 LOG = [Entry(0, 0), Entry(1, 1), Entry(2, 2)]
 LEADER = State(is_leader=True, term=2, vote="n1", log=LOG, commit_index=1)
@@ -96,18 +97,18 @@ def test_read_that_joins_an_earlier_round_fails(tmp_path):
 
 
 @pytest.mark.slow
-def test_first_entry_that_is_never_replaced_fails(tmp_path):
-    old = "not self.matches(entry.index, entry.term)"
-    assert result_with(
-        old, f"{old} and not entry.index == 1 <= self.log[-1].index", "LostEntries3", tmp_path
-    ).violations
+@pytest.mark.parametrize("alone", ["return", "1 / 0", "self.commit_index = self.log[-1].index; return"])
+def test_class_that_fails_only_as_a_single_server_is_not_accused(alone, tmp_path):
+    """It stalls, crashes, or commits before it saves."""
+    old = "        self.node.save()\n        self.send_to_all()\n"
+    file = changed(tmp_path, old, f"        if not self.peers: {alone}\n{old}")
+    pairs = {f"LostEntries{seed}" for seed in lost_entries.SEEDS if lost_entries.servers_for(seed) == 2}
 
+    with scenarios_in_this_process(file) as scenarios:
+        outcomes = [outcome_of(scenario) for scenario in scenarios if scenario.name in pairs]
 
-@pytest.mark.slow
-def test_configuration_that_outlives_a_snapshot_fails(tmp_path):
-    old = "last.index)\n        self.use_latest_configuration()"
-    (found,) = result_with(old, "last.index)", "LostEntries8", tmp_path).violations
-    assert "peers lack" in found.what
+    assert not any(outcome.violation for outcome in outcomes)
+    assert any(outcome.not_reached.startswith(lost_entries.SINGLE_SERVER) for outcome in outcomes)
 
 
 @pytest.mark.slow

@@ -34,13 +34,19 @@ def test_random_run_of_a_lesson_fails_for_a_stall(tmp_path, monkeypatch):
     [
         ("never commits as a follower", "RPCBytes", "does not advance commitIndex", "no avanza commitIndex"),
         ("never retries an election", "Random1", "election timer is not restarted", "temporizador"),
+        (
+            "goes back to the committed configuration when it is elected",
+            "ChangeEveryServer",
+            "does not use the latest configuration",
+            "no usa la última configuración",
+        ),
         ("ignores the term of a reply", "MajorityCommits", "including the term of a reply", "de una respuesta"),
     ],
 )
 def test_lesson_gives_the_advice_of_the_check_that_failed(mistake, scenario, english, spanish, tmp_path):
-    (chosen,) = LESSONS[1].scenarios(only=scenario)
+    number, chosen = next((lesson.number, each) for lesson in LESSONS[1:] for each in lesson.scenarios(only=scenario))
 
-    hint = attempt(load(named(mistake).write(tmp_path)), 2, chosen).failure.hint
+    hint = attempt(load(named(mistake).write(tmp_path)), number, chosen).failure.hint
 
     assert english in hint
     assert spanish in translate(hint, "es")
