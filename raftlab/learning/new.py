@@ -8,7 +8,7 @@ import click
 from raft_zmq.errors import SettingsError
 from raftlab.learning.guide import find_guide
 from raftlab.learning.runtime.languages import LANGUAGES, TEMPLATES
-from raftlab.texts import language_of_terminal
+from raftlab.texts import Text, for_terminal, language_of_terminal
 
 TEMPLATE = Path(__file__).with_name("template.py")
 SERVICE_TEMPLATE = Path(__file__).with_name("service_template.py")
@@ -32,7 +32,8 @@ def new(file: Path, service: bool) -> None:
     template = TEMPLATE if file.suffix == ".py" else TEMPLATES / f"my_raft{file.suffix}"
     shutil.copyfile(SERVICE_TEMPLATE if service else template, file)
 
-    source = "§8 of the paper" if service else "Figure 2 of the paper"
-    click.echo(f"Wrote {file}. The rules are in {source} and in this guide:")
+    source = Text("§8 of the paper") if service else Text("Figure 2 of the paper")
+    click.echo(for_terminal(Text("Wrote {0}. The rules are in {1} and in this guide:", file, source)))
     click.echo(f"  {find_guide(language_of_terminal())}")
-    click.echo(f"Implement them, and run:\n  raftlab grade {file}")
+    click.echo(for_terminal(Text("Implement them, and run:")))
+    click.echo(f"  raftlab grade {file}")

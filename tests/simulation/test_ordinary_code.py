@@ -6,9 +6,11 @@ import zipfile
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
 from raftlab.learning import Entry
+from raftlab.learning.command import grade
 from raftlab.learning.runtime.languages import TEMPLATES, built
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.program import ProgramError
@@ -136,7 +138,7 @@ def test_java_with_an_inner_class_an_enum_and_a_set():
     go='var votes map[string]bool; votes["n1"] = true',
     java="log.get(7);",
     rs="self.current_term = self.log[7].term;",
-    ts="this.log[7].term;",
+    ts="enum Role { Leader }; this.log[7].term;",  # an enum needs a transformation
 )
 def test_crash_is_reported_with_its_cause_and_line(language, code):
     with pytest.raises(ProgramError, match=r"nil map|out of bounds|of undefined") as raised:
@@ -175,3 +177,37 @@ def test_uppercase_extension_is_named_as_the_cause():
     Path("my_raft.GO").write_text(current("go"), encoding="utf-8")
     with pytest.raises(SettingsError, match=r"Rename the file to my_raft\.go"):
         built(Path("my_raft.GO"))
+
+
+@pytest.mark.typescript
+@pytest.mark.parametrize(
+    ("code", "cause"), [("this.commit_index += this.typo;", "commit_index is NaN"), ("let = = 1;", r"my_raft\.ts:\d+")]
+)
+def test_typo_in_typescript_is_located(code, cause):
+    with pytest.raises((ProgramError, SettingsError), match=cause):
+        on_timer("ts", code)
+
+
+@pytest.mark.java
+def test_compiler_error_names_the_students_file():
+    Path("my_raft.java").write_text("public class MyRaft { int term }", encoding="utf-8")
+    with pytest.raises(SettingsError, match=r"my_raft\.java:1: error"):
+        built(Path("my_raft.java"))
+
+
+@pytest.mark.go
+@pytest.mark.parametrize(
+    ("field", "scenario", "advice"),
+    [
+        ("handles", "ConfirmLeadership", '"read" in the field "handles"'),
+        ("handles", "Compact", '"snapshot" in the field "handles"'),
+        ("append", "AppendCommand", "the template's append"),
+    ],
+)
+def test_work_that_the_response_omits_is_explained(field, scenario, advice):
+    source = (RELEASE.parents[2] / "examples" / "my_raft.go").read_text(encoding="utf-8")
+    Path("my_raft.go").write_text(source.replace(f'json:"{field}', 'json:"unused'), encoding="utf-8")
+
+    done = CliRunner().invoke(grade, ["my_raft.go", "--only", scenario])
+
+    assert advice in " ".join(done.output.split())

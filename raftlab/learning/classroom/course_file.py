@@ -88,5 +88,5 @@ def as_file(course: Course) -> str:
         f"lessons: {list(weights)}\n"
         f"# weights: {weights}\n"
         f"{maximum}  # maximum grade (default: the sum of the weights)\n"
-        f"language: {course.language}  # feedback language: {' or '.join(LANGUAGES)}\n"
+        f"language: {course.language}  # of the feedback in tables and on platforms: {' or '.join(LANGUAGES)}\n"
     )

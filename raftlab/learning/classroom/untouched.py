@@ -18,7 +18,7 @@ TEMPLATE_DIGESTS = {
     ".go": ["3f228e4a224e", "547622a78c26"],
     ".java": ["2429ee3e01cb", "8becdafc7f9f", "e2179a32cbda"],
     ".rs": ["f146bce2ab57", "d4e43ce19231"],
-    ".ts": ["a9cd17bd6afd", "e2f142eb0588", "7b17f713097f"],
+    ".ts": ["a9cd17bd6afd", "e2f142eb0588", "42fdc4dbdc29"],
 }
 COMMENT = re.compile(rb"(#|//).*")
 NOT_A_WORD = re.compile(rb"\W+")

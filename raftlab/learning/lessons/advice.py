@@ -102,6 +102,13 @@ ONE_SERVER = (
     "Return False from on_command if the new members differ from the current ones by more than one server.",
 )
 
+# For programs in other languages
+UNDECLARED_EVENT = Text(
+    'Your program does not list "{0}" in the field "handles". Follow "Extend a template" in json-protocol.md, to which '
+    "the guide links."
+)
+UNREPORTED_ENTRY = Text("The node sees only the entries that you pass to the template's append.")
+
 
 @contextmanager
 def checking(rule: tuple[str, str]) -> Iterator[None]:

@@ -142,6 +142,7 @@ class Lab:
             disguised = staticmethod(lambda *options: Disguise(start(*options), secret))
             program = type("Disguised", (program,), {"start": disguised})
 
+        self.program.record.begin_case()
         solo = Solo(program, save_always=self._save_always, starts_timer=self._starts_timer)
         self.made.append(solo)
         solo.start(*terms, **state)

@@ -23,6 +23,7 @@ from raftlab.learning.lessons.every_read import UNCONFIRMED_READ
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.failure import RuleBrokenError, SlowServerError, expect, expect_progress
+from raftlab.learning.runtime.program import Program
 from raftlab.rules import PROMISE_IS_DURABLE
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.invariants import is_pre_vote
@@ -325,7 +326,7 @@ class Solo:
 
     def _report_snapshot(self, last: Entry) -> None:
         problem = "Your class has no on_snapshot(last) method, so its log grows without bound."
-        expect(hasattr(self.raft, "on_snapshot"), problem)
+        self.handles("snapshot", problem)
         self.sent = []
         self._handle(Text("n1 has a snapshot up to entry {0} (term {1})", last.index, last.term), "on_snapshot", last)
 
@@ -497,6 +498,18 @@ class Solo:
 
     # -- checks --------------------------------------------------------------------------------------------------------
 
+    def handles(self, event: str, otherwise: str) -> None:
+        """Check that the server supports an optional event. A program must declare that, so a method is not enough."""
+        problem = Text(advice.UNDECLARED_EVENT, event) if self._uses_json() else otherwise
+        expect(hasattr(self.raft, f"on_{event}"), problem)
+
+    def missing_entry(self, problem: str) -> str:
+        """Add the usual cause in other languages to the description of a log that is too short."""
+        return Text("{0} {1}", problem, advice.UNREPORTED_ENTRY) if self._uses_json() else problem
+
+    def _uses_json(self) -> bool:
+        return isinstance(self.raft, Program) and not self.raft.methods
+
     def messages(self, to: str, kind: Any) -> list[Any]:
         """The messages of this type sent to a server since the last event."""
         return [message for receiver, message in self.sent if receiver == to and isinstance(message, kind)]
@@ -580,7 +593,8 @@ class Solo:
         found = [each.term for each in self.raft.log[1:]]
         problem = Text("The terms in n1's log are {0}; expected {1}, because {2}.", found, list(terms), because)
         decided = "" if self._lines("log") == self._correct_lines.get("log") else "log"
-        expect(found == list(terms), problem, decided=decided, unsafe=True)
+        explained = self.missing_entry(problem) if len(found) < len(terms) else problem
+        expect(found == list(terms), explained, decided=decided, unsafe=True)
 
     def ends_with_log(self, because: str, *allowed: list[int]) -> None:
         """Check that the log is one of these. This must be the server's last check."""

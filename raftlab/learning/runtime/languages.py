@@ -189,6 +189,8 @@ def _build(source: Path, program: Path) -> None:
         )
     command = language.command(source, program)
     found, code = run(command, BUILD_S_MAX, cwd=source.parent, env=environment(), preexec_fn=limit_process)
+    found = re.sub(rf"{re.escape(str(program.parent))}/\w+\.java", lambda _: str(source), found)  # javac saw a copy
+
     if code is None:
         problem = f"the compiler timed out after {BUILD_S_MAX:g} s."
         raise SettingsError(Text("Cannot build {0}: {1}", source, problem))
@@ -198,7 +200,8 @@ def _build(source: Path, program: Path) -> None:
         renamed = source.with_suffix(source.suffix.lower()).name
         found = Text("{0}\nRename the file to {1}, because compilers expect a lowercase extension.", found, renamed)
     if code:
-        raise SettingsError(Text("Cannot build {0} with {1} or newer:\n{2}", source, language.version, found))
+        problem = Text("Cannot build {0}:\n{1}\nIf the error is in the template's own code, install {2} or newer.")
+        raise SettingsError(Text(problem, source, found, language.version))
     if language.launch is not None:
         _write_launcher(program, language.launch(source, program))
 

@@ -107,6 +107,8 @@ class Channel(Protocol):
 Print = Callable[[str], None]  # receives a server's printed output
 Start = Callable[[bool, Print], Channel]  # starts a server; the flag enables line tracing
 
+SEPARATOR = "-" * 20
+
 
 class Record:
     """What the servers did during one run, used to explain a failure."""
@@ -116,8 +118,17 @@ class Record:
         self.lines: dict[str, list[int]] = {}  # as `Program.lines`, for the server that acted last
         self.now_s: Callable[[], float] | None = None  # the clock of a cluster, for its printed lines
         self._printed: deque[str] = deque(maxlen=None if keeps_output else PRINTED_LINES_MAX + 1)
+        self._is_new_case = False
+
+    def begin_case(self) -> None:
+        """Separate what is printed next from the output of the scenario's earlier servers."""
+        self._is_new_case = bool(self._printed)
 
     def print(self, server: str, text: str) -> None:
+        if self._is_new_case and text:
+            self._printed.append(SEPARATOR)
+            self._is_new_case = False
+
         time = f"{self.now_s():6.2f} s  " if self.now_s else ""
         self._printed.extend(f"{time}{server}: {line:.{PRINTED_CHARACTERS_MAX}}" for line in text.splitlines())
 

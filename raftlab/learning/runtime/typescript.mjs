@@ -8,25 +8,27 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 
 function toJavaScript(path) {
   const source = readFileSync(path, "utf8");
+  const url = pathToFileURL(path).href;
   try {
     return stripTypeScriptTypes(source); // preserves line numbers
   } catch (error) {
     if (error.code !== "ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX") throw error;
     try {
-      return stripTypeScriptTypes(source, { mode: "transform" });
+      return stripTypeScriptTypes(source, { mode: "transform", sourceMap: true, sourceUrl: url });
     } catch (second) {
       if (second.code !== "ERR_INVALID_ARG_VALUE") throw second;
-      return transformWithAmaro(source, error);
+      return transformWithAmaro(source, url, error);
     }
   }
 }
 
 // Node.js 26 removed the "transform" mode from its API, but not from Amaro, the compiler that it bundles. That module is
 // internal, so if it changes, the student gets the original error, which shows the unsupported syntax.
-function transformWithAmaro(source, unsupportedSyntax) {
+function transformWithAmaro(source, url, unsupportedSyntax) {
   try {
     const amaro = createRequire(import.meta.url)("internal/deps/amaro/dist/index");
-    return amaro.transformSync(source, { mode: "transform" }).code;
+    const { code, map } = amaro.transformSync(source, { mode: "transform", sourceMap: true, filename: url });
+    return `${code}\n//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString("base64")}`;
   } catch {
     throw unsupportedSyntax;
   }
@@ -40,13 +42,14 @@ function load(url, context, next) {
 
 const [action, file] = process.argv.slice(2);
 if (action === "run") {
+  process.setSourceMapsEnabled(true); // a transformation moves the lines
   registerHooks({ load });
   await import(pathToFileURL(file));
 } else {
   try {
     toJavaScript(file);
   } catch (error) {
-    console.error(error.stack.split(/\n\s+at /)[0].trim());
+    console.error(error.stack.split(/\n\s+at /)[0].trim().replace(/^(?=:\d)/, () => file));
     process.exitCode = 1;
   }
 }

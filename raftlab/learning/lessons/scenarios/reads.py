@@ -25,7 +25,7 @@ def _reader(lab: Lab, *terms: int, servers: int = 3) -> Solo:
     """Start a server, and check that it implements on_read."""
     server = lab.server(*terms, term=FIRST_TERM - 1, servers=servers)
     problem = "Your class has no on_read(read) method. Without it, the node commits an entry for each read."
-    expect(hasattr(server.raft, "on_read"), problem)
+    server.handles("read", problem)
     return server
 
 
@@ -72,7 +72,8 @@ def _deliver(server: Solo, replies: Iterable[AppendReply]) -> None:
 def confirm_leadership(lab: Lab) -> None:
     """§8: before serving a read, a leader confirms its leadership by exchanging heartbeats with a majority.
 
-    Hint: In on_read, send AppendEntries to all peers. Once a majority has replied, call node.answer_read(read).
+    Hint: In on_read, send AppendEntries with a new round to all peers. Once a majority has echoed that round, call
+    node.answer_read(read).
     """
     server = _reader(lab, 1, servers=5).lead()
     with advice.checking(advice.NO_LEASE):

@@ -182,7 +182,9 @@ def append_command(lab: Lab) -> None:
     expect_progress(server.command(b"x"), "n1 is the leader, but on_command returned False.")
     new = server.raft.log[-1]
     problem = "The log ends with entry {0} from term {1}; expected entry {2} from term 2."
-    expect_progress((new.index, new.term) == (last.index + 1, 2), problem, new.index, new.term, last.index + 1)
+    problem = Text(problem, new.index, new.term, last.index + 1)
+    expect_progress(new != last, server.missing_entry(problem))
+    expect_progress((new.index, new.term) == (last.index + 1, 2), problem)
     for peer in ("n2", "n3"):
         server.copies_log(peer, Text("n1 does not send the command to {0} within {1} s.", peer, COPY_S))
 

@@ -125,9 +125,14 @@ process.stdout.write = process.stderr.write.bind(process.stderr); // keeps what 
 
 const decodeNoOp = (key: string, value: unknown) => (key === "command" && value === "" ? null : value);
 
+function refuseNaN(key: string, value: unknown): unknown {
+  if (Number.isNaN(value)) throw new Error(`${key} is NaN: look for a misspelled field, because no types are checked`);
+  return value;
+}
+
 const raft = new MyRaft();
 for await (const line of createInterface({ input: process.stdin })) {
-  const response = JSON.stringify(raft.respond(JSON.parse(line, decodeNoOp)));
+  const response = JSON.stringify(raft.respond(JSON.parse(line, decodeNoOp)), refuseNaN);
   await new Promise((resolve) => setImmediate(resolve)); // so that an error in a promise is reported with its event
   writeResponse(response + "\n");
 }
