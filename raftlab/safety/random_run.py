@@ -164,7 +164,7 @@ class RandomRun:
         while not until():
             for leader in self.cluster.leaders():
                 led_at_s = self.world.now_s
-                self.connect_only({leader.node_id, *leader.core.status().membership.node_ids()})
+                self.connect_only({leader.node_id, *self.cluster.configuration_of(leader.node_id)})
             if self.world.now_s > led_at_s + ELECTION_S_MAX:
                 self.connect_only(set(self.cluster.names))
             yield HEARTBEATS_S / 4

@@ -9,10 +9,14 @@ import pytest
 from raft_zmq.events import BecamePreCandidate
 from raftlab.learning import Entry
 from raftlab.learning.lessons.explain import attempt
+from raftlab.learning.lessons.features import MEMBERSHIP
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
+from raftlab.learning.lessons.lab import Lab, Scenario
+from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.observer import Observer
 from raftlab.safety import lost_entries, mixed_faults, progress
+from raftlab.safety.random_run import RandomRun
 from raftlab.safety.run import run_tests
 from tests.simulation.accusations import IN_LESSONS, failed_safety_tests, lost_points
 from tests.simulation.generated_designs import CHOICES, IN_THE_MANUAL, name_of, pairwise_designs, write
@@ -137,3 +141,14 @@ def test_leader_that_counts_its_copy_before_saving_it_is_unsafe_in_the_lessons(t
     (result,) = run_all(partial(examine, raft), LESSONS, "SaveAsLeader")
 
     assert result.failure.unsafe
+
+
+def test_recovery_connects_a_member_whose_addition_the_leader_has_not_saved(tmp_path):
+    file = write({"LEADER_SAVES": "when it needs its copy", "CHANGES_MEMBERS": True}, tmp_path)
+    lab = Lab(as_program(load(file)), MEMBERSHIP, Scenario("Recovery", "", "", run=None))
+    run = RandomRun(lab, 1, has_snapshots=False, changes_members=True)
+    run.cluster.some(60, 1)  # more than n2 can copy before the recovery disconnects the servers that are not members
+
+    run.propose_change(["n1", run.cluster.add_server()])
+
+    assert run.recover() == ["n1", "n2"]
