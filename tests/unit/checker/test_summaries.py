@@ -60,7 +60,7 @@ def test_safety_tests_end_with_the_root_cause(monkeypatch):
     violations = [Violation(what="The cause."), Violation(what="A consequence.")]
     output = safety(monkeypatch, passed=["Figure8"], not_tested=["Disks."], violations=violations)
 
-    assert output.index("Disks.") < output.index("Figure8") < output.index("A consequence.")
+    assert output.index("Disks.") < output.index("Passed 1 scenario.") < output.index("A consequence.")
     assert output.rstrip().endswith("The cause.")
 
 
