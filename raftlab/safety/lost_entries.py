@@ -40,10 +40,12 @@ class Round(NamedTuple):
     terms: int
     change: float  # the probability that a leader is asked for a membership change
     snapshot: float  # the probability that the servers take snapshots before the deposed leader returns
+    is_compacted_early: bool = False  # only on the leader's side, so that entries and no snapshot repair those logs
 
 
 # The rounds differ, because a snapshot or a change also repairs much of the stale state that a comeback would expose.
 ROUNDS = (*[Round(1, change=0.9, snapshot=0.9), Round(2, change=0.1, snapshot=0.1)] * 2, Round(3, 0.5, 0.5))
+EARLY_SNAPSHOT = Round(1, change=0.9, snapshot=0.0, is_compacted_early=True)
 
 
 def servers_for(seed: int) -> int:
@@ -69,7 +71,7 @@ class LostEntries:
         self._world = run.world
         self._size = len(run.world.first_members)
         self._members_min = 1 if self._size == 2 else 2  # so that most runs excuse nothing
-        self._has_had_one_member = False
+        self._has_had_one_member = False  # since the last recovery, in any server's log
 
     def play(self) -> None:
         """Raises NotReachedError if the class fails as a single server, because it need not support that size."""
@@ -79,6 +81,8 @@ class LostEntries:
                 self._play_round(round_)
                 if self._run.changes_members:
                     self._rotate_members()
+            if self._run.has_snapshots:
+                self._play_round(EARLY_SNAPSHOT)
         except (StalledError, ProgramError, ViolationError) as error:
             if self._is_excused(error):
                 raise NotReachedError(f"{SINGLE_SERVER} {error}") from error
@@ -97,6 +101,9 @@ class LostEntries:
         for _ in range(round_.terms):
             leader = self._cluster.current_leader()
             self._lead_some(deposed, FEW_REQUESTS if deposed else MANY_REQUESTS, round_.change)
+            if round_.is_compacted_early:
+                self._run.compact(sorted(self._cluster.connected))
+
             left_out = set(self._cluster.names) - self._cluster.connected
             self._elect(deposed or left_out)
             deposed = {leader}
@@ -104,7 +111,10 @@ class LostEntries:
         if self._run.has_snapshots and self._happens(round_.snapshot):
             self._commit()
             self._run.compact(self._cluster.names)
-        self._run.demand_known_members(self._run.recover())
+
+        members = self._run.recover()
+        self._run.demand_known_members(members)
+        self._has_had_one_member = len(members) == 1
 
     def _happens(self, probability: float) -> bool:
         return self._rng.random() < probability

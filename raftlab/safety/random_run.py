@@ -90,7 +90,7 @@ class RandomRun:
         for _ in range(OLD_MESSAGES if by_kind else 0):
             of_one_kind = self.rng.choice(list(by_kind.values()))
             old = self.rng.choice(self.rng.choice((of_one_kind, of_one_kind[-OLD_MESSAGES:])))
-            self.world.at(self.rng.choice(PAUSES_S), self.world.network.repeat, name, old)
+            self.world.at(self.rng.choice(PAUSES_S), self.cluster.deliver_duplicate, name, old)
 
     # -- faults --------------------------------------------------------------------------------------------------------
 

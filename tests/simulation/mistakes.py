@@ -1038,6 +1038,20 @@ MISTAKES = (
         InSafetyTests(rules.READ_IS_FRESH, prefix="ChangeEveryServer"),
     ),
     Mistake(
+        "lets exactly half of an uncommitted configuration confirm a read",
+        READ_QUORUM,
+        "2 * sum(m == self.me or self.last_round.get(m, 0) >= round_ for m in self.members) >= len(self.members)",
+        InSafetyTests(rules.READ_IS_FRESH, prefix="MixedFaults"),
+    ),
+    Mistake(
+        "puts an uncommitted configuration into log[0] at a snapshot",
+        "            self.log = [last, *",
+        "            if self.configuration_index > last.index:\n"
+        "                last = Entry(last.index, last.term, Configuration(tuple(self.members), b''))\n"
+        "            self.log = [last, *",
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LostEntries"),
+    ),
+    Mistake(
         "ignores requests from servers outside its configuration",
         "        match message:\n",
         "        if sender not in self.peers:\n            return\n        match message:\n",

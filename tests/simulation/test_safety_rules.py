@@ -78,9 +78,19 @@ def test_start_forgets_nothing(change):
 )
 def test_read_needs_round_trips_to_half_of_the_members(members, asked, is_confirmed):
     read = PendingRead("a")
-    read.uses(frozenset(members))
+    read.uses(frozenset(members), frozenset(members))
     read.sent_to(asked)
     read.received_from("b")
+
+    assert read.is_confirmed() == is_confirmed
+
+
+@pytest.mark.parametrize(("committed", "is_confirmed"), [("abd", True), ("abc", False), ("abcde", False)])
+def test_read_during_a_change_also_needs_half_of_the_previous_members(committed, is_confirmed):
+    read = PendingRead("a")
+    read.uses(frozenset("abcd"), frozenset(committed))
+    read.sent_to("d")
+    read.received_from("d")
 
     assert read.is_confirmed() == is_confirmed
 

@@ -107,6 +107,7 @@ class Cluster(BaseCluster):
         self._commands = 0
         self._second = 0
         self._sent = 0
+        self._duplicates: dict[str, tuple[float, Received]] = {}  # the latest one and its time, by receiver
         self.world.watchers.append(self._limit_messages)
 
     def note(self, what: str) -> None:
@@ -152,10 +153,23 @@ class Cluster(BaseCluster):
             if (request := (to, message.term, message.entries[-1].index)) not in repeated:
                 repeated.add(request)
                 copy = Received(sender, world.servers[sender].disk.incarnation, message, "")
-                world.at(arrives_s - world.now_s, world.network.repeat, to, copy)
+                world.at(arrives_s - world.now_s, self.deliver_duplicate, to, copy)
 
         self.note("for the whole run, new entries arrive twice")
         world.network.on_send = repeat
+
+    def deliver_duplicate(self, to: str, copy: Received) -> None:
+        if self.is_up(to):
+            self._duplicates[to] = (self.world.now_s, copy)
+        self.world.network.repeat(to, copy)
+
+    def latest_duplicates(self) -> list[str]:
+        """One event for each receiver, because all the duplicates of a run would hide its faults."""
+        event = "at {0} s, {1} got its latest duplicate: {2} of term {3} from {4}"
+        return [
+            Text(event, f"{at_s:.2f}", to, type(copy.message).__name__, copy.message.term, copy.sender)
+            for to, (at_s, copy) in sorted(self._duplicates.items())
+        ]
 
     def is_up(self, name: str) -> bool:
         return self.world.servers[name].up
@@ -347,8 +361,8 @@ class Cluster(BaseCluster):
     def causes_in_peers(self) -> tuple[str, ...]:
         """Name a server whose peers contradict its log. That can break any rule, so no rule's advice covers it."""
         cause = (
-            "{0} does not use the latest configuration in its log, which counts even if it is not committed (§6). Its "
-            "peers are {1} instead of {2}."
+            "{0} has the peers {1}, but its log gives {2}. If it counts majorities among its peers, it does not use "
+            "the latest configuration, which applies even if it is not committed (§6)."
         )
         for name, raft in self._running_classes().items():
             peers = sorted(set(raft.peers) - {name})

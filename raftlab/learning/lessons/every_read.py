@@ -19,10 +19,10 @@ class PendingRead:
     def __init__(self, me: str) -> None:
         self.confirmed_by = {me}
         self._asked: set[tuple[str, int]] = set()  # peer and round
-        self._configurations: set[frozenset[str]] = set()
+        self._configurations: set[tuple[frozenset[str], frozenset[str]]] = set()
 
-    def uses(self, members: frozenset[str]) -> None:
-        self._configurations.add(members)
+    def uses(self, latest: frozenset[str], committed: frozenset[str]) -> None:
+        self._configurations.add((latest, committed))
 
     def sent_to(self, peer: str, round_: int = 0) -> None:
         self._asked |= {(peer, round_), (peer, 0)}
@@ -34,9 +34,13 @@ class PendingRead:
     def is_confirmed(self) -> bool:
         """Whether enough members have confirmed the leader since the read arrived.
 
-        Half of the members are enough, because the other half cannot elect a leader.
+        Half of the members are enough, because the other half cannot elect a leader. Until a change is committed, the
+        previous members can elect one too. A majority of either configuration includes half of the other.
         """
-        return any(2 * len(members & self.confirmed_by) >= len(members) for members in self._configurations)
+        return any(self._has_half(latest) and self._has_half(committed) for latest, committed in self._configurations)
+
+    def _has_half(self, members: frozenset[str]) -> bool:
+        return 2 * len(members & self.confirmed_by) >= len(members)
 
 
 class CheckedReads(Program):
@@ -77,9 +81,10 @@ class CheckedReads(Program):
         return response
 
     def _note_members(self) -> None:
-        members = latest_members(self.log)
+        latest = latest_members(self.log)
+        committed = latest_members([entry for entry in self.log if entry.index <= self.commit_index])
         for read in self._reads.values():
-            read.uses(members)
+            read.uses(latest, committed)
 
     def _note_action(self, action: object) -> None:
         match action:

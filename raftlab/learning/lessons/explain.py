@@ -31,7 +31,7 @@ from raftlab.rules import PROMISE_IS_DURABLE
 from raftlab.simulator.checker import ViolationError
 from raftlab.texts import Text, said
 
-EVENTS_MAX = 12  # of a cluster, whose servers send all messages themselves
+EVENTS_MAX = 12  # of a cluster; its report has the whole run
 HIDDEN = Text("Your class violates this rule in a hidden scenario.")
 CALLERS_MAX = 3
 
@@ -171,8 +171,10 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
     program = lab.program
     failure = Failure(problem=said(error), rule=scenario.rule, hint=scenario.hint)
     lines: Sequence[int] = []
-    if made is not None:
-        failure.events = made.events[-EVENTS_MAX:] if isinstance(made, Cluster) else without_repetitions(made.events)
+    if isinstance(made, Cluster):
+        failure.events = [*made.events[-EVENTS_MAX:], *made.latest_duplicates()]
+    elif made is not None:
+        failure.events = without_repetitions(made.events)
 
     match error:
         case StalledError():
