@@ -102,8 +102,8 @@ func main() {
 			return
 		}
 		raft.handle(event)
-		if output.Encode(raft) != nil {
-			return
+		if err := output.Encode(raft); err != nil {
+			panic(err)
 		}
 	}
 }
@@ -379,8 +379,8 @@ func (r *Raft) termAt(index int) int {
 // Add an entry, replacing any entries at or after its index.
 func (r *Raft) append(entry Entry) {
 	r.log = append(r.log[:entry.Index-r.log[0].Index], entry)
-	if len(r.Append) > 0 && entry.Index <= r.Append[0].Index {
-		r.Append = nil
+	for len(r.Append) > 0 && entry.Index <= r.Append[len(r.Append)-1].Index {
+		r.Append = r.Append[:len(r.Append)-1]
 	}
 	r.Append = append(r.Append, entry)
 	r.useLatestConfiguration()

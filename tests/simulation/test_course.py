@@ -141,12 +141,12 @@ def test_update_brings_the_guide_of_this_version():
     old_part = f"<!-- begin: from {NAME} -->\nOld rules\n<!-- end: from {NAME} -->\nAsk in the forum.\n"
     write(NAME, "lessons: 1")
     write("TASK.md", old_part)
-    run(course, "new", ".", "--package", "raft-zmq")
+    assert "Also hand out guide" in run(course, "new", ".", "--package", "raft-zmq")
     (guide,) = linked_files(Path("TASK.md"))
     current = read(guide)
 
     write(guide, old_part)
-    run(course, "new", ".", "--package", "raft-zmq")
+    assert "Also hand out" not in run(course, "new", ".", "--package", "raft-zmq")
 
     assert read(guide) == f"{current}Ask in the forum.\n"
 

@@ -101,8 +101,8 @@ def test_points_get_into_the_file_of_a_platform(marks, file, column, rows, tmp_p
 
 
 @pytest.mark.parametrize(("ours", "theirs"), [("101", "101.0"), ("101", "101,00"), ("101.0", "101")])
-def test_id_with_decimals_is_named(ours, theirs, tmp_path):
-    with pytest.raises(SettingsError, match=f"It has {theirs} instead of the ID {ours}. Save"):
+def test_id_that_a_spreadsheet_has_changed_is_named(ours, theirs, tmp_path):
+    with pytest.raises(SettingsError, match=f"If {theirs} is the ID {ours}, a spreadsheet"):
         copied(tmp_path, f"Ana,80,83,x,{ours}\n", f'ID,Raft\n"{theirs}",\n', "Raft")
 
 

@@ -157,6 +157,12 @@ def test_concurrent_call_is_refused(language, code):
         on_timer(language, code)
 
 
+@pytest.mark.java
+def test_parallel_stream_is_no_concurrent_call():
+    _, printed = on_timer("java", "System.out.print(List.of(1, 2, 3).parallelStream().filter(n -> n > 1).count());")
+    assert printed.strip() == "2"
+
+
 @pytest.mark.go
 @pytest.mark.parametrize(
     ("code", "template", "problem"),
@@ -181,7 +187,13 @@ def test_uppercase_extension_is_named_as_the_cause():
 
 @pytest.mark.typescript
 @pytest.mark.parametrize(
-    ("code", "cause"), [("this.commit_index += this.typo;", "commit_index is NaN"), ("let = = 1;", r"my_raft\.ts:\d+")]
+    ("code", "cause"),
+    [
+        ("this.commit_index += this.typo;", "commit_index is NaN"),
+        ("let = = 1;", r"my_raft\.ts:\d+"),
+        ("Buffer.from(undefined);", "crashed at .*TypeError"),
+        ('console.log("Error: stale"); throw 1;', "exit code was 1"),
+    ],
 )
 def test_typo_in_typescript_is_located(code, cause):
     with pytest.raises((ProgramError, SettingsError), match=cause):

@@ -79,6 +79,7 @@ def new(folder: Path, package: str, lessons: tuple[str, ...], maximum: float | N
             "This copy was installed from a local path that students cannot access. Specify a URL for pip: --package "
             "git+https://…"
         )
+    gains_guide = is_update and (folder / "TASK.md").exists() and not (folder / IN_COURSE).exists()
     contents = _contents(chosen, package)
     readme = "README.md"
     if (folder / SECOND_README).exists() or (not is_update and _is_other(folder / readme, contents[readme])):
@@ -95,6 +96,11 @@ def new(folder: Path, package: str, lessons: tuple[str, ...], maximum: float | N
     for place, text in contents.items():
         _write(folder / place, text)
     say(f"{'Updated' if is_update else 'Wrote'} the course files. Start with {folder / readme}.")
+    if gains_guide:
+        say(
+            f"Also hand out {folder / IN_COURSE}, which has the rules of this version. Delete any older rules from "
+            "TASK.md and TAREA.md, and check that they and the autograders install this version."
+        )
 
 
 def _course(folder: Path, lessons: tuple[str, ...], maximum: float | None) -> Course:

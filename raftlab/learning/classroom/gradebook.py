@@ -118,12 +118,13 @@ def _students(rows: Sequence[Row], people: Cells, target: int) -> tuple[Column, 
 
 
 def _why_unmatched(rows: Sequence[Row], people: Cells) -> str:
-    """Name an ID that has gained decimals. It is not accepted, because a column of points looks the same."""
+    """Name a cell that equals an ID as a number. It is not accepted, because a column of points looks the same."""
+    expected = f"Expected a column of their IDs or names, such as {rows[0].get(ID) or rows[0][NAME]}."
     ids = {number(row.get(ID, "")): row.get(ID) for row in rows}
     for cell in chain.from_iterable(people):
         if (value := number(cell)) and ids.get(value, cell) != cell:
-            return f"It has {cell} instead of the ID {ids[value]}. Save the IDs in both files without decimals."
-    return f"Expected a column of their IDs or names, such as {rows[0].get(ID) or rows[0][NAME]}."
+            return f"{expected} If {cell} is the ID {ids[value]}, a spreadsheet has changed it. Save the IDs as text."
+    return expected
 
 
 def _count(column: Column) -> int:

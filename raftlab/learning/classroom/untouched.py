@@ -16,7 +16,7 @@ TEMPLATE_DIGESTS = {
         "8205899fa38e",
     ],
     ".go": ["3f228e4a224e", "547622a78c26"],
-    ".java": ["2429ee3e01cb", "8becdafc7f9f", "e2179a32cbda"],
+    ".java": ["2429ee3e01cb", "8becdafc7f9f", "23f8e18adf39"],
     ".rs": ["f146bce2ab57", "d4e43ce19231"],
     ".ts": ["a9cd17bd6afd", "e2f142eb0588", "42fdc4dbdc29"],
 }

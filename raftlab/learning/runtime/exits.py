@@ -12,7 +12,7 @@ CAUSE = re.compile(
         (?:panic|fatal\ error):[ ]              # Go
         | Exception\ in\ thread\ "[^"]*"[ ]     # Java
         | thread\ .*\ panicked\ at\ (?:.*:\n)?  # Rust
-        | (?=\w*Error:)                         # Node.js
+        | (?=[\w.]*Error(?:\ \[\w+\])?:.*\n\s+at\ )  # Node.js, or printed by Java
     )(.+)""",
     re.MULTILINE | re.VERBOSE,
 )

@@ -116,10 +116,17 @@ class MyRaft {
         actions.add(action);
     }
 
-    /** Exit if another thread is running, because its actions could miss the response. */
+    private static final Thread MAIN = Thread.currentThread();
+
+    /** Exit if another thread could act, and so miss the response. A parallel stream leaves only idle daemons. */
     private static synchronized void refuseThreads() {
-        if (Thread.activeCount() > 1) {
-            System.err.println("Error: do not start threads: send does not block, and setTimer replaces sleeping");
+        Thread[] threads = new Thread[Thread.activeCount()];
+        boolean hasOthers = Thread.currentThread() != MAIN;
+        for (int i = Thread.enumerate(threads) - 1; i >= 0; i--) {
+            hasOthers |= threads[i] != MAIN && !threads[i].isDaemon();
+        }
+        if (hasOthers) {
+            new Error("do not start threads: send does not block, and setTimer replaces sleeping").printStackTrace();
             System.exit(1);
         }
     }

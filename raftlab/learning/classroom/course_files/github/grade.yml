@@ -15,4 +15,4 @@ jobs:
         with:
           python-version: "3.13"
       - run: pip install "@PACKAGE@"
-      - run: raftlab grade my_raft.py
+      - run: raftlab grade .
