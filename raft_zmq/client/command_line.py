@@ -3,7 +3,6 @@
 import contextlib
 import errno
 import gc
-import io
 import os
 import shutil
 import sys
@@ -17,10 +16,11 @@ from typing import Any
 import click
 
 from raft_zmq import version
+from raft_zmq.client.output import whole_output
 from raft_zmq.errors import RaftLabError
 from raft_zmq.old_names import warn
 
-_DISK_FULL = (errno.ENOSPC, errno.EDQUOT)
+_DISK_FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 
 OLD_COMMANDS = "raft_zmq.cli.old_commands"  # only imported for an unknown command
 
@@ -97,13 +97,10 @@ def run(
 
     Exit codes: 0 success, 1 condition not met, 2 invalid usage or configuration, 3 timeout.
     """
-    for stream in (sys.stdout, sys.stderr):
-        if isinstance(stream, io.TextIOWrapper) and (stream.errors == "strict" or stream.encoding == "ascii"):
-            stream.reconfigure(errors="backslashreplace")  # the terminal's encoding may lack a character
     warnings.showwarning = lambda message, *_: _show_error(f"{program}: {message}")
     try:
-        command.main(arguments, program, standalone_mode=False, max_content_width=120, show_default=True)
-        sys.stdout.flush()
+        with whole_output():
+            command.main(arguments, program, standalone_mode=False, max_content_width=120, show_default=True)
         code = 0
     except click.exceptions.NoArgsIsHelpError as error:
         error.show()
@@ -115,9 +112,7 @@ def run(
         code = error.exit_code
     except (click.Abort, KeyboardInterrupt):
         code = 130
-    except BrokenPipeError:
-        # The reader closed the pipe. Without this, Python prints an error when it flushes at exit.
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+    except BrokenPipeError:  # the reader has closed the pipe
         code = 1
     except RaftLabError as error:
         _show_error(f"{program}: {describe(error)}")
