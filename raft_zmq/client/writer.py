@@ -22,6 +22,7 @@ class _Write(msgspec.Struct, eq=False):
     number: int
     operation: bytes
     is_custom: bool
+    timeout_s: float
     deadline_s: float
     call: Call | None = None  # once the engine has it
 
@@ -43,7 +44,7 @@ class Writer:
         deadline_s = self.now_s() + timeout_s
         while True:
             session = self._session()
-            write = _Write(session, session.begin(), operation, is_custom, deadline_s)
+            write = _Write(session, session.begin(), operation, is_custom, timeout_s, deadline_s)
             try:
                 return (yield from self._send(write))
             except RejectedError as error:
@@ -100,7 +101,7 @@ class Writer:
         Each waiting write asks, so none depends on another's timeout. The same nonce gives them the same session.
         """
         session = next(iter(self._queue)).session if write.session.session_id else write.session
-        call = self.engine.write(opening(session.nonce), self._left_s(write))
+        call = self._ask_for(write, opening(session.nonce))
         yield call
 
         if write.call is not None:  # it was submitted meanwhile, so only its own outcome counts
@@ -116,7 +117,10 @@ class Writer:
 
     def _submit(self, write: _Write) -> Call:
         command = write.session.command(write.number, write.operation)
-        return self.engine.ask(partial(wire.Write, command=command, is_custom=write.is_custom), self._left_s(write))
+        return self._ask_for(write, command, is_custom=write.is_custom)
 
-    def _left_s(self, write: _Write) -> float:
-        return max(0.0, write.deadline_s - self.now_s())
+    def _ask_for(self, write: _Write, command: bytes, *, is_custom: bool = False) -> Call:
+        left_s = max(0.0, write.deadline_s - self.now_s())
+        call = self.engine.ask(partial(wire.Write, command=command, is_custom=is_custom), left_s)
+        call.timeout_s = max(0.0, write.timeout_s)  # an error names the time that the caller has waited
+        return call

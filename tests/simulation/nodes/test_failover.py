@@ -7,7 +7,9 @@ from raft_zmq import events
 from raft_zmq.errors import NotLeaderError
 from raft_zmq.wire.client_messages import Read, Write
 from raft_zmq.wire.commands import ClaimLock, Get, Outcome, Put
+from raftlab.node_simulator.cluster import CLIENTS
 from raftlab.node_simulator.workloads import RandomOperations
+from tests.simulation.nodes.programs import Blocking
 
 
 def test_write_without_a_majority_exits_3(simulate):
@@ -136,3 +138,15 @@ def test_fault_ends_by_itself(simulate):
 
 def test_fault_injection_needs_its_setting(simulate):
     assert simulate(1).raftctl("fault", "n1", "drop").failed(2, "fault_injection")
+
+
+def test_first_write_reports_its_whole_timeout(simulate):
+    cluster = simulate()
+    program = Blocking(cluster, timeout_s=5)
+    cluster.set_bandwidth(CLIENTS, 10_000)  # enough to open the session, but not for the value
+    cluster.partition([CLIENTS], cluster.nodes)
+    write = program.start(program.client.put, b"photo", bytes(100_000))
+    cluster.run_for(2)
+    cluster.heal()
+
+    assert "within 5 s. The request was sent" in str(write.wait(5))
