@@ -137,6 +137,8 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         return self._stores.take() or Store(Engine(self.config, self.host))
 
     def _return_store(self, store: Store, scope: Scope) -> None:
+        if store.engine.is_inherited:  # the parent still numbers its writes in these sessions
+            return
         if scope.closed:  # while the store was in use
             _close_store(store, min(self.timeout_s, CLOSE_S))
         else:
@@ -148,7 +150,8 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         An exception such as Ctrl-C may leave half a message or half a connection behind. The sessions remain, so that
         the next write prevents an interrupted one from taking effect after it.
         """
-        if not isinstance(error, RaftLabError) or store.engine.was_interrupted:
+        was_interrupted = not isinstance(error, RaftLabError) or store.engine.was_interrupted
+        if was_interrupted and not store.engine.is_inherited:
             store.engine.close()
             store.engine = Engine(self.config, self.host)
         self._return_store(store, scope)

@@ -1,7 +1,7 @@
 """Multiplex many concurrent requests over a few connections, in the caller's thread.
 
 The caller submits calls and repeats `turn()`. A turn sends the queued requests as one batch per node, receives
-responses, and invokes `on_end` for each completed call. Nothing runs between turns.
+responses, and invokes `on_end` for each completed call. Nothing runs between turns, not even a reconnection.
 
 A request for the leader goes through these steps:
 - It waits until the client knows a leader and is connected to it. To find the leader, the client asks all nodes for
@@ -39,6 +39,7 @@ from raft_zmq.errors import (
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import Change
+from raft_zmq.transport.on_demand import OnDemandConnection
 from raft_zmq.transport.poller import Poller
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire.frames import batches
@@ -83,6 +84,11 @@ class Engine:
         self._received_at = -math.inf
         self._search_since = math.inf  # infinity while the leader responds
         self._restart_at = math.inf
+
+    @property
+    def is_inherited(self) -> bool:
+        """Whether the engine belongs to the parent of this process. Its turns then raise OutcomeUnknownError."""
+        return self._links.is_inherited
 
     # Submitting
 
@@ -266,13 +272,25 @@ class Engine:
         self._wake_by(self._links.check_at(address))
         if self.view.may_be_service(address):
             self._wake_by(self._links.race(address, now))
-        forward_at = self._links.missing_since[address] + FORWARD_S
+        forward_at = self._forward_at(link)
         if now < forward_at:
             self._wake_by(forward_at)
             return None
         node_id = self.view.name_of(address)
         contact = next((other for other in self.view.addresses() if self._links.connected(other)), "")
         return (self._links.get(contact, now), node_id) if node_id and contact else None
+
+    def _forward_at(self, link: OnDemandConnection) -> float:
+        """When to stop waiting for this link.
+
+        The node may have returned while nobody tried it, and the one that would forward may be stalled. So a first
+        attempt gets its time, unless the client already reaches that leader by forwarding.
+        """
+        missing_since = self._links.missing_since[link.address]
+        leader = self.view.leader
+        if leader is not None and leader.address == link.address and leader.reached_at != link.address:
+            return missing_since + FORWARD_S
+        return max(missing_since, link.first_attempt_at) + FORWARD_S
 
     def _send(self, link: ClientConnection, batch: Sequence[Call], now: float, forward_to: str) -> None:
         requests: list[wire.Request] = [

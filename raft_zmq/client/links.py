@@ -1,16 +1,18 @@
-"""An engine's connections, which are opened lazily."""
+"""An engine's connections, which are opened and retried only while a call needs them."""
 
 import contextlib
 import math
+import os
 from collections.abc import Sequence
 
 import zmq
 
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.race import Race
+from raft_zmq.errors import OutcomeUnknownError
 from raft_zmq.host import REAL_HOST, Host
-from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import Change
+from raft_zmq.transport.on_demand import OnDemandConnection
 from raft_zmq.transport.poller import Polled, Poller
 from raft_zmq.wire.client_messages import Response, Status
 
@@ -18,8 +20,8 @@ GIVEN_UP_S = 1.0  # replace a lost connection after this time, because libzmq ma
 BROKEN_S = 0.1  # the same after a failed handshake, which libzmq never retries
 _SPARE_PROBE = Status(0)  # no call has this ID
 
-Received = tuple[ClientConnection, list[Response]]
-Changed = tuple[ClientConnection, Change]
+Received = tuple[OnDemandConnection, list[Response]]
+Changed = tuple[OnDemandConnection, Change]
 
 
 class Links:
@@ -28,16 +30,23 @@ class Links:
     def __init__(self, config: ClientConfig, host: Host = REAL_HOST, poller: Poller | None = None) -> None:
         self._host = host
         self._config = config
-        self._links: dict[str, ClientConnection] = {}
+        self._links: dict[str, OnDemandConnection] = {}
         self.races: dict[str, Race] = {}  # by address
         self._spares: dict[str, int] = {}  # opened since the last response, by address; it outlasts a replaced link
         self.heard_at: dict[str, float] = {}  # time of the last response, by address
         self.missing_since: dict[str, float] = {}  # when the connection went missing, by address
-        self._by_socket: dict[Polled, ClientConnection] = {}  # each has two sockets
+        self._by_socket: dict[Polled, OnDemandConnection] = {}  # each has two sockets
         self._poller = poller or host.new_poller()
+        self._process_id = 0  # of the process that has opened links
 
-    def get(self, address: str, now: float) -> ClientConnection:
+    @property
+    def is_inherited(self) -> bool:
+        """Whether the links belong to the parent of this process. libzmq would hang if the child used them."""
+        return self._process_id not in (0, os.getpid())
+
+    def get(self, address: str, now: float) -> OnDemandConnection:
         """Return the link to that address, which connects in the background. Raises ZMQError if it cannot be opened."""
+        self._check_process()
         link = self._links.get(address)
         if link is not None and (now >= self._replace_at(link) or link.uses_wrong_address(now)):
             self.drop([address])
@@ -46,15 +55,16 @@ class Links:
             link = self._open(address)
             self.missing_since.setdefault(address, now)
             self._links[address] = link  # last, so that `close` never finds a half-registered link
+        link.retry(now)
         self._poller.recheck(link.socket)  # the caller may send on it
         if not link.monitor.accepted:  # then `uses_wrong_address` may have queried the monitor
             self._poller.recheck(link.monitor.socket)
         return link
 
     def check_at(self, address: str) -> float:
-        """When to call `get` again, which may replace the link to that address."""
+        """When to call `get` again, which may retry or replace the link to that address."""
         link = self._links[address]
-        return min(self._replace_at(link), link.check_address_at)
+        return min(self._replace_at(link), link.check_address_at, link.retry_at)
 
     def race(self, address: str, now: float) -> float:
         """Start or continue a race for the link to that address. Returns when to call this again.
@@ -62,14 +72,14 @@ class Links:
         If a spare wins, `wait` reports the link as lost.
         """
         link = self._links.get(address)
-        if link is None or not link.monitor.accepted:  # libzmq makes new attempts by itself
+        if link is None or not link.monitor.accepted:  # `get` makes new attempts
             return math.inf
         if any(other.connected for other in self._links.values() if other is not link):
             return math.inf  # the client does not depend on this address
 
         race = self.races.setdefault(address, Race(now, attempts=self._spares.get(address, 0)))
         if now < (due_at := race.next_spare_at(link)):
-            return due_at
+            return min(due_at, self._retry_spare(race, now))
 
         self.end_race(address)
         race = self.races[address] = Race(now, attempts=race.attempts + 1)
@@ -85,7 +95,10 @@ class Links:
             self._close(race.spare)
 
     def wait(self, timeout_s: float) -> tuple[list[Received], list[Changed]]:
+        self._check_process()
         ready = self._poller.poll(None if timeout_s == math.inf else math.ceil(max(0.0, timeout_s) * 1000))
+        self._check_process()
+
         received: list[Received] = []
         changed: list[Changed] = []
         now = self._host.now_s()
@@ -118,11 +131,27 @@ class Links:
             self._close(self._links.pop(address))
 
     def close(self) -> None:
-        for address in list(self._links):
-            self.drop([address])
+        if not self.is_inherited:
+            for address in list(self._links):
+                self.drop([address])
 
-    def _read_changes(self, link: ClientConnection, now: float) -> list[Changed]:
-        """Return the changes of a link. A spare reports none, and sends its probe once it is connected."""
+    def _check_process(self) -> None:
+        """A green thread survives a fork, so it can wake up in the child from any wait."""
+        if self.is_inherited:
+            raise OutcomeUnknownError(
+                "This call began before a fork, so only the parent process gets its result. Start it after the fork."
+            )
+
+    def _retry_spare(self, race: Race, now: float) -> float:
+        """Returns when to call this again."""
+        if race.spare is None:
+            return math.inf
+        race.spare.retry(now)
+        self._poller.recheck(race.spare.socket)
+        return race.spare.retry_at
+
+    def _read_changes(self, link: OnDemandConnection, now: float) -> list[Changed]:
+        """Return the changes of a link. A spare reports only STOPPED, and sends its probe once it is connected."""
         self._poller.recheck(link.monitor.socket)
         changes = link.changes()
         if link is self._links.get(link.address):
@@ -131,15 +160,15 @@ class Links:
 
         if Change.CONNECTED in changes:
             link.send([_SPARE_PROBE])
-        return []
+        return [(link, change) for change in changes if change is Change.STOPPED]
 
-    def _update_missing(self, link: ClientConnection, now: float) -> None:
+    def _update_missing(self, link: OnDemandConnection, now: float) -> None:
         if link.connected:
             self.missing_since.pop(link.address, None)
         else:
             self.missing_since.setdefault(link.address, now)
 
-    def _win_race(self, winner: ClientConnection, now: float) -> list[Changed]:
+    def _win_race(self, winner: OnDemandConnection, now: float) -> list[Changed]:
         """Keep the connection that has responded, and close the other one."""
         address = winner.address
         link = self._links[address]
@@ -153,19 +182,20 @@ class Links:
         self._close(link)
         return [(link, Change.LOST)]
 
-    def _open(self, address: str) -> ClientConnection:
+    def _open(self, address: str) -> OnDemandConnection:
         config, host = self._config, self._host
-        link = ClientConnection(address, config.keys, config.cluster_id, context=host.context(), clock=host.now_s)
+        link = OnDemandConnection(address, config.keys, config.cluster_id, host.context(), host.now_s)
+        self._process_id = os.getpid()
         for socket in (link.socket, link.monitor.socket):
             self._by_socket[socket] = link
             self._poller.register(socket)
         return link
 
-    def _replace_at(self, link: ClientConnection) -> float:
+    def _replace_at(self, link: OnDemandConnection) -> float:
         """When to replace the link; infinity while libzmq connects."""
         return link.monitor.given_up_at + (BROKEN_S if link.monitor.broken_handshakes else GIVEN_UP_S)
 
-    def _close(self, link: ClientConnection) -> None:
+    def _close(self, link: OnDemandConnection) -> None:
         for socket in (link.socket, link.monitor.socket):
             self._poller.unregister(socket)
             del self._by_socket[socket]

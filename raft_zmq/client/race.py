@@ -6,7 +6,7 @@ responds first stays. There is one spare at a time, so that a crowd of clients a
 
 import msgspec
 
-from raft_zmq.transport.dealer import ClientConnection
+from raft_zmq.transport.on_demand import OnDemandConnection
 
 # With one of three nodes stalled, eight connections start within 4 s, and all of them reach it for 1 client in 6,561.
 SPARE_S = 0.5  # open the next spare after this long without progress, …
@@ -19,10 +19,10 @@ class Race(msgspec.Struct):
     """The state of a link that does not respond."""
 
     waiting_since: float  # the start of the race, or of its latest spare
-    spare: ClientConnection | None = None
+    spare: OnDemandConnection | None = None
     attempts: int = 0
 
-    def next_spare_at(self, link: ClientConnection) -> float:
+    def next_spare_at(self, link: OnDemandConnection) -> float:
         """When to open the first spare or replace the current one; infinity until that has reached a node.
 
         A DNS lookup blocks libzmq's I/O thread, so spares that start faster than they connect would starve the link.

@@ -270,6 +270,8 @@ class Watch(Iterator[Change], AbstractContextManager["Watch"]):
             poll = self._pending_poll()
             if not poll.wait(deadline_s - now_s()):
                 raise TimeoutError(NO_CHANGE.format(timeout_s))
+            if poll.is_inherited:  # a green thread has waited across a fork
+                continue
             self._poll, self._cursor, self._changes = None, poll.cursor, poll.changes
             if poll.error is not None and not self._closed:
                 raise poll.error

@@ -28,6 +28,8 @@ class Connection:
     (`.monitor.given_up_at`), or if it uses the wrong address (`uses_wrong_address`), close it and create another.
     """
 
+    _extra_events: int = 0  # for the monitor
+
     def __init__(
         self,
         context: sockets.Context,
@@ -47,7 +49,7 @@ class Connection:
         for option, value in options.items():
             self.socket.set(option, value)
         try:
-            self.monitor = ConnectionMonitor(self.socket, clock)
+            self.monitor = ConnectionMonitor(self.socket, clock, self._extra_events)
         except zmq.ZMQError:
             self.socket.close(linger=0)
             raise
@@ -76,16 +78,10 @@ class Connection:
         return True
 
     def changes(self) -> list[Change]:
-        """Return the connection changes since the last call, oldest first, without blocking.
-
-        During a key rotation the other side may have the old or the new key. After a failed handshake, try another one.
-        """
+        """Return the connection changes since the last call, oldest first, without blocking."""
         changes = self.monitor.changes()
-        if self._keys and len(self._keys.servers) > 1 and self.monitor.broken_handshakes:
-            self._key_in_turn += 1
-            self.socket.disconnect(sockets.last_endpoint(self.socket))
-            self._connect()
-            self.monitor.broken_handshakes = 0
+        if self._turn_to_next_key():
+            self._reconnect()
         return changes
 
     def uses_wrong_address(self, now_s: float) -> bool:
@@ -108,6 +104,18 @@ class Connection:
         """Close immediately and drop unsent messages."""
         self.monitor.close()
         self.socket.close(linger=0)
+
+    def _turn_to_next_key(self) -> bool:
+        """After a failed handshake, choose another key, if any. During a rotation, the other side may have either."""
+        if not (self._keys and len(self._keys.servers) > 1 and self.monitor.broken_handshakes):
+            return False
+        self._key_in_turn += 1
+        self.monitor.broken_handshakes = 0
+        return True
+
+    def _reconnect(self) -> None:
+        self.socket.disconnect(sockets.last_endpoint(self.socket))
+        self._connect()
 
     def _connect(self) -> None:
         if self._keys:

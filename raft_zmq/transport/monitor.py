@@ -19,6 +19,7 @@ class Change(enum.Enum):
     CONNECTED = "connected"  # and the handshake has succeeded
     LOST = "lost"
     REJECTED = "rejected"  # the other side rejects our key
+    STOPPED = "stopped"  # until the next attempt; only with the extra event EVENT_CONNECT_RETRIED
 
 
 _BROKEN = (zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL, zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL)
@@ -56,7 +57,7 @@ class ConnectionMonitor:
 
     _process_id = 0  # of the process that must close the sockets if the monitor is dropped
 
-    def __init__(self, watched: Socket, clock: Callable[[], float] = time.monotonic) -> None:
+    def __init__(self, watched: Socket, clock: Callable[[], float] = time.monotonic, extra_events: int = 0) -> None:
         self._clock = clock
         self._watched = watched
         self.connected = False
@@ -68,7 +69,7 @@ class ConnectionMonitor:
         self.connect_s = math.inf
         self._created_at = clock()
         address = f"inproc://monitor.{next(_numbers)}"
-        watched.monitor(address, _EVENTS)
+        watched.monitor(address, _EVENTS | extra_events)
         self.socket: Socket = watched.context.socket(zmq.PAIR)
         self.socket.set(zmq.LINGER, 0)
         # No limit, because a full queue would block libzmq's I/O thread, and with it every connection in the context.
@@ -95,7 +96,7 @@ class ConnectionMonitor:
                 break
             event_and_value, _endpoint = self.socket.recv_multipart(zmq.DONTWAIT)
             event, _value = _EVENT_AND_VALUE.unpack(event_and_value)
-            change = self._note(event)
+            change = Change.STOPPED if event == zmq.EVENT_CONNECT_RETRIED else self._note(event)
             if change:
                 changes.append(change)
         return changes

@@ -253,8 +253,11 @@ class Dealer(Socket):
         self._handshaking: Stream | None = None
         self._waiting: list[Message] = []
         self._address = ""
+        self._monitored_events = 0
+        self._disconnects = 0  # each cancels the planned attempt
 
-    def monitor(self, address: str, _events: int) -> None:
+    def monitor(self, address: str, events: int) -> None:
+        self._monitored_events = events
         self.context.monitored[address] = self
 
     def disable_monitor(self) -> None:
@@ -262,7 +265,14 @@ class Dealer(Socket):
 
     def connect(self, endpoint: str) -> None:
         self._address = endpoint.removeprefix("tcp://")
+        self.options[zmq.LAST_ENDPOINT] = endpoint.encode()
         self._connect_after(self.context.network.latency_s)
+
+    def disconnect(self, _endpoint: str) -> None:
+        self._hang_up()
+        self._waiting.clear()
+        self.inbox.clear()
+        self.needs_recheck = True
 
     def send_multipart(self, message: Message, _flags: int = 0) -> None:
         if self._stream is not None and not self._stream.is_full(self.options[_SNDHWM]):
@@ -274,23 +284,32 @@ class Dealer(Socket):
 
     def close(self, linger: int = 0) -> None:
         super().close(linger)
+        self._hang_up()
+
+    def _hang_up(self) -> None:
+        self._disconnects += 1
         if stream := self._stream or self._handshaking:
             stream.close()
         self._stream = self._handshaking = None
 
+    def _plan_retry(self) -> None:
+        self._report(zmq.EVENT_CONNECT_RETRIED)
+        interval_s = self.get(zmq.RECONNECT_IVL) / 1000
+        self._connect_after(RECONNECT_S if interval_s <= max(RECONNECT_S) else (interval_s, interval_s))
+
     def _connect_after(self, delay_s: tuple[float, float]) -> None:
         network = self.context.network
-        network.scheduler.at(network.rng.uniform(*delay_s), self._try_to_connect)
+        network.scheduler.at(network.rng.uniform(*delay_s), self._try_to_connect, self._disconnects)
 
-    def _try_to_connect(self) -> None:
+    def _try_to_connect(self, disconnects: int) -> None:
         context = self.context
-        if self not in context.sockets:
+        if disconnects != self._disconnects:
             return
 
         stream = None if context.process.paused else context.network.connect(context.machine, self._address)
         self._handshaking = stream
         if stream is None:
-            self._connect_after(RECONNECT_S)
+            self._plan_retry()
             return
 
         stream.on_receive = partial(self._receive, [])
@@ -323,15 +342,15 @@ class Dealer(Socket):
         self._report(zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL)
         self._report(zmq.EVENT_DISCONNECTED)
         if not self.get(zmq.RECONNECT_STOP):
-            self._connect_after(RECONNECT_S)
+            self._plan_retry()
 
     def _lost(self) -> None:
         self._stream = None
         self._report(zmq.EVENT_DISCONNECTED)
-        self._connect_after(RECONNECT_S)
+        self._plan_retry()
 
     def _report(self, event: int) -> None:
-        if self.events is not None:
+        if self.events is not None and event & self._monitored_events:
             self.events.deliver([_MONITOR_EVENT.pack(event, 0), b""])
 
 

@@ -153,6 +153,50 @@ def test_signal_handler_closes_the_client(run):
     """)
 
 
+def test_green_threads_of_a_child_leave_the_connections_to_its_parent(run):
+    code = """
+        def wait_for_lock():
+            try:
+                with client.lock(name):
+                    pass
+            except OutcomeUnknownError as error:
+                return str(error)
+
+        eventlet.hubs.use_hub("poll")  # parent and child would share one epoll instance
+        with client.lock(name, ttl_s=3600) as lock:
+            reader = eventlet.spawn(next, client.watch(name))
+            waiter = eventlet.spawn(wait_for_lock)
+            time.sleep(0.1)
+            if child := os.fork():
+                assert os.waitpid(child, 0)[1] == 0
+                assert client.transact(require=[lock], expect={name: b"child"})
+            else:
+                signal.alarm(30)
+                assert "fork" in waiter.wait()
+                client.transact(require=[lock], put={name: b"child"})
+            assert reader.wait().value == b"child"
+        waiter.wait()
+    """
+    run(code, first="import eventlet; eventlet.monkey_patch()")
+
+
+def test_call_across_a_green_fork_keeps_its_session_out_of_the_child(run):
+    code = """
+        eventlet.hubs.use_hub("poll")
+        client.incr(name)
+        call = eventlet.spawn(client.survey, timeout_s=0.5)
+        client.engine.view.endpoints += (type(client.config.endpoints[0])("absent", "127.0.0.1:%d"),)
+        time.sleep(0.1)
+        if child := os.fork():
+            assert os.waitpid(child, 0)[1] == 0
+        signal.alarm(30)
+        client.get(name)
+        call.wait()
+        assert client.incr(name) == (3 if child else 2)
+    """
+    run(code % free_port(), first="import eventlet; eventlet.monkey_patch()")
+
+
 def test_eventlet(run):
     code = """
         with client, client.lock(name, ttl_s=3600) as lock:

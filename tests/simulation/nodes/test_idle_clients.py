@@ -1,0 +1,95 @@
+"""A client tries to connect only while somebody waits, and is no slower for it. Each attempt costs a DNS lookup."""
+
+import pytest
+
+from raftlab.node_simulator.cluster import CLIENTS
+from tests.simulation.nodes.programs import Async, Blocking
+
+IDLE_S = 5
+ROUND_TRIPS_S = 0.05
+
+
+@pytest.fixture
+def cluster(simulate):
+    return simulate()
+
+
+@pytest.fixture(params=[Blocking, Async])
+def program(request, cluster):
+    return request.param(cluster)
+
+
+def attempts_within(cluster, seconds):
+    machines = []
+    connect = cluster.network.connect
+    cluster.network.connect = lambda machine, address: machines.append(machine.name) or connect(machine, address)
+    cluster.run_for(seconds)
+    return machines.count(CLIENTS)
+
+
+def use_in_many_threads(program):
+    program.cluster.partition([CLIENTS], program.cluster.nodes)  # so that the calls overlap
+    calls = [program.start(program.client.incr, b"hits") for _ in range(40)]
+    program.cluster.heal()
+    assert sorted(call.wait(10) for call in calls) == list(range(1, 41))
+
+
+def test_idle_client_ignores_a_node_that_it_never_reached(cluster, program):
+    cluster.kill(cluster.followers()[0])
+    use_in_many_threads(program)
+    cluster.run_for(IDLE_S)
+
+    assert attempts_within(cluster, IDLE_S) == 0
+
+
+def test_idle_client_ignores_the_loss_of_all_nodes(cluster, program):
+    use_in_many_threads(program)
+    cluster.kill(*cluster.nodes)
+
+    assert attempts_within(cluster, IDLE_S) == 0
+
+
+def test_lock_and_watch_ignore_a_dead_follower(cluster, program):
+    holder = program.claim(ttl_s=2)
+    program.start(program.watch().next)
+    cluster.run_for(IDLE_S)
+    cluster.kill(cluster.followers()[0])
+
+    assert attempts_within(cluster, IDLE_S) == 0
+    assert holder.lock.held
+
+
+def test_waiting_call_keeps_trying_at_a_limited_rate(cluster, program):
+    cluster.kill(*cluster.nodes)
+    call = program.start(program.client.incr, b"hits", timeout_s=60)
+
+    assert 5 <= attempts_within(cluster, IDLE_S) / IDLE_S / len(cluster.nodes) <= 20
+
+    cluster.start(*cluster.nodes)
+    cluster.leader()
+    assert call.wait(1) == 1
+
+
+def test_first_call_after_a_restart_of_all_nodes_waits_for_no_timer(cluster, program):
+    program.call(program.client.put, b"color", b"red")
+    cluster.kill(*cluster.nodes)
+    cluster.run_for(IDLE_S)
+    cluster.start(*cluster.nodes)
+    cluster.run_for(IDLE_S)
+
+    assert program.start(program.client.get, b"color").wait(ROUND_TRIPS_S) == b"red"
+
+
+def test_nodes_that_have_returned_are_not_asked_through_a_stalled_leader(cluster, program):
+    leader = cluster.leader()
+    program.call(program.client.put, b"color", b"red")
+    for follower in cluster.followers():
+        cluster.kill(follower)
+        cluster.run_for(1)
+        program.call(program.client.get, b"color")
+        cluster.start(follower)
+        cluster.wait_for_voters()
+    cluster[leader].pause()
+    cluster.run_for(IDLE_S)
+
+    assert program.start(program.client.get, b"color").wait(0.2) == b"red"
