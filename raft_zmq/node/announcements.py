@@ -6,6 +6,7 @@ from pathlib import PurePath
 from raft_zmq import events
 from raft_zmq.errors import OUTDATED_DATA, REMOVED_NODE
 from raft_zmq.node import process_faults, status
+from raft_zmq.node.first_contact import FirstContact
 from raft_zmq.node.parts import Parts
 from raft_zmq.settings import ports_hint
 
@@ -19,6 +20,7 @@ class Announcements:
         self._parts = parts
         self._join_hint_at_s = math.inf
         self._started_with_data = False
+        self._first_contact = FirstContact(parts.settings, parts.network.peers, parts.log, parts.now_s())
 
     def report_start(self) -> None:
         parts = self._parts
@@ -67,6 +69,8 @@ class Announcements:
         self._parts.log.emit(events.NodeStopped(reason=reason, last_log_index=last_index))
 
     def check(self, now_s: float) -> None:
+        if not self._started_with_data and not self._parts.raft.log.last_index:
+            self._first_contact.check(now_s)
         if now_s >= self._join_hint_at_s:
             self._join_hint_at_s = math.inf
             self.report_waiting()
