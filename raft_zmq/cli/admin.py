@@ -13,6 +13,8 @@ from raft_zmq.cli.node_address import find_address
 from raft_zmq.cli.tables import log_table, nodes_table
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.client import RaftClient
+from raft_zmq.client.leader import ClusterView
+from raft_zmq.client.mismatches import left_out, mismatches, misnamed
 from raft_zmq.client.store import needs_upgrade
 from raft_zmq.client.survey import Surveyed, surveys_until_one_responds
 from raft_zmq.errors import NotDoneError, SettingsError
@@ -41,7 +43,7 @@ def status(control: Control) -> None:
     nodes = _survey_until_one_responds(client, control.timeout_s)
     control.show(nodes, nodes_table(nodes))
     if not control.as_json:
-        _show_health(nodes)
+        _show_health(nodes, client.engine.view)
     if all(node.status is None for node in nodes):
         raise NotDoneError(
             f"No node responded: {client.engine.view.describe_responses()}. Check that the nodes are running and "
@@ -69,9 +71,11 @@ def _warn_of_unresolved(client: RaftClient, names: UnresolvedNames) -> None:
             click.echo(f"Warning: {problem}. If this persists, check the address and its DNS record.", err=True)
 
 
-def _show_health(nodes: list[Surveyed]) -> None:
+def _show_health(nodes: list[Surveyed], view: ClusterView) -> None:
     statuses = [node.status for node in nodes if node.status]
-    if found := [*health(statuses), *upgrade_state(statuses)]:
+    problems = mismatches(view)
+    summary = health(statuses, misconfigured={*problems, *misnamed(view)})
+    if found := [*problems.values(), *summary, *upgrade_state(statuses)]:
         click.echo("\n" + "\n".join(found))
 
 
@@ -86,7 +90,7 @@ def top(control: Control, interval_s: float, rounds: int | None) -> None:
         nodes = client.survey(timeout_s=min(interval_s, 1.0))
         click.clear()  # only on a terminal
         show_table(nodes_table(nodes))
-        _show_health(nodes)
+        _show_health(nodes, client.engine.view)
         if shown == rounds:
             break
         client.host.sleep(interval_s)
@@ -112,6 +116,19 @@ def init(control: Control, yes: bool, all_nodes: bool) -> None:
     warn = partial(_warn_of_unresolved, client, UnresolvedNames())
     leader_id = bootstrap(client, control.timeout_s, warn, all_nodes=all_nodes)
     click.echo(f"The cluster is running. Leader: {leader_id}")
+    _warn_of_missing_nodes(client.engine.view, leader_id)
+
+
+def _warn_of_missing_nodes(view: ClusterView, leader_id: str) -> None:
+    """Warn of running nodes that take no part in the cluster."""
+    for problem in mismatches(view).values():
+        click.echo(f"Warning: {problem}", err=True)
+    if names := left_out(view, leader_id):
+        click.echo(
+            f"Warning: the cluster does not include {', '.join(names)}. Compare `members` on all nodes, and add "
+            "missing nodes with `raftctl members add`.",
+            err=True,
+        )
 
 
 def _confirm_new_cluster() -> None:

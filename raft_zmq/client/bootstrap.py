@@ -3,8 +3,9 @@
 from collections.abc import Callable
 
 from raft_zmq.client.client import RaftClient
+from raft_zmq.client.mismatches import mismatches
 from raft_zmq.client.survey import Surveyed
-from raft_zmq.errors import RESTORE_DATA, NotDoneError, OutcomeUnknownError, RejectedError
+from raft_zmq.errors import CHECK_PEERS, RESTORE_DATA, NotDoneError, OutcomeUnknownError, RejectedError
 from raft_zmq.wire.client_messages import NodeStatus
 
 POLL_INTERVAL_S = 0.1
@@ -34,12 +35,16 @@ def bootstrap(
                 return node.node_id
         left_s = deadline_s - client.host.now_s()
         if left_s <= 0:
-            raise NotDoneError(_explain(nodes, silent, timeout_s, all_nodes))
+            problems = mismatches(client.engine.view)
+            raise NotDoneError(_explain(nodes, silent, problems, timeout_s, all_nodes))
         with_data = with_data.difference(node.node_id for node in nodes).union(_with_data(nodes))
-        enough = not silent if all_nodes else len(nodes) > len(silent)
-        if enough and not with_data:
+        if _enough(nodes, silent, all_nodes) and not with_data:
             _request(client, nodes, min(left_s, REQUEST_TIMEOUT_S))
         client.host.sleep(POLL_INTERVAL_S)
+
+
+def _enough(nodes: list[Surveyed], silent: list[str], all_nodes: bool) -> bool:
+    return not silent if all_nodes else len(nodes) > len(silent)
 
 
 def _leads_a_cluster(status: NodeStatus) -> bool:
@@ -67,21 +72,35 @@ def _with_data(nodes: list[Surveyed]) -> list[str]:
     return [node.node_id for node in nodes if node.status is not None and node.status.voters]
 
 
-def _explain(nodes: list[Surveyed], silent: list[str], timeout_s: float, all_nodes: bool) -> str:
+def _explain(
+    nodes: list[Surveyed], silent: list[str], problems: dict[str, str], timeout_s: float, all_nodes: bool
+) -> str:
+    """Say why no cluster formed. `problems` describes the nodes that are running with unexpected settings."""
     within = f"no cluster formed within {timeout_s:g} s"
-    if not nodes:
+    if not nodes and not problems:
         return (
             f"{within}: no node responded. Check that the nodes are running and that the configured addresses and "
             "keys are correct."
         )
-    if holders := _with_data(nodes):
-        return (
+    if holders := _with_data([node for node in nodes if node.status and not node.status.is_bootstrapping()]):
+        found = (
             f"{within}: {' and '.join(holders)} {'holds' if len(holders) == 1 else 'hold'} data from a cluster that "
-            f"has no leader. Start its other members. If they lost their disks, {RESTORE_DATA}."
+            "has no leader. Its other members must be running and reachable on their peer ports. If they lost their "
+            f"disks, {RESTORE_DATA}."
         )
-    found = f"{within}; responding nodes: {', '.join(node.node_id for node in nodes)}"
-    if silent and all_nodes:
-        return f"{found}. Start {' and '.join(silent)}: a node that does not respond may hold cluster data."
-    if silent:
-        return f"{found}. Start {', '.join(silent)}: a majority is required, and these nodes may hold cluster data."
-    return f"{found}. Start a majority of the initial members."
+        return " ".join([found, *problems.values()])
+
+    found = f"{within}; responding nodes: {', '.join(node.node_id for node in nodes) or 'none'}."
+    if stopped := [name for name in silent if name not in problems]:
+        found += f" {_start_advice(stopped, all_nodes)}"
+    if _enough(nodes, silent, all_nodes) and not problems:
+        found += f" Enough nodes respond, so {CHECK_PEERS}."
+    return " ".join([found, *problems.values()])
+
+
+def _start_advice(names: list[str], all_nodes: bool) -> str:
+    required = "all nodes are required" if all_nodes else "a majority is required"
+    return (
+        f"Start {', '.join(names)}: a node that does not respond may hold cluster data, and {required}. If a node is "
+        "already running, check its log and its client port."
+    )

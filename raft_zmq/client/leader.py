@@ -44,6 +44,7 @@ class ClusterView:
         self._rejections: dict[str, str] = {}
         self._previous_leader: Leader | None = None
         self.leader: Leader | None = None
+        self.surveyed: dict[str, NodeStatus | None] = {}  # the responses to the last survey, by address
 
     def addresses(self) -> list[str]:
         """Return the configured endpoints, the last leader, and the members that the nodes reported.

@@ -28,13 +28,14 @@ class Surveyed(msgspec.Struct, frozen=True):
 def survey(engine: Engine, timeout_s: float) -> list[Surveyed]:
     """Query the known nodes, then any other members that they report. Returns them sorted by name."""
     view = engine.view
+    view.surveyed = {}
     names = {address: view.name_of(address) for address in view.addresses()}
     calls: dict[str, Call] = {}
     found: dict[str, Surveyed] = {}
     while new := [address for address in names if address not in calls]:
         calls |= {address: engine.ask(Status, timeout_s, address=address) for address in new}
         for address in new:
-            status = _status(engine, calls[address])
+            status = view.surveyed[address] = _status(engine, calls[address])
             if status is None:
                 continue
             view.learn_members(status)

@@ -1,9 +1,11 @@
 """A human-readable summary of cluster health, for `raftctl status` and the cluster page."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
+
+import msgspec
 
 from raft_zmq.core.interface import BOTTLENECKS
-from raft_zmq.errors import OUTDATED_DATA, RESTORE_DATA
+from raft_zmq.errors import CHECK_PEERS, OUTDATED_DATA, RESTORE_DATA, SAME_KEYS
 from raft_zmq.wire.client_messages import NodeStatus
 from raft_zmq.wire.frames import FIRST_RELEASES
 
@@ -14,11 +16,15 @@ _LEADER_BOTTLENECKS = {
 }
 
 
-def health(statuses: Sequence[NodeStatus]) -> list[str]:
-    """Describe the cluster's quorum, then any problems with individual nodes, given each node's status."""
+def health(statuses: Sequence[NodeStatus], misconfigured: Collection[str] = ()) -> list[str]:
+    """Describe the cluster's quorum, then any problems with individual nodes, given each node's status.
+
+    There is no advice to start or add the `misconfigured` nodes, whose problems the caller explains.
+    """
     outdated = [status.node_id for status in statuses if status.outdated]
     problems = [f"{', '.join(outdated)}: {OUTDATED_DATA}."] if outdated else []
-    return [*_health([status for status in statuses if not status.outdated]), *problems]
+    current = [_as_stored(status) for status in statuses if not status.outdated]
+    return [*_health(current, misconfigured), *problems]
 
 
 def upgrade_state(statuses: Sequence[NodeStatus]) -> Iterator[str]:
@@ -36,7 +42,12 @@ def awaited_connections(status: NodeStatus) -> str:
     return f"waiting for a connection in both directions with {', '.join(status.awaited_voters)}"
 
 
-def _health(statuses: Sequence[NodeStatus]) -> list[str]:
+def _as_stored(status: NodeStatus) -> NodeStatus:
+    """Omit a configuration that is only proposed, because its other voters would seem to have lost their data."""
+    return msgspec.structs.replace(status, voters=()) if status.is_bootstrapping() else status
+
+
+def _health(statuses: Sequence[NodeStatus], misconfigured: Collection[str]) -> list[str]:
     """Describe the nodes that take part in the cluster."""
     # Use the status of the leader of the latest term, or of the node with the longest log.
     newest = max(
@@ -48,16 +59,16 @@ def _health(statuses: Sequence[NodeStatus]) -> list[str]:
     running = {status.node_id for status in statuses}
     cut_off = {peer.node_id for peer in newest.peers if not peer.active}  # or in another cluster of the same name
     others = [status.node_id for status in statuses if status.bootstrap_id not in ("", newest.bootstrap_id)]
-    explained = {*others, *newest.other_keys}
+    explained = {*others, *newest.other_keys, *misconfigured}
     deleted = [status.node_id for status in statuses if status.disk == "deleted"]
     unreliable = [*deleted, *(status.node_id for status in statuses if status.awaited_voters)]
     lines = [_majority(newest, running, cut_off, without_data, explained, unreliable)] if newest.voters else []
     return [
         *lines,
         *_deleted(newest, running.difference(without_data, deleted), deleted),
-        *_other_keys(newest),
+        *_other_keys([name for name in newest.other_keys if name not in misconfigured]),
         *_without_data(newest, without_data),
-        *_outside(newest, statuses),
+        *_outside(newest, [status for status in statuses if status.node_id not in misconfigured]),
         *_second_cluster(newest, others),
         *_different_data(newest, statuses),
         *_slow_leader(newest),
@@ -70,13 +81,10 @@ def _health(statuses: Sequence[NodeStatus]) -> list[str]:
     ]
 
 
-def _other_keys(newest: NodeStatus) -> Iterator[str]:
-    """Explain nodes that are running but cannot communicate with this one."""
-    if newest.other_keys:
-        yield (
-            f"Mismatched keys: {', '.join(newest.other_keys)}. All nodes need the same `cluster.secret` and `auth` "
-            "setting."
-        )
+def _other_keys(names: list[str]) -> Iterator[str]:
+    """Explain nodes that are running but cannot communicate with the others."""
+    if names:
+        yield f"Mismatched keys: {', '.join(names)}. {SAME_KEYS}."
 
 
 def _without_data(newest: NodeStatus, names: list[str]) -> Iterator[str]:
@@ -111,7 +119,7 @@ def _outside(newest: NodeStatus, statuses: Sequence[NodeStatus]) -> Iterator[str
         yield (
             f"Not in a cluster: {', '.join(outside)}. If the cluster has never run, start it with `raftctl init`. "
             "Otherwise, start the nodes that have its data. If there are none, restore a backup with `raftctl "
-            "restore`."
+            f"restore`. If `raftctl init` times out although the nodes respond, {CHECK_PEERS}."
         )
 
 

@@ -377,6 +377,10 @@ class NodeStatus(msgspec.Struct, frozen=True):
             if peer.stuck or peer.state == "snapshot" or peer.disk_full or peer.bottleneck == "memory_full"
         ]
 
+    def is_bootstrapping(self) -> bool:
+        """Whether the node is a candidate in a new cluster's first election. It has voters, but no data yet."""
+        return bool(self.voters and self.data_format) and not self.last_log_index and not self.leader_id
+
     def every_voter(self) -> list[str]:
         """The voters, including the old ones during a change of voters (§6)."""
         return sorted({*self.voters, *self.outgoing})
