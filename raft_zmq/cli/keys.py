@@ -12,6 +12,7 @@ import msgspec
 from raft_zmq.client import config
 from raft_zmq.client.command_line import CommandGroup, retired_option
 from raft_zmq.client.config import ClientConfig, Endpoint
+from raft_zmq.errors import SettingsError
 from raft_zmq.keys import key_folder
 from raft_zmq.keys.pairs import Role
 from raft_zmq.settings import load, parse_members
@@ -88,14 +89,27 @@ def generate(folder: Path, clients: tuple[tuple[str, Role], ...]) -> None:
 def client(name: str, settings_file: Path | None, endpoint: str | None) -> None:
     """Print client.yaml for the client NAME.
 
-    The file contains the node addresses and the client's keys. Keep it secret.
+    The file contains the node addresses and the client's keys. Keep it secret. For nodes that were started with flags,
+    pass the same values in RAFT_MEMBERS, RAFT_KEYS_DIR and RAFT_CLUSTER_ID.
     """
+    _check_keys_dir_given(settings_file)
     found = config_beside_node(settings_file, name)
     if endpoint is not None:
         found = msgspec.structs.replace(found, endpoints=(config.parse_endpoint(endpoint),))
     if found.keys:
         _hide_output_from_others()
     click.echo(config.to_yaml(found), nl=False)
+
+
+def _check_keys_dir_given(settings_file: Path | None) -> None:
+    """Ask for the existing keys, because the error that a node would report advises creating new ones."""
+    settings = load({}, os.environ, settings_file, only=("auth", "keys_dir"))
+    if settings.auth == "curve" and not settings.keys_dir:
+        raise SettingsError(
+            "keys_dir: expected the nodes' keys directory, found none. Pass a node's settings with `--settings FILE`. "
+            "If the nodes were started with flags, set RAFT_KEYS_DIR and RAFT_MEMBERS to the same values, and also "
+            "RAFT_CLUSTER_ID and RAFT_AUTH if you changed them."
+        )
 
 
 def _hide_output_from_others() -> None:

@@ -10,9 +10,11 @@ from itertools import takewhile
 import click
 
 from raft_zmq.cli.context import Control, check_no_terminal, json_option, pass_control, printable, readable
+from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wire.commands import VALUE_BYTES_MAX
 
+_HINT_TIMEOUT_S = 1.0
 _CONTROL = re.compile(rb"[\0-\x08\x0b\x0c\x0e-\x1f\x7f]")  # bytes that do not occur in text
 
 
@@ -123,11 +125,24 @@ def cas(control: Control, absent: bool, key: bytes, values: tuple[str, ...]) -> 
         wanted = "KEY VALUE with --absent" if absent else "KEY EXPECTED VALUE"
         raise click.UsageError(f"Expected {wanted}, found {len(values)} values after the key.")
     expected = None if absent else _encoded(values[0])
-    swapped = control.client().cas(key, expected, _value(values[-1]))
+    client = control.client()
+    swapped = client.cas(key, expected, _value(values[-1]))
     control.show({**_json_fields(key=key), "swapped": swapped}, "swapped" if swapped else None)
     if not swapped:
         what = "already exists" if expected is None else f"does not have the value {printable(expected)!r}"
-        raise RaftLabError(f"The key {printable(key)!r} {what}. Nothing was changed.")
+        hint = "" if expected is None else _whitespace_hint(client, key, expected)
+        raise RaftLabError(f"The key {printable(key)!r} {what}. Nothing was changed.{hint}")
+
+
+def _whitespace_hint(client: RaftClient, key: bytes, expected: bytes) -> str:
+    """Show the current value if only surrounding whitespace differs, which is invisible in the output of `get`."""
+    try:
+        value = client.get(key, timeout_s=_HINT_TIMEOUT_S)
+    except RaftLabError:
+        return ""  # the outcome of the swap is known, and decides the exit code
+    if value is None or value == expected or value.strip() != expected.strip():
+        return ""
+    return f" Its value is {printable(value)!r}, which differs only in whitespace, such as the newline from `echo`."
 
 
 @_key_command

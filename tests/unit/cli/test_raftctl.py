@@ -397,3 +397,18 @@ def test_narrow_terminal_shows_all_columns(width):
     parts = shown.split("\n\n")
     assert all("raft-0" in part and "raft-1" in part for part in parts), "each part names the nodes"
     assert max(map(len, shown.splitlines())) <= max(width, len("raft-0  ") + len(LARGE.digest))
+
+
+def test_cas_points_out_a_trailing_newline(run):
+    run("put", "k", "v1\n")
+    code, _, err = run("cas", "k", "v1", "v2")
+    assert code == 1
+    assert r"Its value is 'v1\n'" in err
+    assert "Its value" not in run("cas", "k", "other", "v2")[2]
+
+
+def test_keys_client_asks_for_the_settings_of_a_node(run):
+    code, _, err = run("keys", "client", "ops", config=False)
+    assert code == 2
+    assert "RAFT_KEYS_DIR" in err
+    assert "keys generate" not in err
