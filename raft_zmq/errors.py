@@ -2,12 +2,12 @@
 
 import errno
 
-# What to do when a majority of the members lost their disks.
 CHECK_PEERS = (
     "check that the nodes can reach each other on their peer ports and have the same `members`. Each node's log names "
     "the peers that it is waiting for"
 )
 SAME_KEYS = "All nodes need the same `cluster.secret` and `auth` setting"
+# What to do when a majority of the members lost their disks.
 RESTORE_DATA = (
     "restore their data directories, or recover from the remaining nodes (run `raftctl recover` while they are up)"
 )

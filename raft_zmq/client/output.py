@@ -28,8 +28,8 @@ def _unwritable() -> io.TextIOWrapper:
 
 def _buffer_lines() -> None:
     """With PYTHONUNBUFFERED, Python ignores a short write, as on a full disk. A buffer writes the rest, or raises."""
-    stream = sys.stdout
-    if stream is sys.__stdout__ and isinstance(stream.buffer, io.FileIO):
+    stream = sys.__stdout__
+    if stream and sys.stdout is stream and isinstance(stream.buffer, io.FileIO):
         buffer = io.BufferedWriter(io.FileIO(stream.fileno(), "w", closefd=False))
         sys.stdout = io.TextIOWrapper(buffer, stream.encoding, stream.errors, line_buffering=True, write_through=True)
 

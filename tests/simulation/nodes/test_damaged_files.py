@@ -86,6 +86,7 @@ def test_status_explains_a_voter_that_waits_for_a_repair(behind):
 
     leader.disk.make_room()
     cluster.check()
+    cluster.run_until(lambda: not leader.status.lagging, "the follower's acknowledgment", within_s=0.5)
     assert "tolerates 1 failure" in cluster.succeed("status")
 
 
