@@ -130,7 +130,7 @@ def cas(control: Control, absent: bool, key: bytes, values: tuple[str, ...]) -> 
     control.show({**_json_fields(key=key), "swapped": swapped}, "swapped" if swapped else None)
     if not swapped:
         what = "already exists" if expected is None else f"does not have the value {printable(expected)!r}"
-        hint = "" if expected is None else _whitespace_hint(client, key, expected)
+        hint = "" if expected is None or control.as_json else _whitespace_hint(client, key, expected)
         raise RaftLabError(f"The key {printable(key)!r} {what}. Nothing was changed.{hint}")
 
 

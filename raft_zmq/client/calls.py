@@ -47,6 +47,7 @@ class Call(msgspec.Struct, eq=False):
     leader: Leader | None = None  # the leader of the last attempt
     body: bytes = b""
     error: RaftLabError | None = None
+    forwarded_to: str = ""  # the ID of the node that `sent_to` passes the last attempt on to
 
     def __post_init__(self) -> None:
         request = self.request

@@ -20,7 +20,12 @@ from raft_zmq.client.output import whole_output
 from raft_zmq.errors import RaftLabError
 from raft_zmq.old_names import warn
 
-_DISK_FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
+_WRITE_FIXES: dict[int | None, str] = {
+    errno.ENOSPC: "Free up some disk space.",
+    errno.EDQUOT: "Free up some disk space.",
+    errno.EFBIG: "Raise `ulimit -f`, or use another file system.",
+    errno.EBADF: "If standard output is closed, redirect it to /dev/null instead.",
+}
 
 OLD_COMMANDS = "raft_zmq.cli.old_commands"  # only imported for an unknown command
 
@@ -118,7 +123,7 @@ def run(
         _show_error(f"{program}: {describe(error)}")
         code = error.exit_code
     except OSError as error:
-        if error.filename is None and error.errno not in _DISK_FULL:
+        if error.filename is None and error.errno not in _WRITE_FIXES:
             raise
         _show_error(f"{program}: {_describe(error)}")
         code = 2
@@ -139,7 +144,7 @@ def _show_error(message: str) -> None:
 def _describe(error: OSError) -> str:
     """Describe a file error and how to fix it."""
     if error.filename is None:  # Python names the file only if it cannot be opened
-        return f"Cannot write a file: {str(error.strerror).lower()}. Free up some disk space."
+        return f"Cannot write a file: {str(error.strerror).lower()}. {_WRITE_FIXES[error.errno]}"
     file = Path(os.fsdecode(error.filename))
     problem = f"Cannot use {file}: {(error.strerror or type(error).__name__).lower()}."
     owner = _other_owner(file.absolute()) if isinstance(error, PermissionError) else ""

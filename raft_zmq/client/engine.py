@@ -26,7 +26,7 @@ import zmq
 from raft_zmq import old_names
 from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.config import ClientConfig
-from raft_zmq.client.leader import ClusterView
+from raft_zmq.client.leader import CANNOT_CONNECT, ClusterView
 from raft_zmq.client.links import Links
 from raft_zmq.errors import (
     NotDoneError,
@@ -80,6 +80,7 @@ class Engine:
         self._request_id = 0
         self._wake_at = math.inf
         self._probing: set[str] = set()
+        self._needs_forwarding: set[str] = set()  # the nodes that have responded only that way since their link's loss
         self._probe_at = 0.0
         self._received_at = -math.inf
         self._search_since = math.inf  # infinity while the leader responds
@@ -226,7 +227,7 @@ class Engine:
                     self._end(call, error)
                 continue
             except zmq.ZMQError as error:  # such as too many open files, which may pass
-                self.view.store_rejection(address, f"cannot connect: {error.strerror}")
+                self.view.store_rejection(address, f"{CANNOT_CONNECT}: {error.strerror}")
                 for call in calls:
                     self._pause(call, now, SUSPECT_S)
                 continue
@@ -272,25 +273,36 @@ class Engine:
         self._wake_by(self._links.check_at(address))
         if self.view.may_be_service(address):
             self._wake_by(self._links.race(address, now))
-        forward_at = self._forward_at(link)
+        node_id = self.view.name_of(address)
+        forward_at = self._forward_at(link, node_id)
         if now < forward_at:
             self._wake_by(forward_at)
             return None
-        node_id = self.view.name_of(address)
-        contact = next((other for other in self.view.addresses() if self._links.connected(other)), "")
-        return (self._links.get(contact, now), node_id) if node_id and contact else None
+        contact = self._contact(now) if node_id else None
+        return (contact, node_id) if contact else None
 
-    def _forward_at(self, link: OnDemandConnection) -> float:
+    def _forward_at(self, link: OnDemandConnection, node_id: str) -> float:
         """When to stop waiting for this link.
 
         The node may have returned while nobody tried it, and the one that would forward may be stalled. So a first
-        attempt gets its time, unless the client already reaches that leader by forwarding.
+        attempt gets its time, unless the node is known to need forwarding.
         """
         missing_since = self._links.missing_since[link.address]
-        leader = self.view.leader
-        if leader is not None and leader.address == link.address and leader.reached_at != link.address:
+        if node_id in self._needs_forwarding:
             return missing_since + FORWARD_S
         return max(missing_since, link.first_attempt_at) + FORWARD_S
+
+    def _contact(self, now: float) -> OnDemandConnection | None:
+        """Return a link to a node that can forward requests. If there is none, retry those that are missing."""
+        addresses = self.view.addresses()
+        for address in filter(self._links.connected, addresses):
+            return self._links.get(address, now)
+
+        for address in addresses:
+            if address in self._links.missing_since:
+                self._links.get(address, now)
+                self._wake_by(self._links.check_at(address))
+        return None
 
     def _send(self, link: ClientConnection, batch: Sequence[Call], now: float, forward_to: str) -> None:
         requests: list[wire.Request] = [
@@ -307,6 +319,7 @@ class Engine:
         for call in batch:
             call.state = CallState.SENT
             call.sent_to = link.address
+            call.forwarded_to = forward_to
             call.sent_at = now
             call.due_at = due_at + call.hold_s
             call.open_attempts += 1
@@ -341,6 +354,8 @@ class Engine:
                 continue
             if type(response) is wire.Done:
                 del calls[response.request_id]
+                if call.forwarded_to:
+                    self._needs_forwarding.add(call.forwarded_to)
                 call.body = response.body
                 call.end(None)
                 if len(self._waiting) >= EARLY_REQUESTS:
@@ -386,6 +401,7 @@ class Engine:
         if change is Change.REJECTED:
             self.view.store_rejection(link.address, "it rejected this client's key")
         elif change is Change.LOST:
+            self._needs_forwarding.discard(self.view.name_of(link.address))
             leader = self.view.leader
             if leader is not None and leader.reached_at == link.address:
                 self.view.forget_leader()

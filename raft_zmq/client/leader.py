@@ -14,6 +14,7 @@ from raft_zmq.errors import OUTDATED_DATA
 from raft_zmq.transport.families import lookup_problem
 from raft_zmq.wire.client_messages import NodeStatus
 
+CANNOT_CONNECT = "cannot connect"  # because of a problem on the client's machine
 _NO_RESPONSE = "no response"
 
 
@@ -91,6 +92,13 @@ class ClusterView:
         confirmed = status.role == "leader" and self.leader is None
         if known is None or status.term > known.term or (status.term == known.term and confirmed):
             self.leader, self._previous_leader = Leader(status.term, status.leader_id, address), None
+
+    def store_surveyed(self, asked: str, status: NodeStatus | None) -> None:
+        """Record a survey's response from the node at `asked`, which is None if it did not respond."""
+        self.surveyed[asked] = status
+        if status is not None:
+            self._rejections.pop(asked, None)
+            self.learn_members(status)
 
     def store_rejection(self, asked: str, reason: str) -> None:
         """Record that the node at `asked` rejects this client."""

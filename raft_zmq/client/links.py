@@ -143,7 +143,7 @@ class Links:
             )
 
     def _retry_spare(self, race: Race, now: float) -> float:
-        """Returns when to call this again."""
+        """Retry the spare if it has failed to connect. Returns when to call this again."""
         if race.spare is None:
             return math.inf
         race.spare.retry(now)

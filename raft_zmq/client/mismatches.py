@@ -1,7 +1,7 @@
 """Compare what the last survey found at each address with what the client's configuration expects there."""
 
 from raft_zmq.client.config import Endpoint
-from raft_zmq.client.leader import ClusterView
+from raft_zmq.client.leader import CANNOT_CONNECT, ClusterView
 from raft_zmq.errors import SAME_KEYS
 
 
@@ -26,7 +26,10 @@ def _mismatch(view: ClusterView, endpoint: Endpoint) -> str:
 def _rejection(view: ClusterView, endpoint: Endpoint) -> str:
     """Explain a missing status. A node with different keys cannot respond, but its peers notice it."""
     statuses = [status for status in view.surveyed.values() if status]
-    if reason := view.rejection_by(endpoint.address):
+    reason = view.rejection_by(endpoint.address)
+    if reason.startswith(CANNOT_CONNECT):
+        return f"{endpoint}: {reason}."
+    if reason:
         problem, _, _ = reason.partition(". ")  # its advice blames the client, although other nodes may accept it
         return f"{endpoint}: {problem}. Compare its ports, keys and `cluster_id` with the client's."
     if any(endpoint.node_id in status.other_keys for status in statuses):
@@ -43,6 +46,6 @@ def misnamed(view: ClusterView) -> set[str]:
 
 def left_out(view: ClusterView, leader_id: str) -> list[str]:
     """Return the correctly named nodes that respond, but are not members of the leader's cluster."""
-    statuses = {status.node_id: status for status in view.surveyed.values() if status}
-    leader = statuses[leader_id]
-    return sorted(statuses.keys() - {*leader.every_voter(), *leader.learners, *misnamed(view)})
+    statuses = [status for status in view.surveyed.values() if status]
+    leader = next(status for status in statuses if (status.node_id, status.role) == (leader_id, "leader"))
+    return sorted({status.node_id for status in statuses} - {*leader.every_voter(), *leader.learners, *misnamed(view)})

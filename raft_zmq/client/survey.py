@@ -35,10 +35,13 @@ def survey(engine: Engine, timeout_s: float) -> list[Surveyed]:
     while new := [address for address in names if address not in calls]:
         calls |= {address: engine.ask(Status, timeout_s, address=address) for address in new}
         for address in new:
-            status = view.surveyed[address] = _status(engine, calls[address])
+            status = _status(engine, calls[address])
+            view.store_surveyed(address, status)
             if status is None:
                 continue
-            view.learn_members(status)
+            if status.node_id in found and names[address] not in ("", status.node_id):
+                continue  # a node with a copied ID must not hide its owner
+
             members = {name: view.resolve(name, place) for name, place in status.client_addresses.items()}
             names |= {place: name for name, place in members.items() if place}
             found[status.node_id] = Surveyed(status.node_id, members.get(status.node_id) or address, status)

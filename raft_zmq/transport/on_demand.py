@@ -41,8 +41,9 @@ class OnDemandConnection(ClientConnection):
     @property
     def first_attempt_at(self) -> float:
         """When the current attempt began, unless it or one just before it has failed; then minus infinity."""
-        has_failed = self._retry_s > RETRY_S or min(self.retry_at, self.monitor.given_up_at) < math.inf
-        return -math.inf if has_failed else self._attempted_at
+        is_repeated = self._retry_s > RETRY_S
+        has_failed = self.retry_at < math.inf or self.monitor.given_up_at < math.inf
+        return -math.inf if is_repeated or has_failed else self._attempted_at
 
     def changes(self) -> list[Change]:
         changes = self.monitor.changes()

@@ -67,6 +67,26 @@ def test_misconfigured_minority(simulate):
     assert "host is not in `members`" in messages(cluster["n3"])[-1]
 
 
+def test_copied_id_does_not_hide_the_node_that_owns_it(simulate):
+    cluster = started(simulate, n3={"node_id": "n2"})
+    cluster.succeed(*INIT)
+
+    status = cluster.succeed("status")
+
+    assert "responds as n2" in status
+    assert "Empty disk" not in status
+
+
+def test_one_closed_peer_port(simulate):
+    cluster = simulate(start=False)
+    cluster.partition(["n1", "n2"], ["n3"])
+    cluster.start(*cluster.nodes)
+    cluster.succeed(*INIT)
+    cluster.run_for(1)
+
+    assert "peer ports" in cluster.succeed("status")
+
+
 def test_slow_start_logs_each_change_once(simulate):
     cluster = simulate(start=False)
     for name in cluster.nodes:

@@ -3,6 +3,7 @@
 import pytest
 
 from raftlab.node_simulator.cluster import CLIENTS
+from raftlab.node_simulator.zeromq import Dealer
 from tests.simulation.nodes.programs import Async, Blocking
 
 IDLE_S = 5
@@ -93,3 +94,30 @@ def test_nodes_that_have_returned_are_not_asked_through_a_stalled_leader(cluster
     cluster.run_for(IDLE_S)
 
     assert program.start(program.client.get, b"color").wait(0.2) == b"red"
+
+
+@pytest.fixture
+def forwarding(cluster):
+    """A client that reaches only the leader, and the address of a follower that it has asked."""
+    cluster.partition([CLIENTS], cluster.followers())
+    client = cluster.client()
+    address = cluster[cluster.followers()[0]].address
+    client.get(b"color")
+    client.status(address)
+    return client, address
+
+
+def test_call_to_a_node_reconnects_to_the_one_that_forwards(cluster, forwarding):
+    client, address = forwarding
+    cluster.network.reset_connections(CLIENTS)
+    cluster.run_for(IDLE_S)
+
+    assert client.status(address, timeout_s=ROUND_TRIPS_S).role == "follower"
+
+
+def test_forwarded_call_does_not_wait_for_an_attempt_that_hangs(cluster, forwarding, monkeypatch):
+    client, address = forwarding
+    cluster.run_for(IDLE_S)
+    monkeypatch.setattr(Dealer, "_try_to_connect", lambda *_: None)  # as if a firewall dropped the packets
+
+    assert client.status(address, timeout_s=ROUND_TRIPS_S).role == "follower"

@@ -48,8 +48,8 @@ def test_unbuffered_line_is_written_at_once(tmp_path):
     assert (done.returncode, (tmp_path / "output").read_text()) == (0, "change\n")
 
 
-@pytest.mark.parametrize(("code", "succeeds"), [("click.echo('x')", False), ("pass", True)])
-def test_closed_output_fails_only_a_command_that_prints(code, succeeds):
+@pytest.mark.parametrize(("code", "exit_code"), [("click.echo('x')", 2), ("pass", 0)])
+def test_closed_output_fails_only_a_command_that_prints(code, exit_code):
     command = ["sh", "-c", '"$@" >&-', "sh", sys.executable, "-B", "-c", PROGRAM, code]
 
-    assert (subprocess.run(command, capture_output=True, timeout=TIMEOUT_S).returncode == 0) == succeeds
+    assert subprocess.run(command, capture_output=True, timeout=TIMEOUT_S).returncode == exit_code
