@@ -9,7 +9,10 @@ on:
         required: true
       system:
         type: string
-        default: ubuntu-latest
+        # Every runner has a version, because GitHub moves `-latest` to a new system without a commit here.
+        # tests/servers copies the runner's PostgreSQL and Redis into python:3.13-slim, so the runner's glibc must not
+        # be newer than the image's 2.41. Ubuntu 24.04 has 2.39, and 26.04 has 2.43.
+        default: ubuntu-24.04
 
 permissions:
   contents: read

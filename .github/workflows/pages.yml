@@ -18,7 +18,7 @@ concurrency:
 jobs:
   publish:
     if: github.event.repository.has_pages
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04  # make.yml explains why runners are pinned
     environment:
       name: github-pages
       url: ${{ steps.deployment.outputs.page_url }}

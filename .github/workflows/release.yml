@@ -23,7 +23,7 @@ jobs:
     strategy:
       matrix:
         include:
-          - {architecture: amd64, system: ubuntu-latest}
+          - {architecture: amd64, system: ubuntu-24.04}  # make.yml explains why runners are pinned
           - {architecture: arm64, system: ubuntu-24.04-arm}
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30
@@ -58,7 +58,7 @@ jobs:
 
   publish:
     needs: images
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     env:
       GH_TOKEN: ${{ github.token }}

@@ -23,7 +23,7 @@ jobs:
 
   test:
     name: ${{ matrix.name }}
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04  # make.yml explains why runners are pinned
     timeout-minutes: 90
     strategy:
       fail-fast: false

@@ -18,10 +18,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [ubuntu-latest]
+        system: [ubuntu-24.04]  # make.yml explains why runners are pinned
         target: [test, --keep-going test-rest, test-root]
         include:
-          - {system: macos-latest, target: lab LAB_PLATFORM=local}
+          - {system: macos-26, target: lab LAB_PLATFORM=local}
     uses: ./.github/workflows/make.yml
     with:
       target: ${{ matrix.target }}
@@ -29,7 +29,7 @@ jobs:
 
   downloaded-tools:
     name: make lab with the tools that it downloads
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5

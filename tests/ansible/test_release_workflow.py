@@ -1,6 +1,7 @@
 """The workflows are valid, and the steps of a release work against the lab's registry."""
 
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -50,6 +51,15 @@ def test_release_gets_the_wheel_whether_it_exists_or_not(tmp_path, release_exist
 def test_workflows_are_valid():
     done = subprocess.run(["actionlint", *WORKFLOWS.iterdir(), TEMPLATE], capture_output=True, text=True)
     assert (done.returncode, done.stdout) == (0, "")
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize("workflow", sorted(WORKFLOWS.iterdir()), ids=lambda path: path.name)
+def test_runners_are_pinned(workflow):
+    without_comments = str(yaml.safe_load(workflow.read_text()))
+    runners = set(re.findall(r"\b(?:ubuntu|macos|windows)-[\w.-]+", without_comments, re.IGNORECASE))
+
+    assert runners <= {"ubuntu-24.04", "ubuntu-24.04-arm", "macos-26"}, "see the comment on glibc in make.yml"
 
 
 def test_tag_must_be_the_version():
