@@ -9,7 +9,7 @@ ROOT = Path(__file__).parents[2]
 
 
 def tracked(*patterns: str) -> list[Path]:
-    """The project's own files, as far as git knows them; in an unpacked archive, all of them."""
+    """The project's own files, as far as git knows them."""
     command = ["git", "-C", str(ROOT), "ls-files", "--", *patterns]
     names = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
     assert names, f"no file matches {patterns}"

@@ -110,7 +110,7 @@ def used_checkout(tmp_path_factory):
     """Sources with an edit, secret keys and an old wheel. As under umask 027, other users may not read them."""
     folder = tmp_path_factory.mktemp("checkout")
     run(sys.executable, "-m", "raftlab", "init", str(folder))
-    shutil.copy(version.ROOT / "tests/released/raft_zmq-0.8.0-py3-none-any.whl", prepare_wheelhouse(folder))
+    shutil.copy(version.ROOT / "tests/released/raft_zmq-0.3.0-py3-none-any.whl", prepare_wheelhouse(folder))
     (folder / "raft_zmq/edited.py").write_text("print('edited')\n")
     for name in ("client.yaml", "cluster.secret"):
         (folder / "examples" / name).touch()

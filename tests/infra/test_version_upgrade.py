@@ -13,7 +13,7 @@ from raftlab.foreign.pods.image import find_registry
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import newest_image, run
 from tests.infra.releases import Releases, wait_for
-from tests.released import HERE
+from tests.released import HERE, from_commit
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
 
@@ -26,25 +26,27 @@ WORKLOAD = (
 )
 
 
-@pytest.fixture(params=["0.1.0", "0.3.0", "0.7.0", "0.8.0", "0.9.0"])
-def release(request: pytest.FixtureRequest) -> Iterator[Releases]:
-    """A release of an old version, and the pod `load` with its client."""
+def push_image(sources: Path, name: str) -> None:
+    context = sources / "dist"
+    (sources / "client").rename(context / "client")
+    server = f"--build-arg=SERVER={newest_image('server').name}"
+    run("docker", "build", server, f"--tag={name}", f"--file={HERE / 'Dockerfile'}", str(context))
+    run("docker", "push", name)
+
+
+@pytest.fixture(params=from_commit.COMMITS)
+def release(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Releases]:
+    """A release of an old version, and the pod `load` with its client, which keeps its keys to the end."""
+    sources = tmp_path_factory.mktemp("release")
+    from_commit.build(request.param, sources)
     registry = find_registry(LAB_CONTEXT, "")
-    pushed = f"{registry.address}/{OLD_IMAGE}:{request.param}"
-    run(
-        "docker",
-        "build",
-        f"--build-arg=SERVER={newest_image('server').name}",
-        f"--build-arg=RELEASE={request.param}",
-        f"--tag={pushed}",
-        str(HERE),
-    )
-    run("docker", "push", pushed)
+    push_image(sources, f"{registry.address}/{OLD_IMAGE}:{request.param}")
+
     release = Releases(LAB_CONTEXT, f"upgrade-{secrets.token_hex(3)}")
     try:
         release.kubectl("create", "namespace", release.namespace)
         options = f"--set=image.tag={request.param},image.server.repository={OLD_IMAGE},client.enabled=false"
-        release.helm("install", "raft", str(HERE / f"raft-{request.param}.tgz"), options, "--wait", "--timeout=180s")
+        release.helm("install", "raft", str(sources / "chart"), options, "--wait", "--timeout=180s")
         settings = release.in_pod("raftctl", "keys", "client", "lab").stdout
         pod = (
             "load",

@@ -1,12 +1,12 @@
-# The server image of a released version: the current image with the programs of the old wheel.
+# The server image of a released version: the current image with the programs of the old wheel, and the old test client.
 ARG SERVER
 FROM ${SERVER}
-ARG RELEASE
 USER 0
-COPY raft_zmq-${RELEASE}-py3-none-any.whl /tmp/
+COPY . /tmp/old/
 RUN cd /opt/raft/lib/python3*/site-packages \
  && rm -rf raft_zmq raftlab client raft_zmq-*.dist-info \
- && python -m zipfile -e /tmp/raft_zmq-${RELEASE}-py3-none-any.whl . \
- && if [ ! -d client ]; then mv raftlab/lab_files/client .; fi \
- && rm /tmp/raft_zmq-${RELEASE}-py3-none-any.whl
+ && python -m zipfile -e /tmp/old/*.whl . \
+ && cp -r /tmp/old/client . \
+ && chmod -R a+rX client \
+ && rm -r /tmp/old
 USER 10001:10001

@@ -41,6 +41,7 @@ CLUSTERS += ("ab6bd159-cluster", "a38d18e7-cluster", "a5a3668f-cluster", "a5a366
 CLUSTERS += ("fb44c36f-cluster", "fb44c36f-cluster/restored", "15bab09a-cluster", "15bab09a-cluster/restored")
 CLUSTERS += ("c456ef61-cluster", "c456ef61-cluster/restored", "75d97a4b-cluster", "75d97a4b-cluster/restored")
 CLUSTERS += ("12c1beea-cluster", "12c1beea-cluster/restored", "46e631f5-cluster", "46e631f5-cluster/restored")
+CLUSTERS += ("506fe678-cluster", "506fe678-cluster/restored")
 
 
 class OldVersion:

@@ -2,7 +2,6 @@
 
 import contextlib
 import re
-import zipfile
 from pathlib import Path
 
 import pytest
@@ -14,10 +13,10 @@ from raftlab.learning.command import grade
 from raftlab.learning.runtime.languages import TEMPLATES, built
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.program import ProgramError
+from tests.released import extract
 
 pytestmark = pytest.mark.slow
 
-RELEASE = Path(__file__).parents[1] / "released" / "raft_zmq-0.9.0-py3-none-any.whl"
 MARKS = {"go": pytest.mark.go, "java": pytest.mark.java, "rs": pytest.mark.rust, "ts": pytest.mark.typescript}
 ON_TIMER = re.compile(r"(onTimer\(\)|onTimer\(\): void|on_timer\(&mut self\)) \{")
 START = {"type": "start", "me": "n1", "peers": ["n2"], "current_term": 0, "voted_for": "", "log": [Entry(0, 0)]}
@@ -33,8 +32,7 @@ def current(language):
 
 
 def released(language):
-    with zipfile.ZipFile(RELEASE) as wheel:
-        return wheel.read(f"raftlab/learning/runtime/templates/my_raft.{language}").decode()
+    return (extract("506fe678-templates", Path()) / f"my_raft.{language}").read_text(encoding="utf-8")
 
 
 def each_language(**code):
@@ -217,7 +215,7 @@ def test_compiler_error_names_the_students_file():
     ],
 )
 def test_work_that_the_response_omits_is_explained(field, scenario, advice):
-    source = (RELEASE.parents[2] / "examples" / "my_raft.go").read_text(encoding="utf-8")
+    source = (Path(__file__).parents[2] / "examples" / "my_raft.go").read_text(encoding="utf-8")
     Path("my_raft.go").write_text(source.replace(f'json:"{field}', 'json:"unused'), encoding="utf-8")
 
     done = CliRunner().invoke(grade, ["my_raft.go", "--only", scenario])

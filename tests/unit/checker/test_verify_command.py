@@ -64,6 +64,7 @@ def test_sound_run_passes(tmp_path: Path, kubectl_stamps: bool) -> None:
         ("75d97a4b", 16),
         ("12c1beea", 16),
         ("46e631f5", 16),
+        ("506fe678", 16),
     ],
 )
 def test_run_of_a_released_version_passes(tmp_path: Path, version: str, checks: int) -> None:
