@@ -2,16 +2,26 @@
 
 import ast
 import subprocess
+import tempfile
 from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
+IS_CLONE = (ROOT / ".git").exists()
+
+
+def git(*arguments: str) -> list[str]:
+    """The lines that git prints. A downloaded archive has no repository, so it borrows an empty one."""
+    with tempfile.TemporaryDirectory() as empty:
+        if not IS_CLONE:
+            subprocess.run(["git", "init", "--quiet", "--bare", empty], check=True)
+            arguments = (f"--git-dir={empty}", f"--work-tree={ROOT}", *arguments)
+        return subprocess.check_output(["git", *arguments], cwd=ROOT, text=True).splitlines()
 
 
 def tracked(*patterns: str) -> list[Path]:
     """The project's own files, as far as git knows them."""
-    command = ["git", "-C", str(ROOT), "ls-files", "--", *patterns]
-    names = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
+    names = git("ls-files", "--cached" if IS_CLONE else "--others", "--exclude-standard", "--", *patterns)
     assert names, f"no file matches {patterns}"
     return [ROOT / name for name in names if (ROOT / name).exists()]
 

@@ -4,9 +4,8 @@ import re
 
 import pytest
 
-from tests.infra.conftest import run
 from tests.infra.manual import PAGES, commands_in
-from tests.infra.named_tests import ROOT
+from tests.infra.named_tests import git
 
 pytestmark = pytest.mark.smoke
 
@@ -17,7 +16,7 @@ COMMANDS = [command for page in sorted(PAGES.glob("*.md")) for command in comman
 def test_git_ignores_every_written_file():
     files = sorted({file for command in COMMANDS for file in REDIRECT.findall(command)})
 
-    assert run("git", "-C", str(ROOT), "check-ignore", *files).split() == files
+    assert git("check-ignore", *files) == files
 
 
 def test_output_of_kubectl_is_saved_with_a_private_umask():
