@@ -34,8 +34,10 @@
   when:
     - lab_named_contexts | length > 0
     - not (lab_step == "validate" and ansible_check_mode)  # no logs were collected
+    - lab_step != "validate" or lab_evidence is exists  # the logs of an experiment do not name their cluster
     - lab_ignored | length > 0
   vars:
+    lab_evidence: "{{ [validate_source_dir, validate_dir, 'evidence.json'] | path_join }}"
     # For a release, kube_context outranks lab_kube_context, which may say where the lab is.
     lab_outranked: >-
       {{ ['lab_kube_context'] if 'kube_context' in lab_named_contexts and lab_step in lab_release_steps + ['validate']

@@ -32,6 +32,13 @@ _NOT_IGNORED = 1  # exit code of `git check-ignore`
 
 def save(release: Release, backup: Path) -> list[str]:
     """Write the files that can be read, and describe the result. The backup is valid without them."""
+    files = [_beside(backup, "values"), _beside(backup, "secret")]
+    if others := [file for file in files if file.exists() and not _origin(file)]:
+        # Beside a saved file, a restore would take the user's for part of the backup.
+        moved = [line for file in files if file not in others for line in _set_aside(file)]
+        lacks = f"The backup lacks the release's values and Secret, because it did not write the existing {others[0]}."
+        return [f"{lacks} Repeat it with another name.", *moved]
+
     said = []
     for kind, read in (("values", _read_values), ("secret", _read_secret)):
         file = _beside(backup, kind)
@@ -45,6 +52,15 @@ def save(release: Release, backup: Path) -> list[str]:
 
 def _beside(backup: Path, kind: str) -> Path:
     return backup.with_name(f"{backup.name}.{kind}.yaml")
+
+
+def _origin(file: Path) -> tuple[str, ...]:
+    """The release and namespace in the header that `save` writes; () if there is none, or no readable file."""
+    try:
+        header = _ANY_HEADER.match(file.read_text(encoding="utf-8", errors="replace"))
+    except OSError:
+        return ()
+    return header.groups() if header else ()
 
 
 def _read_values(release: Release) -> Document:
@@ -146,9 +162,8 @@ def put_back(release: Release, backup: Path) -> Document:
 
 def _is_from(release: Release, values_file: Path, secret_file: Path) -> bool:
     """Whether the files are this release's. The context does not count, because a lost cluster may get a new one."""
-    for file in (secret_file, values_file):
-        if file.exists() and (header := _ANY_HEADER.match(file.read_text(encoding="utf-8", errors="replace"))):
-            return header.groups() == (release.name, release.namespace)
+    if origin := _origin(secret_file) or _origin(values_file):
+        return origin == (release.name, release.namespace)
 
     # Saved with kubectl. Only the chart's own Secret names its release.
     metadata = _load(secret_file).get("metadata", {}) if secret_file.exists() else {}

@@ -183,6 +183,15 @@ def test_correct_request_is_accepted(machine, playbook, options, context):
     assert f" of context {context}\n" in run.output
 
 
+def test_logs_that_name_no_cluster_are_validated(machine):
+    next(machine.glob("*/earlier/evidence.json")).unlink()
+
+    run = enter(f"{command_for('validate')} -e lab_kube_context=mine", machine)
+
+    assert "Target: the logs in" in run.output
+    assert "not from that cluster" not in run.output
+
+
 @pytest.mark.parametrize(("named", "context"), [({}, "kind-raft-lab"), ({"kube_context": "third"}, "third")])
 def test_run_that_has_used_the_lab_reads_it_despite_a_standing_name(machine, named, context):
     (machine / "standing.yml").write_text("all: {vars: {kube_context: mine}}")

@@ -212,6 +212,19 @@ def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(play, 
     assert json.loads((tmp_path / "values").read_text()) == {**expected, "startCluster": False}
 
 
+def test_given_default_undoes_a_saved_value(play, tmp_path):
+    install_stubs(tmp_path)
+    (tmp_path / "a.values.yaml").write_text("# From the release raft in namespace raft\nbackup: {schedule: '@daily'}")
+    task = {"ansible.builtin.include_role": {"name": "operations", "tasks_from": "install_empty"}}
+    options = {"environment": fake_docker(tmp_path, "exit 1"), "backup": f"{tmp_path}/a", **ELSEWHERE}
+    defaults = {"schedule": "", "keep": 7}
+
+    done = play(write_playbook(tmp_path, [task]), lab_chart_values={"backup": defaults}, **options)
+
+    assert done.returncode == 0, done.output
+    assert json.loads((tmp_path / "values").read_text())["backup"] == defaults
+
+
 def test_failed_backup_keeps_the_previous_one(play, tmp_path):
     (tmp_path / "kubectl").write_text(KUBECTL)
     (tmp_path / "kubectl").chmod(0o755)

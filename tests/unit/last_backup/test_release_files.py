@@ -31,6 +31,7 @@ class Cluster:
 
     def __init__(self):
         self.created = []
+        self.commands = []
         self.outputs = {
             "get statefulset": json.dumps({"items": [NODES]}),
             "get secret keys --output=json": json.dumps(SECRET),
@@ -43,6 +44,8 @@ class Cluster:
     def run(self, command, **options):
         if command[0] == "git":
             return subprocess.run(command, capture_output=True, **options)
+
+        self.commands.append(" ".join(command))
         if options.get("input"):
             self.created.append(json.loads(options["input"]))
 
@@ -98,6 +101,19 @@ def test_file_that_git_would_commit_is_named(cluster, tmp_path, ignored, warns):
     assert ("Git does not ignore it" in save(RELEASE, tmp_path / "a")[1]) == warns
 
 
+@pytest.mark.parametrize("may_read", [True, False])
+@pytest.mark.parametrize("kind", ["values", "secret"])
+def test_file_of_the_user_is_neither_changed_nor_restored(cluster, tmp_path, kind, may_read):
+    own = tmp_path / f"prod.{kind}.yaml"
+    own.write_text("mine: true")
+    if not may_read:
+        cluster.outputs.clear()
+
+    assert "did not write" in " ".join(save(RELEASE, tmp_path / "prod"))
+    assert own.read_text() == "mine: true"
+    assert str(own) not in str(put_back(RELEASE, tmp_path / "prod"))
+
+
 def test_backup_without_permission_does_not_get_the_keys_of_an_earlier_one(cluster, backup):
     cluster.outputs.clear()
 
@@ -117,6 +133,7 @@ def test_same_release_gets_both_back_on_a_new_cluster(cluster, backup, by_hand):
     (secret,) = cluster.created
     assert secret["data"] == KEYS
     assert secret["metadata"]["annotations"]["meta.helm.sh/release-name"] == "raft"
+    assert secret["metadata"]["annotations"]["helm.sh/resource-policy"] == "keep"
     assert "helm.sh/chart" not in secret["metadata"]["labels"]
     assert result["values_file"] == f"{backup}.values.yaml"
     assert "as of the day of the backup" in result["message"]
@@ -140,6 +157,7 @@ def test_own_secret_may_come_from_another_chart(cluster, backup):
 
     assert put_back(RELEASE, backup)["values_file"]
     assert [secret["data"] for secret in cluster.created] == [KEYS]
+    assert cluster.created[0]["metadata"] == {"name": "keys", "namespace": "shop"}, "Helm must not adopt it"
 
 
 def test_values_of_unknown_origin_are_not_called_foreign(backup):
@@ -171,3 +189,29 @@ def test_damaged_file_is_named_before_any_change(cluster, backup, suffix, text):
 
     assert "confidential" not in str(raised.value)
     assert cluster.created == []
+
+
+def test_secret_without_the_clusters_key_is_not_created(cluster, backup):
+    backup.with_suffix(".secret.yaml").write_text(yaml.safe_dump(SECRET | {"data": {}}))
+
+    with pytest.raises(SettingsError, match=r"cluster\.secret"):
+        put_back(RELEASE, backup)
+
+    assert cluster.created == []
+
+
+def test_release_without_keys_does_not_get_those_of_an_earlier_backup(cluster, backup):
+    without_keys = NODES | {"spec": {"replicas": 5, "template": {"spec": {}}}}
+    cluster.outputs["get statefulset"] = json.dumps({"items": [without_keys]})
+
+    save(RELEASE, backup)
+    put_back(RELEASE, backup)
+
+    assert cluster.created == []
+    assert backup.with_name("earlier.a.secret.yaml").exists()
+
+
+def test_every_command_names_the_cluster_and_the_namespace(cluster, backup):
+    put_back(RELEASE, backup)
+
+    assert [command for command in cluster.commands if "context=prod --namespace=shop" not in command] == []
