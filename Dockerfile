@@ -3,7 +3,8 @@
 #   docker build --tag raft-zmq-server:dev .                    # a Raft node and raftctl; also --target server
 #   docker build --tag raft-zmq-client:dev --target client .    # the test client and raftctl
 #
-# To build without a network, first download the libraries, as the lab does. For ARM, replace x86_64 with aarch64:
+# To build without a network, first download the libraries, as the lab does. This needs Bash, and Python 3.11 or newer.
+# For ARM, replace x86_64 with aarch64:
 #
 #   pip download --only-binary=:all: --python-version 3.13 --implementation cp \
 #     --platform manylinux_2_28_x86_64 --platform manylinux2014_x86_64 \
