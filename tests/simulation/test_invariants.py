@@ -342,3 +342,7 @@ def test_every_rule_is_checked():
     of_the_engine = (APPLYING_YIELDS, ENGINE_GUARANTEES, NEEDED_ENTRIES_ARE_KEPT, RECOVERS_FROM_FAULTS)
     checked = {*invariants.RULES.values(), *CHECKS, *USUAL_CAUSES, *of_the_engine, SAFETY_TESTS}
     assert [rule.id for rule in RULES if rule not in checked] == [], "the first lines of rules.py name the places"
+
+
+def test_repeated_configuration_keeps_the_index_of_its_change():
+    assert checker._latest_change([(1, THREE), (4, FOUR), (6, THREE), (9, THREE)]) == (6, THREE)

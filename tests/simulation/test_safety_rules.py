@@ -1,5 +1,7 @@
 """The safety tests take their scenarios from the lessons, and check the persistent state after every call."""
 
+from unittest.mock import MagicMock
+
 import pytest
 from msgspec.structs import replace
 
@@ -8,9 +10,11 @@ from raftlab.learning import Entry
 from raftlab.learning.lessons.every_read import PendingRead
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.failure import expect
+from raftlab.learning.runtime.program import ProgramError
 from raftlab.safety import from_lessons, lost_entries, own_raft
 from raftlab.safety.every_call import State, broken_by_call, broken_by_start
 from raftlab.safety.run import outcome_of, run_tests
+from raftlab.simulator.checker import ViolationError
 from tests.simulation.designs import REPEATS_CONFIGURATION, SOLUTION
 from tests.simulation.mistakes import Mistake
 from tests.simulation.planting import changed, scenarios_in_this_process
@@ -134,3 +138,17 @@ def test_leader_may_repeat_its_configuration_as_its_first_entry(tmp_path):
     ((old, new),) = REPEATS_CONFIGURATION
 
     assert result_with(old, new, "ReElection", tmp_path).passed == ["ReElection"]
+
+
+def test_crash_is_not_excused_if_the_cluster_never_had_one_member():
+    assert not lost_entries.LostEntries(MagicMock())._is_excused(ProgramError("It crashed."))
+
+
+@pytest.mark.parametrize(("members", "is_excused"), [({"n1"}, True), ({"n2"}, False), ({"n1", "n2"}, False)])
+def test_violation_is_excused_only_on_the_single_server(members, is_excused):
+    run = MagicMock()
+    run.world.servers = {"n1", "n2"}
+    run.cluster.configuration_of.return_value = members
+    error = MagicMock(ViolationError, violation=MagicMock(node="n1"))
+
+    assert lost_entries.LostEntries(run)._is_excused(error) == is_excused

@@ -176,3 +176,14 @@ def test_wiped_founder_rejoins_through_an_unknown_leader(simulate):
     cluster.wait_for_voters()
     assert cluster.leader() == "n4"
     cluster.check()
+
+
+def test_half_of_the_nodes_are_not_enough(simulate):
+    cluster = simulate(2, start=False)
+    cluster.start("n1")
+
+    ran = cluster.raftctl("init", "--yes")
+
+    assert ran.failed(3, "Start n2")
+    assert "Enough nodes respond" not in str(ran)
+    assert cluster["n1"].status.voters == ()

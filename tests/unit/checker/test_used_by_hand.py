@@ -8,6 +8,7 @@ from raftlab.checker import printed_verdict
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import Fault
 from raftlab.checker.reading.gather import gather
+from raftlab.checker.verdict import missing_evidence
 from raftlab.checker.words import utc
 from raftlab.report.page import headline
 from tests.unit.checker.used_cluster import UsedCluster
@@ -141,3 +142,15 @@ def test_only_the_collector_knows_that_no_client_ran(tmp_path, is_collected, res
 
     assert verdict.result == result
     assert any("Linearizability" in sentence for sentence in verdict.not_tested) == is_collected
+
+
+@pytest.mark.parametrize(("entries", "is_older"), [(0, False), (1, True)])
+def test_other_disk_that_has_not_caught_up_is_older_unless_it_was_empty(cluster, entries, is_older):
+    cluster.wait()
+    cluster.stop("c")
+    cluster.start("c", incarnation="other", last_log_index=entries, last_log_term=entries)
+    cluster.events["c"].pop()  # it knows the leader, but has applied nothing yet
+
+    missing = missing_evidence(check_run(cluster.collected()))
+
+    assert any("older data directory" in text for _, text in missing) == is_older

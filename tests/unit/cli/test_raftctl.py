@@ -18,7 +18,7 @@ from raft_zmq.client import config
 from raft_zmq.client.survey import Surveyed
 from raft_zmq.core.membership import Member
 from raft_zmq.keys import key_folder
-from raft_zmq.wire.client_messages import ChangeMembers, Done, Rejected, Transfer
+from raft_zmq.wire.client_messages import ChangeMembers, Done, Read, Rejected, Transfer
 from raft_zmq.wire.commands import VALUE_BYTES_MAX, Put
 from tests.sampling import sample
 from tests.unit.client_fakes import FakeNode, Leader
@@ -412,3 +412,12 @@ def test_keys_client_asks_for_the_settings_of_a_node(run):
     assert code == 2
     assert "RAFT_KEYS_DIR" in err
     assert "keys generate" not in err
+
+
+def test_cas_reports_its_outcome_although_the_value_cannot_be_read(run, leader):
+    leader.responders[Read] = lambda _: None
+
+    code, _, err = run("cas", "k", "v1", "v2")
+
+    assert code == 1
+    assert "Nothing was changed." in err

@@ -117,3 +117,11 @@ def test_outdated_journal_does_not_stand_in_for_a_node_that_responds(tmp_path, m
     release.journals["raft-2"] = text_of(release.sample.logs["raft-2"], stamps=False)
 
     assert release.verdict().result == "inconclusive"
+
+
+def test_journal_of_an_earlier_installation_does_not_count(release):
+    current = release.sample.logs["raft-2"]
+    earlier = [line | {"ts": line["ts"].replace("2026", "2025", 1), "digest": "f" * 16} for line in current]
+    write_journal(release, earlier + current)
+
+    assert release.verdict().result == "passed"

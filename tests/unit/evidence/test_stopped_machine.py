@@ -6,6 +6,7 @@ import pytest
 
 from raftlab.checker.formats.evidence_file import Period
 from raftlab.evidence import probe_pod
+from raftlab.evidence.pod_survey import ask_nodes
 from raftlab.remote import programs
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.pods import find_nodes
@@ -109,3 +110,11 @@ def test_client_prefers_the_machines_of_the_nodes_that_respond(release, monkeypa
     terms = started[0]["spec"]["affinity"]["nodeAffinity"]["preferredDuringSchedulingIgnoredDuringExecution"]
     machines = [term["preference"]["matchFields"][0]["values"] for term in terms]
     assert machines == [["machine-of-raft-1"], ["machine-of-raft-2"]]
+
+
+def test_node_that_responds_runs_although_its_machine_is_not_ready(release):
+    set_ready(release, "raft-2", status="False")
+
+    (node,) = ask_nodes(Release("prod", "shop"), [release.pods["raft-2"]])
+
+    assert node.state == "running"

@@ -69,3 +69,9 @@ def test_link_in_place_of_the_cursor_is_not_followed(own_cursor, tmp_path):
 
     assert len(set(ports.free_ports(9))) == 9
     assert target.read_text() == "mine"
+
+
+def test_other_users_can_move_the_cursor(own_cursor):
+    ports.free_ports(1)
+
+    assert own_cursor.stat().st_mode & 0o777 == 0o666

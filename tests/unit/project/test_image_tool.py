@@ -56,3 +56,8 @@ def test_installation_has_the_files_and_entry_points_of_the_wheel(root, tmp_path
     assert set(map(Requirement, installed.requires)) == needed
     assert set(installed.entry_points) == set(wheel.entry_points)
     assert {file for file in wheel.files if not str(file).startswith(NOT_IN_IMAGES)} <= set(installed.files)
+
+
+@pytest.mark.parametrize("file", ["Chart.yaml", "leader-killed.yaml"])
+def test_installation_has_the_chart_and_the_experiments(root, file):
+    assert list(root.rglob(file))
