@@ -8,6 +8,7 @@ import pytest
 from ansible import release
 from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
+from ansible.plugins.loader import filter_loader
 from ansible.template import Templar
 
 from playbooks.lookup_plugins.lab_ignored_settings import LookupModule
@@ -15,6 +16,8 @@ from playbooks.vars_plugins.lab_defaults import VarsModule
 from tests.ansible.conftest import ROOT
 
 pytestmark = pytest.mark.smoke
+
+filter_loader.add_directory(str(ROOT / "playbooks" / "filter_plugins"))
 
 
 def load(file):
@@ -167,3 +170,112 @@ def test_recreated_release_has_its_saved_size_by_default_and_waits_for_the_backu
     values = evaluated(variables["operations_new_values"], **variables, lab_nodes=3, lab_given_settings=given)
 
     assert values == {"replicas": replicas, "startCluster": False}
+
+
+def recreated_values(saved, **run):
+    variables = task("roles/operations/tasks/install_empty.yml", "Install the release")["vars"]
+    variables |= {"operations_saved_values": saved, "operations_registry": "", "lab_nodes": 3, **run}
+    return evaluated(variables["operations_new_values"], **variables)
+
+
+def test_given_default_undoes_any_saved_value_but_the_image():
+    saved = {"backup": {"schedule": "@daily"}, "image": {"tag": "1"}}
+
+    values = recreated_values(saved, lab_given_values={"backup": {"schedule": ""}, "image": {"tag": ""}})
+
+    assert (values["backup"], values["image"]) == ({"schedule": ""}, {"tag": "1"})
+
+
+@pytest.mark.parametrize(("registry", "tag"), [("old.test", "1"), ("new.test", "")])
+def test_saved_tag_is_used_only_with_its_registry(registry, tag):
+    saved = {"image": {"registry": "old.test", "tag": "1"}}
+
+    values = recreated_values(saved, operations_registry=registry, lab_given_values={})
+
+    assert values["image"] == {"registry": registry, "tag": tag}
+
+
+@pytest.mark.parametrize(("collected_from", "is_rejected"), [("mine", False), ("other", True), (None, False)])
+def test_only_logs_from_another_cluster_are_rejected(tmp_path, collected_from, is_rejected):
+    if collected_from:
+        (tmp_path / "evidence.json").write_text(json.dumps({"context": collected_from}))
+    reject = task("playbooks/tasks/named_cluster.yml", "Reject a name")
+    logs = {"validate_source_dir": str(tmp_path), "validate_dir": "."}
+    variables = {"lab_step": "validate", "lab_named_contexts": {"kube_context": "mine"}, **logs, **reject["vars"]}
+
+    assert all(holds(each, **variables) for each in reject["when"]) == is_rejected
+
+
+def is_due(file, steps, **run):
+    variables = task("playbooks/tasks/target.yml", "Check the request")["vars"]
+    return bool(evaluated(variables["lab_due"][file], lab_step=steps[0], lab_later_steps=steps, **variables, **run))
+
+
+@pytest.mark.parametrize(
+    ("steps", "named", "hides"),
+    [
+        (["backup"], {}, False),
+        (["simulate", "deploy"], {}, True),
+        (["simulate", "deploy"], {"kube_context": "mine"}, False),
+    ],
+)
+def test_last_result_is_hidden_only_by_a_run_that_will_replace_it(tmp_path, steps, named, hides):
+    (tmp_path / "latest").symlink_to(tmp_path)
+    run = {"logs_artifacts_dir": str(tmp_path), "lab_named_contexts": named}
+
+    assert is_due("../../roles/logs/tasks/hide_latest.yml", steps, **run) == hides
+
+
+def test_packages_of_later_steps_are_checked_at_the_start(monkeypatch):
+    assert not is_due("packages.yml", ["scale", "deploy"])
+
+    monkeypatch.setitem(sys.modules, "msgspec", None)
+
+    assert not is_due("packages.yml", ["scale"])
+    assert is_due("packages.yml", ["scale", "deploy"])
+
+
+@pytest.mark.parametrize(("version", "options"), [("v3.19.4", ""), ("v4.0.1", "--server-side=true --force-conflicts")])
+def test_only_helm_4_is_told_to_override_kubectl(version, options):
+    script = task("roles/tools/tasks/helm_options.yml", "Select the options")["ansible.builtin.shell"]["cmd"]
+
+    assert subprocess.getoutput(f"helm() {{ echo {version}; }}; {script}") == options
+
+
+def platform_error(settings):
+    check = task("roles/lab_platform/tasks/main.yml", "Check the settings")
+    variables = load("roles/lab_platform/defaults/main.yml") | check["vars"]
+    variables |= {f"lab_platform_{name}": value for name, value in settings.items()}
+    return evaluated(check["ansible.builtin.fail"]["msg"], **variables) if holds(check["when"], **variables) else ""
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        {"asked": "local", "nodes": 99, "converge": True, "raft": __file__, "server": __file__},
+        {"asked": "kind", "workers": 9, "chart_values": {"client": {"name": ""}}},
+        {"asked": "kubernetes", "kube_context": "mine", "kube_registry": "example.test"},
+    ],
+)
+def test_valid_settings_are_accepted(settings):
+    assert platform_error(settings) == ""
+
+
+@pytest.mark.parametrize(
+    ("settings", "name"),
+    [
+        ({"asked": "moon"}, "lab_platform"),
+        ({"nodes": 0}, "lab_nodes"),
+        ({"workers": 10}, "lab_cluster_workers"),
+        ({"converge": "ture"}, "lab_converge"),
+        ({"run_id": "latest"}, "lab_run_id"),
+        ({"chart_values": "missing.yaml"}, "lab_chart_values"),
+        ({"chart_values": {"client": {"name": "watcher"}}}, "lab_chart_values"),
+        ({"asked": "kubernetes", "kube_context": "mine"}, "lab_platform kubernetes"),
+        ({"asked": "kubernetes", "kube_registry": "example.test"}, "lab_platform kubernetes"),
+        ({"raft": str(ROOT)}, "RAFT"),
+        ({"server": str(ROOT)}, "SERVER"),
+    ],
+)
+def test_invalid_setting_is_named(settings, name):
+    assert platform_error(settings).startswith(f"{name}: expected ")

@@ -241,3 +241,13 @@ def test_corrected_command_keeps_what_protects_the_data(monkeypatch):
 
     kept = "--check -e 'kube_context=a b=c' -e d=e -e lab_converge=true"
     assert command == f"ansible-playbook site.yml {kept} -e lab_kube_context=mine"
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize(("platform", "is_kept"), [("kubernetes", True), ("auto", False)])
+def test_corrected_command_keeps_the_labs_context_only_on_its_platform(monkeypatch, platform, is_kept):
+    monkeypatch.setattr(sys, "argv", shlex.split("ansible-playbook site.yml -e lab_kube_context=lab"))
+
+    command = corrected_command({"kube_context": "mine"}, {"lab_platform": platform})
+
+    assert ("lab_kube_context=lab" in command) == is_kept

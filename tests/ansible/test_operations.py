@@ -82,6 +82,7 @@ def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, opti
     ("before", "after", "said"),
     [
         ("a:1 x\na:1 \n", "a:1 x\na:1 x\n", "Images unchanged: the nodes still run a:1."),
+        ("a:1 \n", "a:1 x\n", "Images unchanged"),
         ("a:1 x\n", "a:1 y\n", "Images changed: the nodes run another build of a:1."),
         ("a:1 x\na:typo \n", "a:1 x\n", "Images changed: the nodes run a:1, instead of a:1 and a:typo."),
         ("", "a:1 x\n", "The nodes run a:1."),

@@ -3,12 +3,14 @@
 import contextlib
 import json
 import shlex
+import signal
 
 import pytest
 
 from raftlab.learning import Entry
 from raftlab.learning.lessons.solo import Solo
 from raftlab.learning.runtime import processes
+from raftlab.learning.runtime.exits import explain_exit
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.program import ProgramError
 
@@ -123,3 +125,12 @@ def test_limits_are_named_only_if_they_can_have_ended_the_program(script, proble
     with pytest.raises(ProgramError, match=problem) as raised:
         on_timer(script)
     assert ("CPU time" in str(raised.value)) == names_limits
+
+
+def test_signal_of_the_cpu_limit_is_explained():
+    assert "CPU time" in explain_exit(-signal.SIGXCPU, "", "my_raft")
+
+
+@pytest.mark.parametrize(("code", "problem"), [(2, "crashed at my_raft.go:7: no leader"), (0, "exit code was 0")])
+def test_printed_trace_is_a_crash_only_if_the_program_failed(code, problem):
+    assert problem in explain_exit(code, "panic: no leader\n\tmy_raft.go:7\n", "my_raft")

@@ -121,3 +121,21 @@ def test_forwarded_call_does_not_wait_for_an_attempt_that_hangs(cluster, forward
     monkeypatch.setattr(Dealer, "_try_to_connect", lambda *_: None)  # as if a firewall dropped the packets
 
     assert client.status(address, timeout_s=ROUND_TRIPS_S).role == "follower"
+
+
+def test_node_that_once_needed_forwarding_is_asked_directly_after_its_restart(cluster, forwarding):
+    client, address = forwarding
+    leader, follower = cluster.leader(), cluster.followers()[0]
+    cluster.heal()
+    cluster.run_for(1)
+    client.status(address)
+    cluster.run_for(1)
+
+    cluster.kill(follower)
+    cluster.run_for(1)
+    client.get(b"color")
+    cluster.start(follower)
+    cluster.run_for(1)
+    cluster[leader].pause()
+
+    assert client.status(address, timeout_s=ROUND_TRIPS_S).node_id == follower

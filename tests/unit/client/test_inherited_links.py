@@ -1,13 +1,16 @@
 """A call that continues in a forked child, as in a green thread, leaves connections and sessions to the parent."""
 
 import os
+from collections import deque
 from contextlib import closing
-from unittest.mock import patch
+from unittest.mock import Mock, patch
 
 import pytest
 
 from raft_zmq import OutcomeUnknownError
 from raft_zmq.client.links import Links
+from raft_zmq.client.threads import Scope, Watch
+from raft_zmq.host import REAL_HOST
 from tests.unit.client_fakes import Leader, config
 
 
@@ -40,3 +43,12 @@ def test_child_does_not_reuse_the_sessions_of_an_interrupted_call(node, connect)
         client._return_after_error(store, client._scope, KeyboardInterrupt())
 
         assert client._stores.take() is None
+
+
+def test_watch_repeats_the_poll_that_a_fork_has_interrupted():
+    inherited = Mock(is_inherited=True, error=OutcomeUnknownError("fork"))
+    repeated = Mock(is_inherited=False, error=None, changes=deque(["change"]))
+    watch = Watch(Scope(REAL_HOST), borrow=Mock(), timeout_s=1, cursor=Mock())
+
+    with patch("raft_zmq.client.threads._Poll", side_effect=[inherited, repeated]):
+        assert watch.next() == "change"

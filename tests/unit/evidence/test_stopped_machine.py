@@ -99,7 +99,9 @@ def test_check_stops_if_all_machines_are_stopped(release, monkeypatch):
         wait_without_sleeping(monkeypatch)
 
 
-def test_client_prefers_the_machines_of_the_nodes_that_respond(release, monkeypatch):
+@pytest.mark.parametrize("error", [NO_ROUTE, "no response within 10 s"])
+def test_client_prefers_the_machines_of_the_nodes_that_respond(release, monkeypatch, error):
+    release.statuses["raft-0"] = error
     started = []
     monkeypatch.setattr(probe_pod, "_wait_for_rollout", lambda *_: None)
     monkeypatch.setattr(probe_pod, "describe_pod", lambda *_: {"spec": {}})
@@ -108,8 +110,9 @@ def test_client_prefers_the_machines_of_the_nodes_that_respond(release, monkeypa
     probe_pod.run_probe(Release("prod", "shop"), "demo")
 
     terms = started[0]["spec"]["affinity"]["nodeAffinity"]["preferredDuringSchedulingIgnoredDuringExecution"]
-    machines = [term["preference"]["matchFields"][0]["values"] for term in terms]
-    assert machines == [["machine-of-raft-1"], ["machine-of-raft-2"]]
+    assert [term["preference"]["matchFields"] for term in terms] == [
+        [{"key": "metadata.name", "operator": "In", "values": [f"machine-of-{node}"]}] for node in ("raft-1", "raft-2")
+    ]
 
 
 def test_node_that_responds_runs_although_its_machine_is_not_ready(release):
@@ -118,3 +121,9 @@ def test_node_that_responds_runs_although_its_machine_is_not_ready(release):
     (node,) = ask_nodes(Release("prod", "shop"), [release.pods["raft-2"]])
 
     assert node.state == "running"
+
+
+def test_advice_prefers_a_node_that_responds_to_one_whose_log_is_readable(release):
+    release.statuses["raft-1"] = NO_ROUTE
+
+    assert advice(release.verdict(PERIOD)) == ["exec raft-2 -- raftctl status"]

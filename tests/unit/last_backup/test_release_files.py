@@ -215,3 +215,12 @@ def test_every_command_names_the_cluster_and_the_namespace(cluster, backup):
     put_back(RELEASE, backup)
 
     assert [command for command in cluster.commands if "context=prod --namespace=shop" not in command] == []
+
+
+def test_earlier_secret_does_not_vouch_for_a_file_of_the_user(backup):
+    backup.with_suffix(".values.yaml").write_text("mine: true")
+
+    save(RELEASE, backup)
+
+    assert not put_back(RELEASE, backup)["values_file"]
+    assert backup.with_name("earlier.a.secret.yaml").exists()
