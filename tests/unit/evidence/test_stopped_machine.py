@@ -124,6 +124,6 @@ def test_node_that_responds_runs_although_its_machine_is_not_ready(release):
 
 
 def test_advice_prefers_a_node_that_responds_to_one_whose_log_is_readable(release):
-    release.statuses["raft-1"] = NO_ROUTE
+    release.logs["raft-0", "raft"] = ""
 
-    assert advice(release.verdict(PERIOD)) == ["exec raft-2 -- raftctl status"]
+    assert advice(release.verdict(PERIOD)) == ["exec raft-1 -- raftctl status"]
