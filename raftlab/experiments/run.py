@@ -90,10 +90,15 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
 def warm_up(platform: Platform) -> float:
     """Run the clients until enough writes are acknowledged. Returns the time at which the steps start."""
     began_s = platform.now_s() + WARM_UP_S
-    limits = platform.limits
     platform.wait_until(began_s)
-    _wait(platform, lambda: sum(1 for _ in platform.seen().acknowledged()) >= limits.warm_up_writes, limits.warm_up_s)
+    _wait(platform, lambda: _is_warm(platform), platform.limits.warm_up_s)
     return max(began_s, platform.now_s())
+
+
+def _is_warm(platform: Platform) -> bool:
+    """Count as the verdict will. The lab only estimates the clients' clock, so a write can seem to end later."""
+    writes = platform.seen().acknowledged(end_s=platform.now_s())
+    return sum(1 for _ in writes) >= platform.limits.warm_up_writes
 
 
 def _step_to_confirm(platform: Platform) -> Step | None:
