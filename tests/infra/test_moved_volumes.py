@@ -13,7 +13,7 @@ from tests.infra.releases import CHART, Releases, wait_for
 
 pytestmark = [pytest.mark.kind, pytest.mark.timeout(600)]
 
-STEPS = re.compile(r"^## Move the volumes to another release\n[^#]*?\n\n((?:    .*\n)+)", re.MULTILINE)
+STEPS = re.compile(r"^## Move the volumes to another release\n(?:[^#\n].*\n|\n)*?\n((?:    .*\n)+)", re.MULTILINE)
 IN_THE_LAB = f"""
 kubectl() {{ command kubectl --context={LAB_CONTEXT} "$@"; }}
 helm() {{ command helm --kube-context={LAB_CONTEXT} "$@"; }}

@@ -8,6 +8,7 @@ from tests.unit.experiments.test_non_voters import Joining
 
 def test_write_counts_only_once_the_clock_of_the_lab_has_reached_it():
     platform = Joining(voters_s=0)
+    platform.active = []
     platform.limits = Limits(warm_up_writes=30)
     platform.operations = [put("n1", 2.0)] * 30  # the clients' clock is ahead of the lab's estimate
 
