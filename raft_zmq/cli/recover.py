@@ -26,6 +26,9 @@ def recover(control: Control, yes: bool) -> None:
     """
     client = control.client()
     nodes = client.survey(timeout_s=control.timeout_s)  # a slow node may have the newest data
+    if not _with_data(nodes):  # a lost DNS query takes 5 s, which is also the default timeout
+        nodes = client.survey(timeout_s=control.timeout_s)
+
     chosen = _choose(nodes)
     _explain(nodes, chosen)
     if not yes:
@@ -44,9 +47,11 @@ def _choose(nodes: list[Surveyed]) -> NodeStatus:
     """Return the node with the most recent log. Raises SettingsError if there is none, or no need to recover."""
     found = _with_data(nodes)
     if not found:
+        silent = ", ".join(node.name for node in nodes if node.status is None)
+        doubt = f" No response: {silent}. If one of them is running, try again with a longer --timeout-s."
         raise SettingsError(
-            "No running node has cluster data. Start the nodes that still have it. If there are none, restore a "
-            "backup with `raftctl restore`."
+            f"No responding node has cluster data.{doubt if silent else ''} Start the nodes that still have it. If "
+            "there are none, restore a backup with `raftctl restore`."
         )
     newest = max(found, key=lambda status: (status.last_log_term, status.last_log_index))
     if newest.spare_voters({status.node_id for status in found}) >= 0:

@@ -11,6 +11,7 @@ from raft_zmq.errors import RejectedError
 from raft_zmq.storage.snapshot_file import meta_in
 from raft_zmq.wire.client_messages import ReadSnapshot, SnapshotPart
 from raft_zmq.wire.commands import Increment
+from raftlab.node_simulator.cluster import CLIENTS
 from raftlab.node_simulator.workloads import RandomOperations
 
 
@@ -250,3 +251,14 @@ def test_only_old_backups_of_the_same_cluster_are_deleted(simulate, tmp_path):
         cluster.succeed("backup", "--keep=2", str(folder))
     *old, _, _, mine = sorted(path.name for path in folder.iterdir())
     assert (old, mine) == (["20000102T000000Z.backup", "20000103T000000Z.backup"], "my.backup")
+
+
+def test_recover_outlasts_a_lost_dns_query_for_the_survivor(simulate):
+    cluster = simulate()
+    cluster.kill("n2", "n3")
+    cluster.partition([CLIENTS], ["n1"])
+    assert cluster.raftctl("recover", "--yes").failed(2, "No response: n1, n2, n3.")
+
+    cluster.scheduler.at(5.2, cluster.heal)
+
+    assert "recovered from n1" in cluster.succeed("recover", "--yes")
