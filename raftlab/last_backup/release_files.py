@@ -33,13 +33,16 @@ _NOT_IGNORED = 1  # exit code of `git check-ignore`
 def save(release: Release, backup: Path) -> list[str]:
     """Write the files that can be read, and describe the result. The backup is valid without them."""
     files = [_beside(backup, "values"), _beside(backup, "secret")]
-    if others := [file for file in files if file.exists() and not _origin(file)]:
+
+    said = []
+    if _exported_metadata(_beside(backup, "secret")):  # the earlier backup with this name was taken by hand
+        said += [line for file in files for line in _set_aside(file)]
+    elif others := [file for file in files if file.exists() and not _origin(file)]:
         # Beside a saved file, a restore would take the user's for part of the backup.
         moved = [line for file in files if file not in others for line in _set_aside(file)]
         lacks = f"The backup lacks the release's values and Secret, because it did not write the existing {others[0]}."
         return [f"{lacks} Repeat it with another name.", *moved]
 
-    said = []
     for kind, read in (("values", _read_values), ("secret", _read_secret)):
         file = _beside(backup, kind)
         try:
@@ -61,6 +64,19 @@ def _origin(file: Path) -> tuple[str, ...]:
     except OSError:
         return ()
     return header.groups() if header else ()
+
+
+def _exported_metadata(file: Path) -> Document:
+    """The metadata of a cluster secret that `kubectl get` has written, as in the manual; {} for any other file.
+
+    A user's own manifest has no UID. It is no part of a backup, so `save` leaves it alone and `put_back` ignores it.
+    """
+    try:
+        secret = _load(file)
+        is_exported = "uid" in secret["metadata"] and "cluster.secret" in secret["data"]
+    except (SettingsError, OSError, KeyError, TypeError):
+        return {}
+    return secret["metadata"] if is_exported else {}
 
 
 def _read_values(release: Release) -> Document:
@@ -166,7 +182,7 @@ def _is_from(release: Release, values_file: Path, secret_file: Path) -> bool:
         return origin == (release.name, release.namespace)
 
     # Saved with kubectl. Only the chart's own Secret names its release.
-    metadata = _load(secret_file).get("metadata", {}) if secret_file.exists() else {}
+    metadata = _exported_metadata(secret_file)
     labels = metadata.get("labels", {})
     name = labels.get(_INSTANCE) if _OUR_CHART.match(labels.get("helm.sh/chart", "")) else release.name
     return (name, metadata.get("namespace")) == (release.name, release.namespace)

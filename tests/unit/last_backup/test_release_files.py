@@ -114,6 +114,48 @@ def test_file_of_the_user_is_neither_changed_nor_restored(cluster, tmp_path, kin
     assert str(own) not in str(put_back(RELEASE, tmp_path / "prod"))
 
 
+@pytest.mark.parametrize("may_read", [True, False])
+def test_backup_does_not_get_the_keys_of_an_earlier_one_by_hand(cluster, tmp_path, may_read):
+    retired = yaml.safe_dump(SECRET | {"data": {"cluster.secret": "cmV0aXJlZA=="}})
+    (tmp_path / "a.secret.yaml").write_text(retired)
+    (tmp_path / "a.values.yaml").write_text("replicas: 7")
+    if not may_read:
+        del cluster.outputs["get secret keys --output=json"]
+
+    save(RELEASE, tmp_path / "a")
+    put_back(RELEASE, tmp_path / "a")
+
+    assert [secret["data"] for secret in cluster.created] == ([KEYS] if may_read else [])
+    assert "replicas: 5" in (tmp_path / "a.values.yaml").read_text()
+    assert (tmp_path / "earlier.a.secret.yaml").read_text() == retired
+    assert (tmp_path / "earlier.a.values.yaml").read_text() == "replicas: 7"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        yaml.safe_dump({"metadata": {"name": "keys", "namespace": "shop"}, "data": KEYS}),
+        yaml.safe_dump(SECRET | {"data": {"password": "b2xk"}}),
+        "metadata: null",
+    ],
+    ids=["manifest", "another Secret", "no Secret"],
+)
+def test_secret_that_a_backup_leaves_alone_is_not_restored(cluster, tmp_path, text):
+    (tmp_path / "prod.secret.yaml").write_text(text)
+
+    save(RELEASE, tmp_path / "prod")
+    put_back(RELEASE, tmp_path / "prod")
+
+    assert (tmp_path / "prod.secret.yaml").read_text() == text
+    assert cluster.created == []
+
+
+def test_unparsable_file_of_the_user_does_not_fail_the_backup(cluster, tmp_path):
+    (tmp_path / "prod.secret.yaml").write_text("a: {{ template")
+
+    assert "did not write" in save(RELEASE, tmp_path / "prod")[0]
+
+
 def test_backup_without_permission_does_not_get_the_keys_of_an_earlier_one(cluster, backup):
     cluster.outputs.clear()
 
