@@ -213,17 +213,21 @@ def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(play, 
     assert json.loads((tmp_path / "values").read_text()) == {**expected, "startCluster": False}
 
 
-def test_given_default_undoes_a_saved_value(play, tmp_path):
+@pytest.mark.parametrize(
+    ("given", "schedule"),
+    [({"backup": {"schedule": ""}}, ""), (f"{ROOT}/chart/values.yaml", "@daily")],
+    ids=["alone", "in a copy of values.yaml"],
+)
+def test_default_undoes_a_saved_value_only_if_it_was_written_on_purpose(play, tmp_path, given, schedule):
     install_stubs(tmp_path)
     (tmp_path / "a.values.yaml").write_text("# From the release raft in namespace raft\nbackup: {schedule: '@daily'}")
     task = {"ansible.builtin.include_role": {"name": "operations", "tasks_from": "install_empty"}}
     options = {"environment": fake_docker(tmp_path, "exit 1"), "backup": f"{tmp_path}/a", **ELSEWHERE}
-    defaults = {"schedule": "", "keep": 7}
 
-    done = play(write_playbook(tmp_path, [task]), lab_chart_values={"backup": defaults}, **options)
+    done = play(write_playbook(tmp_path, [task]), lab_chart_values=given, **options)
 
     assert done.returncode == 0, done.output
-    assert json.loads((tmp_path / "values").read_text())["backup"] == defaults
+    assert json.loads((tmp_path / "values").read_text())["backup"] == {"schedule": schedule}
 
 
 def test_failed_backup_keeps_the_previous_one(play, tmp_path):
