@@ -28,7 +28,7 @@ class Connection:
     (`.monitor.given_up_at`), or if it uses the wrong address (`uses_wrong_address`), close it and create another.
     """
 
-    _extra_events: int = 0  # for the monitor
+    extra_events: int = 0  # what a subclass needs from the monitor, besides the usual events
 
     def __init__(
         self,
@@ -49,12 +49,12 @@ class Connection:
         for option, value in options.items():
             self.socket.set(option, value)
         try:
-            self.monitor = ConnectionMonitor(self.socket, clock, self._extra_events)
+            self.monitor = ConnectionMonitor(self.socket, clock, self.extra_events)
         except zmq.ZMQError:
             self.socket.close(linger=0)
             raise
         try:
-            self._connect()
+            self.connect()
         except SettingsError:
             self.close()
             raise
@@ -80,8 +80,8 @@ class Connection:
     def changes(self) -> list[Change]:
         """Return the connection changes since the last call, oldest first, without blocking."""
         changes = self.monitor.changes()
-        if self._turn_to_next_key():
-            self._reconnect()
+        if self.turn_to_next_key():
+            self.reconnect()
         return changes
 
     def uses_wrong_address(self, now_s: float) -> bool:
@@ -105,7 +105,7 @@ class Connection:
         self.monitor.close()
         self.socket.close(linger=0)
 
-    def _turn_to_next_key(self) -> bool:
+    def turn_to_next_key(self) -> bool:
         """After a failed handshake, choose another key, if any. During a rotation, the other side may have either."""
         if not (self._keys and len(self._keys.servers) > 1 and self.monitor.broken_handshakes):
             return False
@@ -113,11 +113,13 @@ class Connection:
         self.monitor.broken_handshakes = 0
         return True
 
-    def _reconnect(self) -> None:
+    def reconnect(self) -> None:
+        """Drop the current connection or attempt, and start another."""
         self.socket.disconnect(sockets.last_endpoint(self.socket))
-        self._connect()
+        self.connect()
 
-    def _connect(self) -> None:
+    def connect(self) -> None:
+        """Start an attempt with the key whose turn it is. The constructor starts the first."""
         if self._keys:
             servers = self._keys.servers
             sockets.use_curve(self.socket, self._keys.own, servers[self._key_in_turn % len(servers)])

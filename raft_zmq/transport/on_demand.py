@@ -23,7 +23,7 @@ _NEVER_MS = 1 << 29  # six days; with -1, libzmq would not report a failed looku
 class OnDemandConnection(ClientConnection):
     """While somebody waits for it, call `retry` at `retry_at`, which can change whenever `changes` returns any."""
 
-    _extra_events = zmq.EVENT_CONNECT_RETRIED
+    extra_events = zmq.EVENT_CONNECT_RETRIED
 
     def __init__(
         self,
@@ -47,7 +47,7 @@ class OnDemandConnection(ClientConnection):
 
     def changes(self) -> list[Change]:
         changes = self.monitor.changes()
-        if self._turn_to_next_key():
+        if self.turn_to_next_key():
             changes.append(Change.STOPPED)
         if Change.STOPPED in changes:
             self.retry_at = self._attempted_at + self._retry_s
@@ -64,9 +64,9 @@ class OnDemandConnection(ClientConnection):
         self._retry_s = RETRY_S if is_first else min(2 * self._retry_s, RETRY_S_MAX)
         self._attempted_at = now_s
         self.retry_at = self.monitor.given_up_at = math.inf
-        self._reconnect()
+        self.reconnect()
 
-    def _connect(self) -> None:
+    def connect(self) -> None:
         self.socket.set(zmq.RECONNECT_IVL, _NEVER_MS)
         self.socket.set(zmq.RECONNECT_IVL_MAX, _NEVER_MS)
-        super()._connect()
+        super().connect()
