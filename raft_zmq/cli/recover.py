@@ -25,9 +25,8 @@ def recover(control: Control, yes: bool) -> None:
     its data, nothing is changed.
     """
     client = control.client()
-    nodes = client.survey(timeout_s=control.timeout_s)  # a slow node may have the newest data
-    if not _with_data(nodes):  # a lost DNS query takes 5 s, which is also the default timeout
-        nodes = client.survey(timeout_s=control.timeout_s)
+    # A slow node may have the newest data, and one lost DNS query takes 5 s, which is the whole default timeout.
+    nodes = client.survey(timeout_s=2 * control.timeout_s)
 
     chosen = _choose(nodes)
     _explain(nodes, chosen)

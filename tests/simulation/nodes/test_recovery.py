@@ -262,3 +262,17 @@ def test_recover_outlasts_a_lost_dns_query_for_the_survivor(simulate):
     cluster.scheduler.at(5.2, cluster.heal)
 
     assert "recovered from n1" in cluster.succeed("recover", "--yes")
+
+
+def test_recover_outlasts_a_lost_dns_query_for_the_newer_survivor(simulate):
+    cluster = simulate(5)
+    cluster.kill("n1")
+    cluster.succeed("put", "newest", "write")
+    cluster.run_for(1)
+    cluster.kill("n3", "n4", "n5")
+    cluster.partition([CLIENTS, "n1"], ["n2"])
+    cluster.start("n1")
+
+    cluster.scheduler.at(5.2, cluster.heal)
+
+    assert "recovered from n2" in cluster.succeed("recover", "--yes")
