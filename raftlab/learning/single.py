@@ -44,8 +44,7 @@ def grade_single(
                     results.append(result)
                     output.show(result, shown)
         except RaftLabError as error:
-            is_solution = file is not None and defines_make(file)  # an MIT solution is always a folder
-            if not platform and not is_solution and (submission.is_dir() or is_archive(submission)):
+            if not platform and not results and _may_be_a_class(submission, file):
                 raise SettingsError(f"{error} To grade the submissions in it, add: --table marks.csv") from error
             if not platform:
                 raise
@@ -60,6 +59,13 @@ def grade_single(
         click.echo("\n" + for_terminal(Text("Wrote {0}.", written)), err=True)
     has_passed = not failures and not any(result.unreadable for result in results)
     return bool(platform) or has_passed
+
+
+def _may_be_a_class(submission: Path, file: Path | None) -> bool:
+    """Whether a submission that cannot run may hold those of several students. `file` is the one that was chosen."""
+    if file is not None and (file.parent == submission or defines_make(file)):  # an MIT solution is always a folder
+        return False
+    return submission.is_dir() or is_archive(submission)
 
 
 @contextlib.contextmanager

@@ -141,6 +141,7 @@ def test_update_brings_the_guide_of_this_version():
     old_part = f"<!-- begin: from {NAME} -->\nOld rules\n<!-- end: from {NAME} -->\nAsk in the forum.\n"
     write(NAME, "lessons: 1")
     write("TASK.md", old_part)
+    Path("guide").mkdir()  # the teacher's own
     assert "Also hand out guide" in run(course, "new", ".", "--package", "raft-zmq")
     (guide,) = linked_files(Path("TASK.md"))
     current = read(guide)
@@ -149,6 +150,28 @@ def test_update_brings_the_guide_of_this_version():
     assert "Also hand out" not in run(course, "new", ".", "--package", "raft-zmq")
 
     assert read(guide) == f"{current}Ask in the forum.\n"
+
+
+@pytest.mark.parametrize("existing", [["guide"], ["guide", NAME], ["gradescope"]])
+def test_file_in_the_place_of_a_folder_is_named_before_any_change(existing):
+    for name in existing:
+        write(name, "lessons: 1")
+
+    done = CliRunner().invoke(course, ["new", ".", "--package", "raft-zmq"])
+
+    assert f"these names: {existing[0]}." in str(done.exception)
+    assert {file.name for file in Path().iterdir()} == set(existing)
+
+
+@pytest.mark.parametrize(("file", "is_class"), [("my_raft.py", False), ("ana/my_raft.py", True)])
+def test_only_a_folder_of_submissions_gets_the_advice_for_teachers(file, is_class):
+    Path(file).parent.mkdir(exist_ok=True)
+    write(file, f"{EMPTY}\ndef (")
+
+    error = str(CliRunner().invoke(grade, ["."]).exception)
+
+    assert "SyntaxError" in error
+    assert ("--table" in error) == is_class
 
 
 @pytest.mark.parametrize(("locale", "title"), [("fr_FR.UTF-8", "# Write your"), ("es_ES.UTF-8", "# Escriba su")])

@@ -64,6 +64,20 @@ def test_java_under_other_machines_and_locales(monkeypatch):
         assert result.failure.problem == "current_term is 3; expected 5, because the message has term 5."
 
 
+@pytest.mark.parametrize(
+    ("text", "main_class"),
+    [
+        ("abstract class Base {} interface Launcher { static void main(String[] a) {} }", "Launcher"),
+        ("class Base {} enum Launcher { ONE; class Inner {} static void main(String[] a) {} }", "Launcher"),
+        ("static class Node {} void main() {}", "Raft"),  # Java 25 names this class after its file
+    ],
+)
+def test_java_starts_the_type_that_has_the_main_method(text, main_class):
+    Path("Raft.java").write_text(text, encoding="utf-8")
+
+    assert languages.LANGUAGES[".java"].launch(Path("Raft.java"), Path("built", "program"))[-1] == main_class
+
+
 @pytest.mark.go
 def test_go_program_of_several_files():
     text = (TEMPLATES / "my_raft.go").read_text(encoding="utf-8")

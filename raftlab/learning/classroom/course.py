@@ -79,18 +79,20 @@ def new(folder: Path, package: str, lessons: tuple[str, ...], maximum: float | N
             "This copy was installed from a local path that students cannot access. Specify a URL for pip: --package "
             "git+https://…"
         )
-    gains_guide = is_update and (folder / "TASK.md").exists() and not (folder / IN_COURSE).exists()
+    gains_guide = is_update and (folder / "TASK.md").exists() and not (folder / IN_COURSE / PAGES[0]).exists()
     contents = _contents(chosen, package)
     readme = "README.md"
     if (folder / SECOND_README).exists() or (not is_update and _is_other(folder / readme, contents[readme])):
         contents[SECOND_README] = contents.pop(readme)
         readme = SECOND_README
-    if is_update:
-        contents = {place: _updated(folder / place, text) for place, text in contents.items()}
-    elif others := [place for place, text in contents.items() if _is_other(folder / place, text)]:
+
+    if others := _in_the_way(folder, contents, is_update=is_update):
         raise SettingsError(
             f"{folder} already contains files with these names: {', '.join(others)}. Move or delete them first."
         )
+
+    if is_update:
+        contents = {place: _updated(folder / place, text) for place, text in contents.items()}
     else:
         contents[NAME] = as_file(chosen)
     for place, text in contents.items():
@@ -188,6 +190,15 @@ def grades(marks: Path, file: Path, column: str, feedback: str) -> None:
     for remark in remarks:
         say(remark)
     say(f"Wrote {filled}. Import it into your LMS.")
+
+
+def _in_the_way(folder: Path, contents: dict[str, str], *, is_update: bool) -> list[str]:
+    """The files that have the name of a needed folder and, for a new course, those that it would overwrite."""
+    needed_folders = {parent.as_posix() for place in contents for parent in Path(place).parents}
+    blocking = sorted(name for name in needed_folders if (folder / name).is_file())
+    if is_update:
+        return blocking
+    return blocking + [place for place, text in contents.items() if _is_other(folder / place, text)]
 
 
 def _is_other(file: Path, text: str) -> bool:

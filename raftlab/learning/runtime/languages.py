@@ -76,11 +76,15 @@ def _java(source: Path, program: Path) -> Command:
 
 
 def _java_main_class(text: str) -> str | None:
-    """The last top-level class that starts before the main method."""
+    """The top-level type that contains the main method; None if the method itself is at the top level."""
     code = JAVA_COMMENT_OR_LITERAL.sub(" ", text).partition("void main(")[0]
-    classes = re.finditer(r"\bclass\s+(\w+)", code)
-    top_level = [found[1] for found in classes if code.count("{", 0, found.end()) == code.count("}", 0, found.end())]
-    return top_level[-1] if top_level else None
+
+    def is_top_level(position: int) -> bool:
+        return code.count("{", 0, position) == code.count("}", 0, position)
+
+    types = re.finditer(r"\b(?:class|record|interface|enum)\s+(\w+)", code)
+    top_level = [found[1] for found in types if is_top_level(found.end())]
+    return top_level[-1] if top_level and not is_top_level(len(code)) else None
 
 
 def _java_text(source: Path) -> tuple[str, str]:
