@@ -50,7 +50,8 @@ lab_targets:
 lab_own_release: "{{ [raft_release_context, raft_release_namespace, raft_release_name] }}"
 
 # 4. The lab supplies images only where it can push them. deploy.yml always uses the build of the current sources.
-# upgrade.yml and restore.yml do so on kind without kube_context, or if the same run has pushed it for their target.
+# upgrade.yml and restore.yml do so on kind without kube_context, or if the same run has pushed it to their target's
+# registry or to lab_registry, which the user has named.
 # Otherwise, the images come from the release's and the user's values. A tag in lab_chart_values always wins.
 lab_needs_current_build: >-
   {{ lab_step == 'deploy' and lab_target_platform != 'local'
