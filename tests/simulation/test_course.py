@@ -174,6 +174,15 @@ def test_only_a_folder_of_submissions_gets_the_advice_for_teachers(file, is_clas
     assert ("--table" in error) == is_class
 
 
+def test_missing_service_gets_no_advice_for_teachers():
+    write("my_raft.py", EMPTY)
+
+    error = str(CliRunner().invoke(grade, [".", "--lesson", "1", "--lesson", "8"]).exception)
+
+    assert "the method apply" in error
+    assert "--table" not in error
+
+
 @pytest.mark.parametrize(("locale", "title"), [("fr_FR.UTF-8", "# Write your"), ("es_ES.UTF-8", "# Escriba su")])
 def test_new_template_names_the_guide(monkeypatch, locale, title):
     monkeypatch.setenv("LC_ALL", locale)
