@@ -32,16 +32,15 @@ _NOT_IGNORED = 1  # exit code of `git check-ignore`
 
 def save(release: Release, backup: Path) -> list[str]:
     """Write the files that can be read, and describe the result. The backup is valid without them."""
-    files = [_beside(backup, "values"), _beside(backup, "secret")]
+    secret_file = _beside(backup, "secret")
+    said = _set_aside(secret_file) if _exported_metadata(secret_file) else []  # from an earlier backup by hand
 
-    said = []
-    if _exported_metadata(_beside(backup, "secret")):  # the earlier backup with this name was taken by hand
-        said += [line for file in files for line in _set_aside(file)]
-    elif others := [file for file in files if file.exists() and not _origin(file)]:
+    files = [_beside(backup, "values"), secret_file]
+    if others := [file for file in files if file.exists() and not _origin(file)]:
         # Beside a saved file, a restore would take the user's for part of the backup.
         moved = [line for file in files if file not in others for line in _set_aside(file)]
         lacks = f"The backup lacks the release's values and Secret, because it did not write the existing {others[0]}."
-        return [f"{lacks} Repeat it with another name.", *moved]
+        return [f"{lacks} Repeat it with another name.", *said, *moved]
 
     for kind, read in (("values", _read_values), ("secret", _read_secret)):
         file = _beside(backup, kind)
@@ -171,7 +170,10 @@ def put_back(release: Release, backup: Path) -> Document:
         said.append(f"The release gets the values in {values_file}{caution}.")
     if secret_file.exists():
         said.append(_create_secret(release, secret_file))
-    said.append("Saved keys and clients are as of the day of the backup, so repeat any later rotation or revocation.")
+        said.append("Saved keys and clients are as of the day of the backup: repeat any later rotation or revocation.")
+    else:
+        said.append("No Secret was saved, so old client keys work only if the release's Secret still exists.")
+        said.append("Clients are as of the day of the backup, so repeat any later revocation.")
 
     return {"values_file": str(values_file.absolute()) if values_file.exists() else "", "message": " ".join(said)}
 

@@ -114,21 +114,19 @@ def test_file_of_the_user_is_neither_changed_nor_restored(cluster, tmp_path, kin
     assert str(own) not in str(put_back(RELEASE, tmp_path / "prod"))
 
 
-@pytest.mark.parametrize("may_read", [True, False])
-def test_backup_does_not_get_the_keys_of_an_earlier_one_by_hand(cluster, tmp_path, may_read):
+@pytest.mark.parametrize("has_values", [True, False])
+def test_backup_does_not_get_the_keys_of_an_earlier_one_by_hand(cluster, tmp_path, has_values):
     retired = yaml.safe_dump(SECRET | {"data": {"cluster.secret": "cmV0aXJlZA=="}})
     (tmp_path / "a.secret.yaml").write_text(retired)
-    (tmp_path / "a.values.yaml").write_text("replicas: 7")
-    if not may_read:
-        del cluster.outputs["get secret keys --output=json"]
+    if has_values:
+        (tmp_path / "a.values.yaml").write_text("mine: true")
 
     save(RELEASE, tmp_path / "a")
     put_back(RELEASE, tmp_path / "a")
 
-    assert [secret["data"] for secret in cluster.created] == ([KEYS] if may_read else [])
-    assert "replicas: 5" in (tmp_path / "a.values.yaml").read_text()
+    assert [secret["data"] for secret in cluster.created] == ([] if has_values else [KEYS])
+    assert ((tmp_path / "a.values.yaml").read_text() == "mine: true") == has_values
     assert (tmp_path / "earlier.a.secret.yaml").read_text() == retired
-    assert (tmp_path / "earlier.a.values.yaml").read_text() == "replicas: 7"
 
 
 @pytest.mark.parametrize(
@@ -213,6 +211,16 @@ def test_values_of_the_lab_come_with_a_warning(backup):
     backup.with_suffix(".values.yaml").write_text("raft: {fault_injection: true}")
 
     assert "allow fault injection" in put_back(RELEASE, backup)["message"]
+
+
+def test_restore_without_a_saved_secret_does_not_promise_the_old_keys(cluster, backup):
+    del cluster.outputs["get secret keys --output=json"]
+    save(RELEASE, backup)
+
+    message = put_back(RELEASE, backup)["message"]
+
+    assert "No Secret was saved" in message
+    assert "Saved keys" not in message
 
 
 def test_existing_secret_stays(cluster, backup):
