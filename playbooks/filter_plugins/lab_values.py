@@ -19,9 +19,13 @@ def changed_values(values: Values, defaults: Values) -> Values:
     return changed
 
 
+def is_copy(values: Values, defaults: Values) -> bool:
+    """Whether a file or a section has most of the chart's keys. A default that stands alone was written on purpose."""
+    return len(values.keys() & defaults.keys()) > max(1, len(defaults) / 2)
+
+
 def _without_copied(values: Values, defaults: Values) -> dict[str, Any]:
-    """A section with most of the chart's keys is a copy. A default that stands alone was written on purpose."""
-    if len(values.keys() & defaults.keys()) > max(1, len(defaults) / 2):
+    if is_copy(values, defaults):
         return _difference(values, defaults)
 
     sections = {
@@ -86,6 +90,7 @@ class FilterModule:
     def filters(self) -> dict[str, Callable[..., Any]]:
         return {
             "lab_changed_values": changed_values,
+            "lab_is_copy": is_copy,
             "lab_conflicts": conflicts,
             "lab_requested": requested,
             "lab_local_log_level": local_log_level,

@@ -186,6 +186,15 @@ def test_given_default_undoes_any_saved_value_but_the_image():
     assert (values["backup"], values["image"]) == ({"schedule": ""}, {"tag": "1"})
 
 
+def test_copy_of_the_default_values_undoes_no_saved_value():
+    saved = {"backup": {"schedule": "@daily"}}
+    defaults = load("chart/values.yaml")
+
+    values = recreated_values(saved, lab_given_values=defaults, lab_default_values=defaults)
+
+    assert values["backup"] == saved["backup"]
+
+
 @pytest.mark.parametrize(("registry", "tag"), [("old.test", "1"), ("new.test", "")])
 def test_saved_tag_is_used_only_with_its_registry(registry, tag):
     saved = {"image": {"registry": "old.test", "tag": "1"}}

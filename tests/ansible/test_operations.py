@@ -215,8 +215,8 @@ def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(play, 
 
 @pytest.mark.parametrize(
     ("given", "schedule"),
-    [({"backup": {"schedule": ""}}, ""), (f"{ROOT}/chart/values.yaml", "@daily")],
-    ids=["alone", "in a copy of values.yaml"],
+    [({"backup": {"schedule": "", "keep": 7}}, ""), (f"{ROOT}/chart/values.yaml", "@daily")],
+    ids=["in a short file", "in a copy of values.yaml"],
 )
 def test_default_undoes_a_saved_value_only_if_it_was_written_on_purpose(play, tmp_path, given, schedule):
     install_stubs(tmp_path)
@@ -227,7 +227,7 @@ def test_default_undoes_a_saved_value_only_if_it_was_written_on_purpose(play, tm
     done = play(write_playbook(tmp_path, [task]), lab_chart_values=given, **options)
 
     assert done.returncode == 0, done.output
-    assert json.loads((tmp_path / "values").read_text())["backup"] == {"schedule": schedule}
+    assert json.loads((tmp_path / "values").read_text())["backup"]["schedule"] == schedule
 
 
 def test_failed_backup_keeps_the_previous_one(play, tmp_path):

@@ -79,6 +79,8 @@ lab_description: >-
 lab_given_values: "{{ lookup('lab_values', lab_chart_values) if lab_chart_values is string else lab_chart_values }}"
 lab_default_values: "{{ lookup('ansible.builtin.file', raft_release_chart ~ '/values.yaml') | from_yaml }}"
 lab_applied_values: "{{ raft_release_values }}"
+lab_written_values: >-  # with their defaults, unless the whole file is a copy of values.yaml
+  {{ lab_given_values if lab_given_values and not lab_given_values | lab_is_copy(lab_default_values) else {} }}
 # For the verdict. Local nodes have no chart, and log the target of a link to the user's Raft.
 lab_requested: >-
   {{ {} | lab_requested(lab_raft and lab_raft | realpath, lab_nodes) if lab_platform_used == 'local'

@@ -17,10 +17,13 @@
     operations_has_moved: >-
       {{ operations_registry
          and operations_saved_values.image.registry | default('') not in ['', operations_registry] }}
+    operations_with_defaults: >-  # operations_values omits those that equal the chart's, but they undo a saved value
+      {{ dict((lab_written_values | default({})).items() | rejectattr(0, 'in', ['image', 'replicas'])) }}
     # The saved values outrank the defaults, but not what this run asks for.
     operations_layers:
       - "{{ operations_size | combine(operations_images) }}"
       - "{{ operations_saved_values }}"
+      - "{{ operations_with_defaults if operations_saved_values else {} }}"
       - "{{ operations_size if operations_is_resized else {} }}"
       - "{{ {'image': {'registry': operations_registry, 'tag': ''}} if operations_has_moved else {} }}"
       - "{{ operations_values }}"
