@@ -119,7 +119,7 @@ class Connection:
         self.connect()
 
     def connect(self) -> None:
-        """Start an attempt with the key whose turn it is. The constructor starts the first."""
+        """Start an attempt with the current server key. The constructor starts the first."""
         if self._keys:
             servers = self._keys.servers
             sockets.use_curve(self.socket, self._keys.own, servers[self._key_in_turn % len(servers)])

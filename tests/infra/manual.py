@@ -13,7 +13,8 @@ NEXT_COMMAND = re.compile(r"\n(?=[^\s}])")  # an indented line or a closing brac
 # What a person answers or chooses at the terminal
 CONFIRMED = {"exec -it": "exec", "raftctl recover": "raftctl recover --yes"}
 NEWEST_BACKUP = {
-    "20261222T030000Z.backup": "$(kubectl exec job/backups -n raft -- ls /backups | grep 'backup$' | tail -n 1)"
+    "20261222T030000Z.backup": "$(kubectl exec job/backups -n raft -- ls /backups | grep 'backup$' | tail -n 1)",
+    "monday.backup": "scheduled.backup",
 }
 
 

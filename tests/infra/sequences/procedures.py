@@ -18,7 +18,6 @@ UPGRADE_TIMEOUT_S = 60  # Helm gives the rollback the same time
 ROTATION = ("security.md", "Rotate the cluster secret")
 SCALING = ("kubernetes.md", "Scale the cluster")
 RESTORE = ("recovery.md", "Restore a backup")
-NEW_NAME = {"monday": "friday"}  # the restore of a scheduled backup writes monday.backup
 
 
 def install(admin: Admin, tag: str) -> None:
@@ -171,15 +170,14 @@ def lose_namespace(admin: Admin) -> None:
     """Lose the release and the values file. The application keeps running with its old configuration."""
     kept_number = admin.shop.last_number()
     values = admin.values()
-    admin.follow(replaced(steps("recovery.md", "Take a backup"), NEW_NAME))
+    admin.follow(steps("recovery.md", "Take a backup"))
 
     admin.nodes.kubectl("delete", "namespace", "raft")
     admin.shop.allow_loss_after(kept_number)
 
-    admin.terminal.enter("cp friday.backup.values.yaml my-values.yaml")
+    admin.terminal.enter("cp monday.backup.values.yaml my-values.yaml")
     assert admin.values() == values, "the backup has other values"
-    recreation = steps("recovery.md", "Recreate a lost release") + steps(*RESTORE, "raftctl restore")
-    admin.follow(replaced(recreation, NEW_NAME))
+    admin.follow(steps("recovery.md", "Recreate a lost release") + steps(*RESTORE, "raftctl restore"))
 
     managers = admin.nodes.kubectl("get", "secret/raft-secret", "--output=jsonpath={..managedFields[*].manager}")
     assert set(managers.split()) == {"helm"}, f"Helm 4 cannot upgrade the labels of a Secret that {managers} manage"
