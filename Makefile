@@ -46,14 +46,15 @@ QUICK_SIMULATIONS := $(addprefix tests/simulation/,test_golden.py test_regressio
 WITHOUT_NODES := tests/unit tests/simulation tests/chart
 # The first folder has the longest tests. At the end, the last of them would run alone.
 WITH_NODES := $(addprefix tests/,machines ansible drills infra integration)
-# These tests change the lab's own release or its images, or install a second lab, so they run one at a time.
-ALONE_ON_KIND := $(addprefix tests/,infra/test_lab_guide.py ansible machines)
+# These tests change the lab's own release or its images, or create a second cluster, so they run one at a time.
+# Even beside WAITING_ON_KIND, the three machines of test_sequences.py overload two cores.
+ALONE_ON_KIND := $(addprefix tests/,infra/test_lab_guide.py infra/test_sequences.py ansible machines)
 # These depend on the nodes' response times, which other tests would distort.
 ALONE_ON_KIND += tests/infra/test_busy_rollout.py tests/servers/test_running_pods.py
 # This and test_assignment.py would remove each other's deployments.
 ALONE_ON_KIND += tests/servers/test_deployment_forms.py
-# These mostly wait, for small or broken releases or between the manual's steps. The longest starts first.
-WAITING_ON_KIND := $(patsubst %,tests/infra/test_%.py,sequences mistakes unusual_setups helm_test failed_install)
+# These mostly wait for small or broken releases, so four run at a time.
+WAITING_ON_KIND := $(patsubst %,tests/infra/test_%.py,mistakes unusual_setups helm_test failed_install)
 # `test-kind` runs these, and leaves only their slow cases to `test-kind-more`.
 SPLIT_ON_KIND := $(addprefix tests/infra/,test_pods.py test_images.py test_experiments.py)
 VENV := .venv/installed
@@ -121,7 +122,7 @@ test-kind-more: $(DEV) ## replace the lab, and run the other tests for kind
 	status=0; \
 	pytest -m "kind and slow" $(SPLIT_ON_KIND) || status=1; \
 	pytest --durations 20 -m kind $(ALONE_ON_KIND) || status=1; \
-	pytest -n 3 --dist worksteal --durations 20 -m kind $(WAITING_ON_KIND) || status=1; \
+	pytest -n 4 --dist worksteal --durations 20 -m kind $(WAITING_ON_KIND) || status=1; \
 	pytest -n 2 --dist loadfile --durations 20 -m kind tests --ignore=tests/infra/test_afternoon.py \
 	  $(addprefix --ignore=,$(SPLIT_ON_KIND) $(ALONE_ON_KIND) $(WAITING_ON_KIND)) && exit $$status
 
