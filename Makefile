@@ -47,7 +47,6 @@ WITHOUT_NODES := tests/unit tests/simulation tests/chart
 # The first folder has the longest tests. At the end, the last of them would run alone.
 WITH_NODES := $(addprefix tests/,machines ansible drills infra integration)
 # These tests change the lab's own release or its images, or create a second cluster, so they run one at a time.
-# Even beside WAITING_ON_KIND, the three machines of test_sequences.py overload two cores.
 ALONE_ON_KIND := $(addprefix tests/,infra/test_lab_guide.py infra/test_sequences.py ansible machines)
 # These depend on the nodes' response times, which other tests would distort.
 ALONE_ON_KIND += tests/infra/test_busy_rollout.py tests/servers/test_running_pods.py
