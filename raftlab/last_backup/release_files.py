@@ -3,6 +3,7 @@
 The files have the names and contents that the manual's commands give them, so either way can restore the other's.
 """
 
+import itertools
 import json
 import re
 from pathlib import Path
@@ -142,7 +143,9 @@ def _set_aside(file: Path) -> list[str]:
     if not file.is_file():
         return []
 
-    earlier = file.replace(file.with_name(f"earlier.{file.name}"))
+    prefixes = itertools.chain(["earlier"], (f"earlier-{number}" for number in itertools.count(2)))
+    names = (file.with_name(f"{prefix}.{file.name}") for prefix in prefixes)
+    earlier = file.replace(next(name for name in names if not name.exists()))
     return [f"Moved the file of an earlier backup to {earlier}."]
 
 
@@ -182,6 +185,9 @@ def _is_from(release: Release, values_file: Path, secret_file: Path) -> bool:
     """Whether the files are this release's. The context does not count, because a lost cluster may get a new one."""
     if origin := _origin(secret_file) or _origin(values_file):
         return origin == (release.name, release.namespace)
+
+    if secret_file.exists():
+        _load(secret_file)  # a damaged file may be this release's, and no later restore would replace new keys
 
     # Saved with kubectl. Only the chart's own Secret names its release.
     metadata = _exported_metadata(secret_file)

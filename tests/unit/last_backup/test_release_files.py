@@ -241,6 +241,22 @@ def test_damaged_file_is_named_before_any_change(cluster, backup, suffix, text):
     assert cluster.created == []
 
 
+def test_damaged_secret_from_a_backup_by_hand_does_not_lead_to_new_keys(cluster, tmp_path):
+    (tmp_path / "a.secret.yaml").write_text(yaml.safe_dump(SECRET) + "cut off: 'here")
+
+    with pytest.raises(SettingsError, match=r"a\.secret\.yaml"):
+        put_back(RELEASE, tmp_path / "a")
+
+
+def test_no_earlier_secret_is_overwritten(cluster, tmp_path):
+    exported = [yaml.safe_dump(SECRET | {"data": {"cluster.secret": key}}) for key in ("MQ==", "Mg==", "Mw==")]
+    for text in exported:
+        (tmp_path / "a.secret.yaml").write_text(text)
+        save(RELEASE, tmp_path / "a")
+
+    assert {file.read_text() for file in tmp_path.glob("earlier*.a.secret.yaml")} == set(exported)
+
+
 def test_secret_without_the_clusters_key_is_not_created(cluster, backup):
     backup.with_suffix(".secret.yaml").write_text(yaml.safe_dump(SECRET | {"data": {}}))
 
