@@ -52,8 +52,6 @@ ALONE_ON_KIND := $(addprefix tests/,infra/test_lab_guide.py infra/test_sequences
 ALONE_ON_KIND += tests/infra/test_busy_rollout.py tests/servers/test_running_pods.py
 # This and test_assignment.py would remove each other's deployments.
 ALONE_ON_KIND += tests/servers/test_deployment_forms.py
-# These mostly wait for small or broken releases, so four run at a time.
-WAITING_ON_KIND := $(patsubst %,tests/infra/test_%.py,mistakes unusual_setups helm_test failed_install)
 # `test-kind` runs these, and leaves only their slow cases to `test-kind-more`.
 SPLIT_ON_KIND := $(addprefix tests/infra/,test_pods.py test_images.py test_experiments.py)
 VENV := .venv/installed
@@ -114,16 +112,15 @@ test-on-kind:
 	pytest -q -m "kind and not slow" tests/infra/test_experiments.py
 
 # On two cores, the pods of two tests fit only on a worker, because the control plane requests half of its machine.
-# A third busy test would stall the nodes for seconds, so that they lose their leader.
+# A third test would starve the pods. Even one that only waits keeps starting kubectl.
 test-kind-more: export LAB_CLUSTER_WORKERS := 1
 test-kind-more: $(DEV) ## replace the lab, and run the other tests for kind
 	ansible-playbook site.yml -e lab_platform=kind
 	status=0; \
 	pytest -m "kind and slow" $(SPLIT_ON_KIND) || status=1; \
 	pytest --durations 20 -m kind $(ALONE_ON_KIND) || status=1; \
-	pytest -n 4 --dist worksteal --durations 20 -m kind $(WAITING_ON_KIND) || status=1; \
 	pytest -n 2 --dist loadfile --durations 20 -m kind tests --ignore=tests/infra/test_afternoon.py \
-	  $(addprefix --ignore=,$(SPLIT_ON_KIND) $(ALONE_ON_KIND) $(WAITING_ON_KIND)) && exit $$status
+	  $(addprefix --ignore=,$(SPLIT_ON_KIND) $(ALONE_ON_KIND)) && exit $$status
 
 # An experiment has a fixed duration, so two at a time take about half as long.
 test-servers: $(DEV) ## run all experiments with other servers
