@@ -8,6 +8,7 @@ import re
 import shlex
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 
 import pytest
 
@@ -30,10 +31,10 @@ def select_the_lab(monkeypatch):
 def test_data_and_verdicts_survive_an_afternoon():
     mine = Releases(LAB_CONTEXT, "afternoon")
 
-    with ThreadPoolExecutor() as second_terminal:  # Helm waits there for most of the time
+    with ThreadPoolExecutor() as second_terminal, events_after_a_failure(mine):
         failed_install = second_terminal.submit(install_a_missing_image, Releases(LAB_CONTEXT, "abandoned"))
 
-        mine.helm("install", "raft", CHART, "--create-namespace", "--wait", f"--set={SMALL},raft.fault_injection=true")
+        mine.helm("install", "raft", CHART, "--create-namespace", "--wait", "--set=raft.fault_injection=true")
         raftctl(mine, "put", "color", "blue")
         delete_the_leaders_pod(mine)
         collect_and_validate(mine)
@@ -57,6 +58,16 @@ def test_data_and_verdicts_survive_an_afternoon():
     restored = restore_as_suggested(printed, mine)
     assert raftctl(restored, "get", "color") == "blueberry\n"
     restored.kubectl("delete", "namespace", restored.namespace, "--wait=false")
+
+
+@contextmanager
+def events_after_a_failure(home):
+    """A command in a pod that is stopped only exits with 137. The events say who stopped it, and why."""
+    try:
+        yield
+    except AssertionError as error:
+        error.add_note("\n".join(home.kubectl("events").splitlines()[-30:]))
+        raise
 
 
 def enter(command):
