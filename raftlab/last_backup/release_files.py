@@ -69,14 +69,20 @@ def _origin(file: Path) -> tuple[str, ...]:
 def _exported_metadata(file: Path) -> Document:
     """The metadata of a cluster secret that `kubectl get` has written, as in the manual; {} for any other file.
 
-    A user's own manifest has no UID. It is no part of a backup, so `save` leaves it alone and `put_back` ignores it.
+    A user's own manifest has neither a UID nor the chart's label. It is no part of a backup, so `save` leaves it alone
+    and `put_back` ignores it.
     """
     try:
         secret = _load(file)
-        is_exported = "uid" in secret["metadata"] and "cluster.secret" in secret["data"]
-    except (SettingsError, OSError, KeyError, TypeError):
+        metadata: Document = secret["metadata"]
+        is_exported = ("uid" in metadata or _is_from_our_chart(metadata)) and "cluster.secret" in secret["data"]
+    except (SettingsError, OSError, KeyError, TypeError, AttributeError):
         return {}
-    return secret["metadata"] if is_exported else {}
+    return metadata if is_exported else {}
+
+
+def _is_from_our_chart(metadata: Document) -> bool:
+    return bool(_OUR_CHART.match(metadata.get("labels", {}).get("helm.sh/chart", "")))
 
 
 def _read_values(release: Release) -> Document:
@@ -134,8 +140,7 @@ def _replace(file: Path, content: Document | None, release: Release) -> list[str
     with replacing(file, MODE) as new:
         new.write_text(header + yaml.safe_dump(content), encoding="utf-8")
 
-    warning = " Git does not ignore it, so add it to .gitignore." if _would_be_committed(file) else ""
-    return [f"Saved {file}, which only you can read.{warning}"]
+    return [f"Saved {file}, which only you can read.{_git_warning(file)}"]
 
 
 def _set_aside(file: Path) -> list[str]:
@@ -146,14 +151,15 @@ def _set_aside(file: Path) -> list[str]:
     prefixes = itertools.chain(["earlier"], (f"earlier-{number}" for number in itertools.count(2)))
     names = (file.with_name(f"{prefix}.{file.name}") for prefix in prefixes)
     earlier = file.replace(next(name for name in names if not name.exists()))
-    return [f"Moved the file of an earlier backup to {earlier}."]
+    return [f"Moved the file of an earlier backup to {earlier}.{_git_warning(earlier)}"]
 
 
-def _would_be_committed(file: Path) -> bool:
+def _git_warning(file: Path) -> str:
     try:
-        return programs.run(["git", "check-ignore", "--", file.name], cwd=file.parent).returncode == _NOT_IGNORED
+        checked = programs.run(["git", "check-ignore", "--", file.name], cwd=file.parent)
     except SettingsError:  # git is not installed
-        return False
+        return ""
+    return " Git does not ignore it, so add it to .gitignore." if checked.returncode == _NOT_IGNORED else ""
 
 
 def put_back(release: Release, backup: Path) -> Document:
@@ -164,7 +170,7 @@ def put_back(release: Release, backup: Path) -> Document:
 
     if not _is_from(release, values_file, secret_file):
         unused = f"The files beside the backup do not name the release {release.name} in namespace {release.namespace}"
-        return {"values_file": "", "message": f"{unused}, so their values and keys are not used."}
+        return {"values_file": "", "message": f"{unused}, or are incomplete, so their values and keys are not used."}
 
     said = []
     if values_file.exists():
@@ -191,8 +197,7 @@ def _is_from(release: Release, values_file: Path, secret_file: Path) -> bool:
 
     # Saved with kubectl. Only the chart's own Secret names its release.
     metadata = _exported_metadata(secret_file)
-    labels = metadata.get("labels", {})
-    name = labels.get(_INSTANCE) if _OUR_CHART.match(labels.get("helm.sh/chart", "")) else release.name
+    name = metadata["labels"].get(_INSTANCE) if _is_from_our_chart(metadata) else release.name
     return (name, metadata.get("namespace")) == (release.name, release.namespace)
 
 

@@ -101,6 +101,16 @@ def test_file_that_git_would_commit_is_named(cluster, tmp_path, ignored, warns):
     assert ("Git does not ignore it" in save(RELEASE, tmp_path / "a")[1]) == warns
 
 
+def test_renamed_secret_that_git_would_commit_is_named(cluster, tmp_path):
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    (tmp_path / ".gitignore").write_text("a.*")
+    (tmp_path / "a.secret.yaml").write_text(yaml.safe_dump(SECRET))
+
+    (warning,) = [line for line in save(RELEASE, tmp_path / "a") if "Git does not ignore it" in line]
+
+    assert "earlier.a.secret.yaml" in warning
+
+
 @pytest.mark.parametrize("may_read", [True, False])
 @pytest.mark.parametrize("kind", ["values", "secret"])
 def test_file_of_the_user_is_neither_changed_nor_restored(cluster, tmp_path, kind, may_read):
@@ -188,6 +198,15 @@ def test_other_release_gets_neither(cluster, backup, other, by_hand):
 
     assert put_back(other, backup)["values_file"] == ""
     assert cluster.created == []
+
+
+def test_export_of_the_charts_secret_needs_no_uid(cluster, tmp_path):
+    metadata = {"name": "keys", "namespace": "shop", "labels": LABELS}
+    (tmp_path / "a.secret.yaml").write_text(yaml.safe_dump(SECRET | {"metadata": metadata}))
+
+    put_back(RELEASE, tmp_path / "a")
+
+    assert [secret["data"] for secret in cluster.created] == [KEYS]
 
 
 def test_own_secret_may_come_from_another_chart(cluster, backup):
