@@ -112,7 +112,7 @@ test-on-kind:
 	pytest -q -m "kind and not slow" tests/infra/test_experiments.py
 
 # On two cores, the pods of two tests fit only on a worker, because the control plane requests half of its machine.
-# A third test would starve the pods. Even one that only waits keeps starting kubectl.
+# A third installation would starve the pods. Even a test that only waits keeps starting kubectl.
 test-kind-more: export LAB_CLUSTER_WORKERS := 1
 test-kind-more: $(DEV) ## replace the lab, and run the other tests for kind
 	ansible-playbook site.yml -e lab_platform=kind
