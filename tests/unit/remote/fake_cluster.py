@@ -7,6 +7,8 @@ from raftlab.remote.kubernetes.release import Release
 
 LABELS = {"app": "rep"}
 REFUSED = "error trying to reach service: dial tcp 10.244.0.5:{}: connect: connection refused"
+DROPPED = "Unable to connect to the server: context deadline exceeded"
+SOCKET = "   0: 00000000:{:04X} 00000000:0000 {} 00000000:00000000 00:00000000\n"  # a line of /proc/net/tcp
 
 
 class FakeCluster(Release):
@@ -19,6 +21,8 @@ class FakeCluster(Release):
         self.events = []
         self.logs, self.previous_logs = {}, {}
         self.listening = {6000}
+        self.has_policy = False  # which drops the API server's connections
+        self.has_cat = True
         self.config_maps = set()
 
         self.container = {
@@ -95,8 +99,14 @@ class FakeCluster(Release):
                 return "https://gateway.test/clusters/lab/"
             case "get", raw, _ if raw.startswith("--raw"):
                 assert raw.startswith("--raw=/clusters/lab/api/"), "the gateway's root is another cluster"
+                if self.has_policy:
+                    raise RaftLabError(DROPPED)
                 port = int(raw.rpartition(":")[2].partition("/")[0])
                 raise RaftLabError("EOF" if port in self.listening else REFUSED.format(port))
+            case "exec", _, "--", "cat", *_:
+                if not self.has_cat:
+                    raise RaftLabError('exec: "cat": executable file not found in $PATH')
+                return "".join(SOCKET.format(port, "0A") for port in self.listening) + SOCKET.format(6060, "01")
             case "get", kinds, *_:
                 return json.dumps({"items": [found for found in self.others if f"{found['kind'].lower()}s" in kinds]})
         raise AssertionError(arguments)

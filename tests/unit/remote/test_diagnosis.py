@@ -70,6 +70,10 @@ def changed(part, *, then=lambda _: None, **fields):
     return change
 
 
+def behind_a_policy(target_port, **state):
+    return changed("port", targetPort=target_port, then=lambda cluster: vars(cluster).update(state, has_policy=True))
+
+
 def without_the_service(cluster):
     cluster.others.remove(cluster.peers)
     unresolved(cluster)
@@ -168,6 +172,7 @@ MISTAKES = {  # the change, and the object, the field and a part of the explanat
     "selector": (changed("front", selector={"app": "raft"}), "service/front", "selector", "have app=rep"),
     "peers' selector": (changed("peers", selector={"a": "b"}), "service/peers", "selector", "no label a"),
     "targetPort": (changed("port", targetPort=6060), "service/front", "targetPort", "ss-0 refuses"),
+    "targetPort behind a policy": (behind_a_policy(6060), "service/front", "targetPort", "ss-0 refuses"),
     "port name": (changed("port", targetPort="grpc"), "service/front", "targetPort", "grpc"),
     "emptyDir": (on_an_empty_dir, "statefulset/ss", "volumeClaimTemplates", "emptyDir volume data"),
     "mount path": (
@@ -459,6 +464,9 @@ LEGAL = {
     "TCP and UDP": lambda cluster: cluster.front["spec"]["ports"].append(cluster.port | {"protocol": "UDP"}),
     "as it is": lambda _: None,
     "undeclared port that listens": changed("port", targetPort=7000, then=lambda cluster: cluster.listening.add(7000)),
+    "undeclared port that listens behind a policy": behind_a_policy(7000, listening={6000, 7000}),
+    "undeclared port of an image without cat": behind_a_policy(7000, has_cat=False),
+    "undeclared port in a sandbox that lists no listeners": behind_a_policy(7000, listening=set()),
     "Service of a client that has not started": lambda cluster: cluster.others.append(
         made("Service", "client", clusterIP="None", selector={"app": "client"})
     ),

@@ -16,6 +16,7 @@ KINDS = "statefulsets,jobs,services,endpointslices,persistentvolumeclaims"
 LOG_LINES = 60  # enough for a stack trace
 CONNECT_S = 3
 EQUALITY = re.compile(r"(?:^|,)([\w./-]+)==?([\w.-]+)")  # in a label selector
+LISTENER = re.compile(r"^ *\d+: \w+:(\w+) \S+ 0A ", re.MULTILINE)  # in /proc/net/tcp, with its port in hexadecimal
 
 
 def read_objects(
@@ -95,5 +96,17 @@ def _refuses(release: Release, pod: str, port: int) -> bool | None:
     except RaftLabError as error:
         if f":{port}: connect: connection refused" in str(error):
             return True
-        return False if any(sign in str(error) for sign in ("EOF", "malformed", "reset by peer")) else None
+        if not any(sign in str(error) for sign in ("EOF", "malformed", "reset by peer")):
+            return _lacks_listener(release, pod, port) or None  # a NetworkPolicy drops the attempt
     return False
+
+
+def _lacks_listener(release: Release, pod: str, port: int) -> bool:
+    """Whether the pod's kernel lists listening sockets, but none on this port. False if the image has no `cat`."""
+    try:
+        sockets = release.kubectl("exec", pod, "--", "cat", "/proc/net/tcp", "/proc/net/tcp6")
+    except RaftLabError:
+        return False
+
+    ports = {int(number, 16) for number in LISTENER.findall(sockets)}
+    return bool(ports) and port not in ports
