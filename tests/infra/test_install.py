@@ -102,6 +102,16 @@ def test_scaled_pods_join_and_stay(releases: Releases) -> None:
     assert before.items() <= releases.pods().items(), "no pod restarts"
 
 
+def change_members(releases: Releases, *change: str, voters: int) -> None:
+    """raftctl sends a change only once, so an administrator repeats one that an election has interrupted."""
+
+    def has_changed() -> bool:
+        print(releases.in_pod("raftctl", "members", *change).stderr)
+        return len(releases.voters()) == voters
+
+    wait_for(has_changed, 60, f"{voters} voters")
+
+
 def test_voters_without_a_pod_are_shown(releases: Releases) -> None:
     """The release has five voters now. First two pods run, and then three."""
     releases.kubectl("scale", "statefulset/raft", "--replicas=2")
@@ -114,14 +124,13 @@ def test_voters_without_a_pod_are_shown(releases: Releases) -> None:
     assert "there is no pod for raft-3, raft-4" in releases.upgrade("raft")
     pages = [f"/api/v1/namespaces/{releases.namespace}/pods/{pod}:8080/proxy/metrics" for pod in releases.pods("raft")]
     wait_for(lambda: any("raft_voters_silent 2.0" in releases.kubectl("get", "--raw", page) for page in pages), 30, "2")
-    releases.in_pod("raftctl", "members", "remove", "raft-3", "raft-4")  # on a busy machine, the leader may change
+    change_members(releases, "remove", "raft-3", "raft-4", voters=3)
     releases.wait_for_status("3 of 3 voters respond")
 
 
 def test_removed_pod_waits_to_be_added_again(releases: Releases) -> None:
     """A pod joins by itself with an empty volume only."""
-    removed = releases.in_pod("raftctl", "members", "remove", "raft-2")
-    assert removed.returncode == 0, removed.stderr
+    change_members(releases, "remove", "raft-2", voters=2)
 
     releases.kubectl("delete", "pod", "raft-2")
     waits = "not a member of its cluster"
@@ -130,7 +139,7 @@ def test_removed_pod_waits_to_be_added_again(releases: Releases) -> None:
     wait_for(lambda: waits in releases.in_pod(*read, pod="raft-2").stdout, 60, waits)
     assert waits.capitalize() in releases.kubectl("logs", "raft-2")
     address = f"raft-2.raft-headless.{releases.namespace}.svc"
-    releases.in_pod("raftctl", "members", "add", f"raft-2={address}:6001:6000")
+    change_members(releases, "add", f"raft-2={address}:6001:6000", voters=3)
     releases.wait_for_status("3 of 3 voters respond")
 
 
