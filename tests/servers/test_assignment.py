@@ -12,7 +12,8 @@ from tests.servers.foreign import raftlab
 pytestmark = [pytest.mark.kind, pytest.mark.go, pytest.mark.timeout(900)]
 
 KUBECTL = ("kubectl", f"--context={LAB_CONTEXT}", "--namespace=default")
-# The symptom depends on whether the leader is deleted before it has replicated a write, and on what a client does next.
+# Any change of leader can lose such a write, also an election that no fault has caused. The symptom depends on what a
+# client does next.
 UNREPLICATED_WRITE = "without a quorum|is lost|missed the newer write"
 
 
@@ -53,7 +54,7 @@ def test_example_without_a_volume_passes_if_it_is_declared_in_memory(deploy_and_
     [
         ("wrong_selector", ["failed nodes", "service/raft-service Field spec.selector", "app=rafts"]),
         ("no_volume", ["failed all-deleted", "The nodes mount no persistent volume"]),
-        ("broken_rule", [f"failed leader-(deleted|isolated) .*({UNREPLICATED_WRITE})"]),
+        ("broken_rule", [rf"failed [\w-]+ .*({UNREPLICATED_WRITE})"]),
     ],
     ids=MISTAKES,
 )
