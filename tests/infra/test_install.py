@@ -130,7 +130,8 @@ def test_voters_without_a_pod_are_shown(releases: Releases) -> None:
 
 def test_removed_pod_waits_to_be_added_again(releases: Releases) -> None:
     """A pod joins by itself with an empty volume only."""
-    change_members(releases, "remove", "raft-2", voters=2)
+    removed = releases.in_pod("raftctl", "members", "remove", "raft-2")
+    assert removed.returncode == 0, removed.stderr
 
     releases.kubectl("delete", "pod", "raft-2")
     waits = "not a member of its cluster"

@@ -54,7 +54,7 @@ def test_example_without_a_volume_passes_if_it_is_declared_in_memory(deploy_and_
     [
         ("wrong_selector", ["failed nodes", "service/raft-service Field spec.selector", "app=rafts"]),
         ("no_volume", ["failed all-deleted", "The nodes mount no persistent volume"]),
-        ("broken_rule", [rf"failed [\w-]+ .*({UNREPLICATED_WRITE})"]),
+        ("broken_rule", [f"failed (follower-deleted|leader-deleted|leader-isolated) .*({UNREPLICATED_WRITE})"]),
     ],
     ids=MISTAKES,
 )
