@@ -30,7 +30,7 @@ class Objects(msgspec.Struct, frozen=True, kw_only=True):
     warnings: Callable[[], list[Object]]  # events
     log: Callable[[str, str], str]  # the last lines of a pod's container
     service: Callable[[str], Object | None]  # by name; {} if it does not exist, and None if that is unknown
-    refuses: Callable[[str, int], bool | None]  # whether a pod refuses connections on a port; None if that is unknown
+    refuses: Callable[[str, int], bool]  # whether a pod certainly refuses connections on a port
     lacks: Callable[[str, str], bool]  # whether an object of this kind and name is known not to exist
     data_dir: str = ""  # where the nodes keep what must outlive their pods
     node_labels: dict[str, str] = {}  # which tell the nodes from other workloads

@@ -85,8 +85,8 @@ def _server_path(release: Release) -> str:
     return urlsplit(server).path.rstrip("/")
 
 
-def _refuses(release: Release, pod: str, port: int) -> bool | None:
-    """Whether the pod refuses connections on this port; None if that is unknown.
+def _refuses(release: Release, pod: str, port: int) -> bool:
+    """Whether the pod certainly refuses connections on this port.
 
     The API server connects to the pod's address, as a Service does. Port forwarding would use its loopback.
     """
@@ -97,7 +97,7 @@ def _refuses(release: Release, pod: str, port: int) -> bool | None:
         if f":{port}: connect: connection refused" in str(error):
             return True
         if not any(sign in str(error) for sign in ("EOF", "malformed", "reset by peer")):
-            return _lacks_listener(release, pod, port) or None  # a NetworkPolicy drops the attempt
+            return _lacks_listener(release, pod, port)  # a NetworkPolicy drops the attempt
     return False
 
 
