@@ -147,6 +147,7 @@ NEEDS: dict[str, tuple[Callable[[], object], str]] = {
     "typescript": (lambda: node_version() >= [22, 18], "Node.js 22.18"),
     "browser": (browser_path, "a browser: install Chromium or Chrome"),
     "databases": (has_databases, "redis-server and PostgreSQL: install Debian's packages redis-server and postgresql"),
+    "etcd": (lambda: shutil.which("etcd"), "the program etcd: install Debian's package etcd-server"),
     "firefox": (firefox_path, "Firefox"),
     "actionlint": (lambda: shutil.which("actionlint"), "the program actionlint"),
     "prometheus": (lambda: shutil.which("prometheus"), "the program prometheus"),

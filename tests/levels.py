@@ -1,7 +1,9 @@
-"""The pytest plugin that selects the tests of `make test`, and prints its summary.
+"""The pytest plugin that sorts the tests into levels and features, and prints the summary of `make test`.
 
-A test is `fast` if it is in one of FAST_FOLDERS or has the marker `smoke`, unless it has a marker in NOT_FAST. Without
-a path and without `-m`, pytest runs only the fast tests.
+1. `make test` runs the `fast` tests: those in SIMULATED_FOLDERS or with the marker `smoke`, unless they have a marker
+   in NOT_FAST. So does pytest without a path and without `-m`.
+2. `.ci/run` adds those that are not `nightly`.
+3. `make test-all` adds the rest.
 """
 
 import collections
@@ -12,10 +14,24 @@ from pathlib import Path
 
 import pytest
 
-FAST_FOLDERS = ("tests/unit/", "tests/simulation/", "tests/chart/")
+SIMULATED_FOLDERS = ("tests/unit/", "tests/simulation/", "tests/chart/")
 LANGUAGES = {"go", "java", "node", "rust", "typescript"}
-OTHER_PROGRAMS = {"actionlint", "browser", "databases", "firefox", "kind", "prometheus", *LANGUAGES}
-NOT_FAST = {"slow", *OTHER_PROGRAMS}
+OTHER_PROGRAMS = {"actionlint", "browser", "databases", "etcd", "firefox", "kind", "prometheus", *LANGUAGES}
+NOT_FAST = {"slow", "nightly", *OTHER_PROGRAMS}
+
+MARKER_OF_FOLDER = {
+    **dict.fromkeys(SIMULATED_FOLDERS, "simulated"),
+    "tests/kind/": "kind",
+}
+FEATURE_OF_FOLDER = {  # a test elsewhere names its feature itself
+    "tests/ansible/": "playbooks",
+    "tests/chart/": "chart",
+    "tests/drills/": "drills",
+    "tests/machines/": "packaging",
+    "tests/servers/": "servers",
+    "tests/simulation/nodes/": "engine",
+    "tests/site/": "site",
+}
 
 ADDED_BY_TEST_ALL = (
     "more seeds, scenarios and injected bugs, more tests on real nodes, the grader in every language, the drills, the "
@@ -26,7 +42,7 @@ ALLOCATIONS_PER_COLLECTION = 20_000  # the simulators allocate many short-lived 
 
 
 def is_fast(test_id: str, markers: set[str]) -> bool:
-    return (test_id.startswith(FAST_FOLDERS) or "smoke" in markers) and not markers & NOT_FAST
+    return (test_id.startswith(SIMULATED_FOLDERS) or "smoke" in markers) and not markers & NOT_FAST
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -40,7 +56,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     if config.option.markexpr != "fast" or not collection_path.match("test_*.py"):
         return None
 
-    is_in_fast_folder = any(collection_path.is_relative_to(config.rootpath / folder) for folder in FAST_FOLDERS)
+    is_in_fast_folder = any(collection_path.is_relative_to(config.rootpath / folder) for folder in SIMULATED_FOLDERS)
     return None if is_in_fast_folder or b"mark.smoke" in collection_path.read_bytes() else True
 
 
@@ -59,6 +75,10 @@ def pytest_collection() -> Generator[None, object, object]:
 @pytest.hookimpl(tryfirst=True)  # before pytest applies `-m`
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
+        for folder, marker in (*MARKER_OF_FOLDER.items(), *FEATURE_OF_FOLDER.items()):
+            if item.nodeid.startswith(folder):
+                item.add_marker(marker)
+
         if is_fast(item.nodeid, {marker.name for marker in item.iter_markers()}):
             item.add_marker("fast")
 
