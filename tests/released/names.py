@@ -2,10 +2,9 @@
 
     python tests/released/names.py COMMIT    adds that release's names to offered-names.txt
 
-A Python name is offered if it is in a stable module, or if the manual, an example, a template or `--help` mentions it.
+The Python names are those in public-names.yaml. All commands, settings and chart values are public.
 """
 
-import ast
 import inspect
 import json
 import os
@@ -14,9 +13,7 @@ import re
 import subprocess
 import sys
 import tempfile
-from collections import Counter
-from collections.abc import Iterable, Iterator
-from contextlib import suppress
+from collections.abc import Iterator
 from enum import Enum
 from importlib import import_module
 from inspect import Parameter
@@ -28,6 +25,7 @@ import yaml
 
 HERE = Path(__file__).parent
 RECORD = HERE / "offered-names.txt"
+DECLARED = HERE / "public-names.yaml"
 PACKAGES = ("raft_zmq", "raftlab", "client")
 PROGRAMS = {
     "raftctl": "raft_zmq.cli.ctl:raftctl",
@@ -35,26 +33,6 @@ PROGRAMS = {
     "raftlab": "raftlab.cli:raftlab",
     "client": "client.cli:client",
 }
-STABLE_MODULES = (  # those that CONTRIBUTING.md lists
-    "raft_zmq",
-    "raft_zmq.client.config",
-    "raft_zmq.errors",
-    "raft_zmq.state_machine.interface",
-    "raft_zmq.core.interface",
-    "raftlab.learning",
-    "raftlab.service_lesson",
-)
-USER_FILES = (
-    "README.md",
-    "docs/**/*.md",
-    "examples/**/*",
-    "experiments/*",
-    "chart/**/*",
-    "raftlab/**/*template.*",
-    "raftlab/**/templates/**/*",
-)
-ABOUT_INTERNALS = re.compile(r"docs/(develop/.*|decisions/.*|architecture|raft|known-bugs|testing)\.md")
-PYTHON_PATH = r"\b(?:raft_zmq|raftlab)(?:\.\w+)*"
 
 
 class Name(NamedTuple):
@@ -108,36 +86,16 @@ def _fields(kind: type) -> list[str]:
     return [name for base in kind.__mro__ for name in inspect.get_annotations(base)]
 
 
-def python_names(root: Path) -> Iterator[Name]:
-    for file in sorted(file for package in PACKAGES for file in (root / package).rglob("*.py")):
-        module = ".".join(file.relative_to(root).with_suffix("").parts).removesuffix(".__init__")
-        if file.stem == "__main__" or not file.with_name("__init__.py").exists():  # programs, which run on import
-            continue
-        if "._" in module:  # private, like the names in other modules that start with an underscore
-            continue
+def declared() -> dict[str, list[str]]:
+    """The public names of each module."""
+    return yaml.safe_load(DECLARED.read_bytes())
+
+
+def python_names() -> Iterator[Name]:
+    for module, names in declared().items():
         yield Name(module)
-        for name in dict.fromkeys(_defined(ast.parse(file.read_bytes()).body, file.stem == "__init__")):
-            if not name.startswith("_"):
-                yield from _with_members(f"{module}:{name}")
-
-    old_modules = import_module("raft_zmq.old_modules")
-    yield from (Name(module) for module in old_modules.MOVED_MODULES)
-    yield from (Name(":".join(name.rsplit(".", 1))) for name in old_modules.MOVED)
-
-
-def _defined(statements: list[ast.stmt], is_package: bool) -> Iterator[str]:
-    """The names that a module defines. A package also exports what it imports from this project."""
-    for statement in statements:
-        match statement:
-            case ast.FunctionDef(name) | ast.AsyncFunctionDef(name) | ast.ClassDef(name):
-                yield name
-            case ast.Assign([target, *_]) | ast.AnnAssign(target, value=ast.expr()):
-                names = (node for node in ast.walk(target) if isinstance(node, ast.Name))
-                yield from (name.id for name in names if isinstance(name.ctx, ast.Store))
-            case ast.ImportFrom(str(module), aliases) if is_package and module.startswith(PACKAGES):
-                yield from (alias.asname or alias.name for alias in aliases)
-            case ast.If(ast.Name("TYPE_CHECKING"), body) if is_package:  # imported on first use
-                yield from _defined(body, is_package)
+        for name in names:
+            yield from _with_members(f"{module}:{name}")
 
 
 def _with_members(path: str) -> Iterator[Name]:
@@ -207,58 +165,8 @@ def _properties(schema: Any, definitions: dict[str, Any], path: str = "") -> Ite
         yield from _properties(below, definitions, path)
 
 
-def user_texts(root: Path) -> list[str]:
-    """The docs, examples, templates and help texts."""
-    files = (file for pattern in USER_FILES for file in root.glob(pattern) if file.is_file() and file.suffix != ".pyc")
-    pages = [file for file in files if not ABOUT_INTERNALS.fullmatch(file.relative_to(root).as_posix())]
-    helps = [command.get_help(click.Context(command)) for _, command in commands()]
-    return [*(page.read_text(encoding="utf-8", errors="replace") for page in pages), *helps]
-
-
-def offered(paths: Iterable[str], texts: list[str]) -> set[str]:
-    """The Python names that are promised or that the texts mention, with their members."""
-    paths = list(paths)
-    mentioned = {path for text in texts for path in _mentioned(text)}
-    # Without its module, only a class or a constant counts: "lost_writes" may be a key in a file, not the function.
-    words = {word for text in texts for word in re.findall(r"\w*(?:[a-z][A-Z]|[A-Z]_[A-Z])\w*", text)}
-    definitions = Counter(_last(path) for path in paths if ":" in path)
-    found = {
-        path
-        for path in paths
-        if path.replace(":", ".") in mentioned
-        or path.partition(":")[0] in STABLE_MODULES
-        or (":" in path and _last(path) in words and definitions[_last(path)] == 1)
-    }
-    found |= {_origin(path) for path in found}
-    classes = {path for path in found if ":" in path}
-    return {path for path in paths if path in found or path.rpartition(".")[0] in classes}
-
-
-def _last(path: str) -> str:
-    return re.split(r"[:.]", path)[-1]
-
-
-def _mentioned(text: str) -> Iterator[str]:
-    """Dotted names in the text, and each of its code words as a name in each module that it mentions."""
-    imports = re.findall(r"import (\([^)]*\)|.*)", text)
-    words = set(re.findall(r"\w+", " ".join([*imports, *re.findall(r"`([^`\n]+)`", text)])))
-    for path in set(re.findall(PYTHON_PATH, text.replace(":", "."))):
-        yield path
-        yield from (f"{path}.{word}" for word in words)
-
-
-def _origin(path: str) -> str:
-    """Where an exported function or class is defined."""
-    with suppress(ImportError, AttributeError):
-        value = resolve(path)
-        return f"{value.__module__}:{value.__qualname__}"
-    return path
-
-
 def _print_names(root: Path) -> None:
-    names = list(python_names(root))
-    marked = offered((name.path for name in names), user_texts(root))
-    print(*(name.line() for name in names if name.path in marked), *other_names(root), sep="\n")
+    print(*(name.line() for name in python_names()), *other_names(root), sep="\n")
 
 
 def _record(commit: str) -> None:

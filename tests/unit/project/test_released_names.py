@@ -1,11 +1,15 @@
 """The names, parameters, commands, options, settings and chart values that a release offered still work."""
 
+import inspect
+import re
 import shutil
 from collections.abc import Iterable, Iterator
+from importlib import import_module
 from pathlib import Path
 
 import pytest
 
+import raft_zmq
 from raft_zmq import RaftClient, old_modules, old_names
 from raft_zmq.cli import values
 from raft_zmq.cli.ctl import raftctl
@@ -15,6 +19,24 @@ from tests.released.names import Name
 
 pytestmark = pytest.mark.filterwarnings("ignore::FutureWarning")
 ROOT = Path(__file__).parents[3]
+
+UPDATE_THE_LIST = "update tests/released/public-names.yaml"
+INTERFACES = (
+    "raft_zmq.core.interface",
+    "raft_zmq.errors",
+    "raft_zmq.state_machine.interface",
+    "raftlab.learning",
+    "raftlab.service_lesson",
+)
+USER_FILES = (
+    "README.md",
+    "docs/build-on-it/*.md",
+    "docs/learn/*.md",
+    "docs/reference/*.md",
+    "examples/**/*.py",
+    "raftlab/learning/*template.py",
+)
+IMPORT = re.compile(r"from ((?:raft_zmq|raftlab)[\w.]*) import (\([^)]*\)|[\w, ]+)")
 
 
 def test_offered_names_still_work():
@@ -63,17 +85,34 @@ def positional(parameters: Iterable[str]) -> list[str]:
     return " ".join(parameters).partition("*")[0].replace("/", "").split()
 
 
-def test_name_is_offered_only_if_it_is_stable_or_mentioned():
-    offered = {
-        "raft_zmq.errors:LockLostError",
-        "raft_zmq.local.cluster:up",
-        "raft_zmq.wire.client_messages:NodeStatus",
-        "raft_zmq.wire.client_messages:NodeStatus.term",
-    }
-    internal = {"raft_zmq.local.cluster:kill", "raftlab.checker.checks.clients:acknowledged_writes"}
-    texts = ["from raft_zmq.local.cluster import up", "It returns a `NodeStatus`.", "Expect `acknowledged_writes: 3`."]
+def test_declared_names_exist():
+    assert broken(names.python_names()) == {}
 
-    assert names.offered(offered | internal, texts) == offered
+
+def test_names_of_the_facade_are_declared():
+    assert names.declared()["raft_zmq"] == raft_zmq.__all__, UPDATE_THE_LIST
+
+
+@pytest.mark.parametrize("module", INTERFACES)
+def test_classes_of_an_interface_are_declared(module):
+    classes = [value for _, value in inspect.getmembers(import_module(module), inspect.isclass)]
+    defined = {kind.__name__ for kind in classes if kind.__module__ == module and not kind.__name__.startswith("_")}
+
+    assert defined <= set(names.declared()[module]), UPDATE_THE_LIST
+
+
+def test_names_that_the_manual_and_the_examples_import_are_declared():
+    files = [file for pattern in USER_FILES for file in ROOT.glob(pattern)]
+    imported = {path for file in files for path in imports_in(file.read_text(encoding="utf-8"))}
+
+    assert "raft_zmq:RaftClient" in imported
+    assert imported <= {name.path for name in names.python_names()}, UPDATE_THE_LIST
+
+
+def imports_in(text: str) -> Iterator[str]:
+    for module, listed in IMPORT.findall(text):
+        for name in re.findall(r"(\w+)(?: as \w+)?", listed):
+            yield f"{module}:{name}"
 
 
 def test_removals_are_noticed(monkeypatch, tmp_path):
