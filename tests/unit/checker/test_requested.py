@@ -1,5 +1,7 @@
 """A run passes only with the Raft and the number of nodes that the lab was asked for."""
 
+import json
+
 from raftlab.checker.check import check_run
 from raftlab.checker.checks.requested import as_requested
 from raftlab.checker.facts import Request, Run
@@ -45,8 +47,11 @@ def test_logs_that_were_only_collected_are_not_compared():
 
 
 def test_inconclusive_run_is_repeated_with_its_data(tmp_path):
-    (tmp_path / "n1.log").touch()
-    (tmp_path / "repeat.txt").write_text("make lab lab_converge=false")
-    (tmp_path / "request.json").write_text('{"command": "make lab lab_converge=true"}')
+    """Only a violation may have damaged the data. Without one, the remedy is the command that the user entered."""
+    with_new_data = "make lab lab_converge=false"
+    as_entered = "make lab lab_converge=true"
+    (tmp_path / "n1.log").touch()  # an empty log makes the run inconclusive
+    (tmp_path / "repeat.txt").write_text(with_new_data)
+    (tmp_path / "request.json").write_text(json.dumps({"command": as_entered}))
 
-    assert [remedy.command for remedy in check_run(gather(tmp_path)).remedies] == ["make lab lab_converge=true"]
+    assert [remedy.command for remedy in check_run(gather(tmp_path)).remedies] == [as_entered]

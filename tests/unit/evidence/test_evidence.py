@@ -184,11 +184,18 @@ def test_saved_log_is_whole_although_the_clock_stepped_back_before_the_next_pod(
     assert saved.lines == len(release.sample.logs["raft-0"])
 
 
-@pytest.mark.parametrize(("indexes", "are_comparable"), [("1 1 2 2", False), ("1 1,2 2 2", True), ("1", True)])
-def test_probe_waits_until_comparisons_connect_all_members(indexes, are_comparable):
-    applied = {f"n{number}": each.split(",") for number, each in enumerate(indexes.split())}
+@pytest.mark.parametrize(
+    ("applied", "are_comparable"),
+    [
+        pytest.param({"n1": [1], "n2": [1], "n3": [2], "n4": [2]}, False, id="two pairs without a common index"),
+        pytest.param({"n1": [1], "n2": [1, 2], "n3": [2], "n4": [2]}, True, id="n2 connects the pairs"),
+        pytest.param({"n1": [1]}, True, id="a single member needs no comparison"),
+    ],
+)
+def test_probe_waits_until_comparisons_connect_all_members(applied, are_comparable):
+    """`applied` has the indexes at which each node reported a digest. Only digests of one index can be compared."""
     probe = Probe(None, "")
     probe.period |= {"members": list(applied), "written_index": 1}
-    probe._seen = {(node, index): {"node": node, "applied": int(index)} for node in applied for index in applied[node]}
+    probe._seen = {(node, index): {"node": node, "applied": index} for node in applied for index in applied[node]}
 
     assert probe._all_are_comparable() == are_comparable

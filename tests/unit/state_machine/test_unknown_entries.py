@@ -1,6 +1,7 @@
 """A node never applies past an entry that it does not understand, and no leader proposes one."""
 
 import sys
+from collections import Counter
 from typing import get_args
 
 import msgspec
@@ -45,17 +46,28 @@ def test_new_entries_fail_before_the_upgrade_as_on_older_nodes():
     assert (log.query(Get(b"a")), len(log.replica.locks)) == (None, 0)
 
 
+def format_of(snapshot):
+    """The first field of the header, which is the snapshot's first chunk."""
+    return msgspec.msgpack.decode(next(snapshot))[0]
+
+
 def test_snapshots_have_the_newest_format_only_after_the_upgrade():
+    """Nodes of protocol version 2 can read format 1. They must reject format 3, which version 3 added for locks."""
     upgrade = Entry(3, 1, EntryKind.CONFIGURATION, encode(Membership(protocol_version=3)))
-    snapshots = [AppliedLog(2).replica.snapshot(), AppliedLog(3).replica.snapshot()]
-    snapshots.append(AppliedLog(2).replica.snapshot([upgrade]))
-    assert [msgspec.msgpack.decode(next(chunks))[0] for chunks in snapshots] == [1, 3, 3]
+
+    before_the_upgrade = AppliedLog(version=2).replica.snapshot()
+    after_the_upgrade = AppliedLog(version=3).replica.snapshot()
+    with_the_unapplied_upgrade = AppliedLog(version=2).replica.snapshot(later=[upgrade])
+
+    assert format_of(before_the_upgrade) == 1
+    assert format_of(after_the_upgrade) == 3
+    assert format_of(with_the_unapplied_upgrade) == 3  # a restore applies that entry
 
 
 def test_each_kind_of_entry_has_its_protocol_version():
     """If this fails for a new kind, give it a new version: nodes of the existing ones cannot apply it."""
     assert set(SINCE_VERSION) == {*get_args(commands.Command), *get_args(commands.Operation)}
-    assert [list(SINCE_VERSION.values()).count(version) for version in (1, 2, 3)] == [8, 0, 4]
+    assert Counter(SINCE_VERSION.values()) == {1: 8, 3: 4}  # as released; version 2 added no kind of entry
     assert max(SINCE_VERSION.values()) <= NODE_PROTOCOL_VERSION == FORMAT_VERSION
 
 
