@@ -11,6 +11,8 @@ from raftlab.remote.kubernetes.release import Release
 from tests.chart.conftest import CHART
 from tests.sampling import slow
 
+pytestmark = pytest.mark.playbooks
+
 RELEASE = Release("lab", "raft", "raft")
 SLOW_HEARTBEAT = {"raft": {"heartbeat_interval_s": 0.15}}
 FROM_A_MAP = {"extraEnvFrom": [{"configMapRef": {"name": "timeouts"}}]}

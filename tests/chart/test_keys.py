@@ -2,10 +2,13 @@
 
 import base64
 
+import pytest
 import yaml
 
 from raft_zmq.keys import key_folder
 from tests.chart.conftest import pod_spec
+
+pytestmark = pytest.mark.keys
 
 
 def config_volume(manifest):

@@ -12,6 +12,8 @@ from raftlab.foreign.manifests import capabilities
 from raftlab.foreign.manifests.rendering import render_all
 from raftlab.remote.kubernetes.release import Release
 
+pytestmark = pytest.mark.servers
+
 NEEDS = "{{ range .Values.needs }}{{ if not ($.Capabilities.APIVersions.Has .) }}{{ fail . }}{{ end }}{{ end }}"
 
 

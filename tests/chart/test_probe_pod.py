@@ -11,6 +11,8 @@ from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.pods import pod_beside
 from raftlab.remote.kubernetes.release import Release
 
+pytestmark = pytest.mark.playbooks
+
 
 class FullNamespace(Release):
     """Serves rendered manifests, and rejects new pods."""

@@ -11,6 +11,8 @@ from tests.chart.conftest import CHART, NAMESPACE, ROOT, read_manifests, templat
 from tests.chart.node_settings import load
 from tests.sampling import slow
 
+pytestmark = pytest.mark.upgrades
+
 
 @pytest.fixture
 def live(render):

@@ -17,6 +17,8 @@ from raftlab.learning.classroom.submissions import find_raft, fingerprint, gathe
 from raftlab.learning.new import TEMPLATE
 from tests.simulation.archives import zipped
 
+pytestmark = pytest.mark.grader
+
 RAFT = "class MyRaft:\n    def on_message(self, sender, message):\n        self.node.send(sender, message)\n"
 HELPER = "FIRST = 0\n"
 GO = "package main\n\nfunc main() {}\n"

@@ -23,6 +23,8 @@ from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import built
 from tests.simulation.mistakes import SOLUTION
 
+pytestmark = pytest.mark.grader
+
 LESSON = LESSONS[0]
 FULL = str(LESSON.points)
 NAMES = ("00123456", "3-1", "=1+1", "José Núñez")

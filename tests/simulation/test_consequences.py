@@ -9,6 +9,8 @@ from raftlab.learning.runtime.load import load
 from tests.simulation.mistakes import Mistake, named
 from tests.simulation.planting import first_violation
 
+pytestmark = pytest.mark.grader
+
 ECHOES_EVERY_ROUND = ("False, 0))", "False, 0, request.round))")
 
 

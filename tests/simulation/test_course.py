@@ -25,6 +25,8 @@ from raftlab.learning.new import TEMPLATE, new
 from tests.simulation.mistakes import SOLUTION
 from tests.simulation.submissions import ELECTIONS, FIGURE_2, SOURCES
 
+pytestmark = pytest.mark.grader
+
 EMPTY = TEMPLATE.read_text(encoding="utf-8")
 
 

@@ -11,6 +11,8 @@ from raftlab.cli import raftlab
 from raftlab.learning.runtime.limits import PRINTED_LINES_MAX
 from tests.simulation.mistakes import EXAMPLE, named
 
+pytestmark = pytest.mark.grader
+
 NOTES = 2 * PRINTED_LINES_MAX  # at each start of a server
 START = "        self.me = me\n"
 

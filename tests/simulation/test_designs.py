@@ -9,7 +9,7 @@ from raftlab.safety.run import run_tests
 from tests.simulation.accusations import IN_LESSONS, failed_safety_tests, lost_points
 from tests.simulation.designs import DESIGNS, source
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("few_majorities")]
+pytestmark = [pytest.mark.grader, pytest.mark.slow, pytest.mark.usefixtures("few_majorities")]
 
 OTHER_STRUCTURES = Path(__file__).with_name("legal_designs")
 

@@ -7,6 +7,8 @@ import pytest
 from raftlab.learning.runtime import endless
 from raftlab.learning.runtime.failure import EndlessLoopError
 
+pytestmark = [pytest.mark.grader, pytest.mark.site]
+
 
 def call(monkeypatch, times_s):
     """One call of a class, during which the limit finds these times on the clock."""

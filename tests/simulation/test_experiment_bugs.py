@@ -12,6 +12,8 @@ from raftlab.experiments.our_nodes.simulator import BUG_NAMES, Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
 
+pytestmark = pytest.mark.experiments
+
 DOCUMENT = Path(__file__).parents[2] / "docs" / "lab" / "experiments.md"
 ROWS = re.findall(r"^\| `([\w-]+)` \| `([\w-]+)` \| (.+) \|$", DOCUMENT.read_text(), re.MULTILINE)
 

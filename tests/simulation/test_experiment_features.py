@@ -6,6 +6,8 @@ from raftlab.experiments.commands.selection import select
 from raftlab.experiments.platforms import PLATFORMS, options_of
 from tests.simulation import generated_designs
 
+pytestmark = pytest.mark.experiments
+
 CHANGE_MEMBERS = ("grow-to-five", "leader-removed", "member-added-during-partition")
 
 

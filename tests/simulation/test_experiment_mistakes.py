@@ -17,6 +17,8 @@ from raftlab.experiments.run import run
 from raftlab.simulator.disk import Disk
 from raftlab.simulator.server import Server
 
+pytestmark = pytest.mark.experiments
+
 BUGS = {}  # by name: the function that injects it, and the experiments that catch it
 
 

@@ -12,6 +12,8 @@ from raftlab.experiments.plan import catalog
 from tests.sampling import slow
 from tests.unit.report.pages import answers_of, count_sentences, opening_answer, stories_of
 
+pytestmark = [pytest.mark.experiments, pytest.mark.verdicts]
+
 OPENING_ANSWERS = {
     "clock-jump": r".* won term 2 .*",  # only its second fault causes an election
     "figure-8": r".* inherited (entr.*), not yet known .* It committed \1 only together with entry .* its own term\.",

@@ -29,6 +29,8 @@ from raftlab.playground.plan import Plan
 from raftlab.playground.recording import Playground
 from tests.sampling import slow
 
+pytestmark = pytest.mark.experiments
+
 ROOT = Path(__file__).parents[2]
 VALID = """name: mine
 lesson: One sentence.

@@ -16,6 +16,8 @@ from raftlab.simulator.run import Result, run_plan
 from raftlab.simulator.run_folder import write_run
 from raftlab.simulator.world import World
 
+pytestmark = pytest.mark.engine
+
 
 def test_violation_names_missing_votes():
     bug = next(bug for bug in BUGS if bug.name == "counts_votes_by_message")

@@ -14,6 +14,8 @@ from raftlab.simulator.network import bridge, one_way, split
 from raftlab.simulator.trace import utc
 from tests.unit.report.pages import stories_of
 
+pytestmark = pytest.mark.experiments
+
 NAMES = ["n1", "n2", "n3", "n4", "n5"]
 
 

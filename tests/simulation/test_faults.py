@@ -18,7 +18,7 @@ from raftlab.simulator.run import AGREEMENT_S_MAX, run_plan
 from raftlab.simulator.trace import as_text
 from raftlab.simulator.world import World, noop_command
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.engine, pytest.mark.slow]
 
 CHAOS_S = 4.0
 THREE_SEEDS = pytest.mark.parametrize("survives", [(1, 2, 3)], indirect=True, ids=str)  # for rare events

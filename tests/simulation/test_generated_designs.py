@@ -22,6 +22,8 @@ from tests.simulation.accusations import IN_LESSONS, failed_safety_tests, lost_p
 from tests.simulation.generated_designs import CHOICES, IN_THE_MANUAL, name_of, pairwise_designs, write
 from tests.simulation.mistakes import ROOT, named
 
+pytestmark = pytest.mark.grader
+
 DESIGNS = pairwise_designs()
 OPTIONAL_LESSONS = {5: "HAS_READS", 6: "HAS_SNAPSHOTS", 7: "CHANGES_MEMBERS"}
 GO_PIPELINE = Path(__file__).with_name("legal_designs") / "pipeline_raft.go"

@@ -4,6 +4,8 @@ import pytest
 
 from tests.simulation.golden import GoldenError, ScenarioLog, play, scripts
 
+pytestmark = pytest.mark.engine
+
 
 @pytest.mark.parametrize("path", scripts(), ids=lambda path: path.stem)
 def test_golden_script(path):

@@ -13,6 +13,8 @@ from raftlab.learning.classroom.course import course
 from raftlab.learning.classroom.gradebook import fill
 from tests.simulation.archives import zipped
 
+pytestmark = pytest.mark.grader
+
 MARKS = "submission,points,possible,digest,id\n"
 MOODLE = """Identifier,"Full name",Status,Grade,"Maximum Grade"
 "Participant 48213","Ana García",Submitted,,83.00

@@ -9,6 +9,8 @@ from raftlab.simulator import network
 from raftlab.simulator.server import STAGES
 from raftlab.simulator.world import World
 
+pytestmark = pytest.mark.engine
+
 LONG_S = 5 * ELECTION_S
 
 

@@ -5,6 +5,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.engine
+
 PROGRAM = """
 import sys
 for missing in ("client", "zmq", "yaml", "zlib_ng", "prometheus_client"):

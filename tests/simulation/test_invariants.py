@@ -21,6 +21,8 @@ from raftlab.simulator import checker, invariants
 from raftlab.simulator.disk import Log
 from raftlab.simulator.invariants import Seen, View
 
+pytestmark = pytest.mark.engine
+
 
 def found(invariant: Callable[..., Iterator[str]], *arguments: object) -> str | None:
     """The violation that an invariant finds."""

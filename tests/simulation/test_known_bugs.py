@@ -5,6 +5,8 @@ import pytest
 from raftlab.simulator.known_bugs import BUGS, CAUGHT, DOCUMENT, HEADER, find, row
 from tests.sampling import sample
 
+pytestmark = pytest.mark.engine
+
 LIVENESS_RULES = {15, 30, 32, 33, 34, 37}  # breaking them loses nothing: the cluster stands still
 NO_PROGRESS = "TooSlowError: "
 LIKELY_SEEDS = {  # they only shorten the search, which continues with the other seeds

@@ -16,6 +16,8 @@ from raftlab.learning.runtime.program import ProgramError
 from tests.simulation.mistakes import results_of
 from tests.simulation.solutions import whole_raft
 
+pytestmark = pytest.mark.grader
+
 SCENARIOS = ("BasicAgree", "FailAgree", "Backup")
 
 

@@ -16,6 +16,8 @@ from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.observer import Observer
 from raftlab.simulator.world import World
 
+pytestmark = pytest.mark.grader
+
 student_raft = factory(MyRaft)
 SCENARIO = scenario_of(newer_term)
 

@@ -14,6 +14,8 @@ from raftlab.simulator.invariants import Seen
 from tests.simulation.designs import EAGER, SOLUTION
 from tests.unit.raft_server import Server, append, ask_vote, log
 
+pytestmark = pytest.mark.grader
+
 UP_TO_DATE = (3, 2)
 
 

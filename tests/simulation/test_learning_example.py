@@ -6,6 +6,8 @@ from raftlab.learning.lessons.grade import LESSONS
 from tests.sampling import sample
 from tests.simulation.mistakes import SOLUTION, results_of
 
+pytestmark = pytest.mark.grader
+
 
 @pytest.mark.parametrize("lesson", sample(LESSONS), ids=lambda lesson: lesson.title)
 def test_example_passes(lesson):

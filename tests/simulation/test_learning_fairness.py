@@ -15,6 +15,8 @@ from raftlab.safety.run import run_tests
 from tests.simulation.designs import EAGER, SOLUTION
 from tests.simulation.mistakes import named
 
+pytestmark = pytest.mark.grader
+
 CHECK_QUORUM = (
     ("            self.reads = {}\n", "            self.reads = {}\n            self.silence = 0\n"),
     ("        self.last_round[peer] =", "        self.silence = 0\n        self.last_round[peer] ="),

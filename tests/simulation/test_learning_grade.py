@@ -21,6 +21,8 @@ from tests.simulation.endless_loops import OUT_OF_CPU_TIME, without_wait
 from tests.simulation.mistakes import SOLUTION, find, named, results_of
 from tests.verdicts import without_stall
 
+pytestmark = pytest.mark.grader
+
 
 @pytest.mark.slow
 def test_each_lesson_needs_only_its_own_rules(tmp_path):

@@ -22,6 +22,8 @@ from raftlab.playground import own_raft
 from raftlab.site import grading
 from tests.simulation.mistakes import SOLUTION, named
 
+pytestmark = pytest.mark.grader
+
 SHORT = (msgspec.structs.replace(LESSONS[0], functions=LESSONS[0].functions[:4]),)
 FULL = SHORT[0].points
 

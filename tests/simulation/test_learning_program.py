@@ -14,6 +14,8 @@ from tests.sampling import sample
 from tests.simulation.mistakes import ROOT, results_of
 from tests.waiting import wait_until
 
+pytestmark = pytest.mark.grader
+
 
 @pytest.fixture(scope="session")
 def go_example(tmp_path_factory):

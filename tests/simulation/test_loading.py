@@ -13,6 +13,8 @@ from raftlab.learning.runtime.sources import sources_of
 from raftlab.simulator.world import World
 from tests.simulation.generated_designs import name_of, pairwise_designs, source, write
 
+pytestmark = [pytest.mark.grader, pytest.mark.experiments]
+
 SUBCLASS = """
 import decimal, functools
 {imports}

@@ -10,6 +10,8 @@ from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.program import ProgramError
 
+pytestmark = pytest.mark.grader
+
 
 def request(*entries):
     return AppendEntries(2, 0, 0, [Entry(index, term) for index, term in entries], 0)

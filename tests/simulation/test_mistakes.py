@@ -14,6 +14,8 @@ from tests.simulation.mistakes import DOCUMENT, IN_LESSONS, MISTAKES, InLesson, 
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.simulation.planting import first_violation
 
+pytestmark = pytest.mark.grader
+
 ROWS = re.findall(r"^\| (\d) \| `(\w+)` \| (.+) \|$", DOCUMENT.read_text(encoding="utf-8"), re.MULTILINE)
 SCENARIO_OF = {name: scenario for _, scenario, names in ROWS for name in names.split("; ")}
 LONG_SCENARIOS = {

@@ -9,6 +9,8 @@ from raftlab.learning.lessons.explain import scenario_of
 from raftlab.learning.lessons.grade import LESSONS
 from tests.sampling import sample
 
+pytestmark = [pytest.mark.engine, pytest.mark.grader]
+
 FIRST_ELECTION_MESSAGES_MAX = 30
 NAMES = """
     InitialElection ReElection ManyElections RPCBytes FailNoAgree ConcurrentStarts Backup Count

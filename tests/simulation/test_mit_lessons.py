@@ -26,7 +26,7 @@ from raftlab.mit.solution import find_solution, require_solution
 from tests.simulation import mit
 from tests.simulation.mit import BUG_VARIABLE, BUGS, Bug, adding
 
-pytestmark = pytest.mark.go
+pytestmark = [pytest.mark.grader, pytest.mark.go]
 
 # Unusual, but allowed.
 HABITS = [

@@ -9,7 +9,7 @@ from raftlab.mit.build import build
 from raftlab.mit.solution import require_solution
 from tests.simulation import mit
 
-pytestmark = pytest.mark.go
+pytestmark = [pytest.mark.grader, pytest.mark.go]
 
 ACCEPTED = "reply.Success, reply.Next = true, verified+1"
 SEND = "go rf.sendEntries(peer, AppendEntriesArgs{rf.currentTerm, rf.me, previous,"

@@ -12,6 +12,8 @@ from raftlab.safety.mixed_faults import SEEDS, MixedFaults
 from raftlab.simulator.liveness import COMMIT_S_MAX
 from tests.simulation import designs, generated_designs
 
+pytestmark = pytest.mark.grader
+
 SLOW_DESIGN = {**generated_designs.PLAIN, "HAS_READS": True, "HAS_SNAPSHOTS": True, "CHANGES_MEMBERS": True}
 STATES = {
     "a crash within a call",

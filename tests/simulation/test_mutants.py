@@ -11,6 +11,8 @@ import yaml
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.grade import LESSONS, run_all
 
+pytestmark = pytest.mark.grader
+
 REASONS = yaml.safe_load(Path(__file__).with_name("surviving_mutants.yaml").read_text(encoding="utf-8"))
 SURVIVORS = {name for each in REASONS for name in each["mutants"]}
 SAMPLE = int(os.environ.get("RAFT_MUTANTS", "20"))

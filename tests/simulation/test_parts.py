@@ -13,6 +13,8 @@ from raftlab.simulator.disk import Disk, Snapshot, seal
 from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.world import World
 
+pytestmark = pytest.mark.engine
+
 
 def entries(first: int, last: int, term: int = 1) -> list[Entry]:
     return [Entry(index, term, EntryKind.COMMAND, b"") for index in range(first, last + 1)]

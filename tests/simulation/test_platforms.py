@@ -21,6 +21,8 @@ from raftlab.learning.command import grade
 from raftlab.learning.lessons.grade import LESSONS
 from tests.simulation.mistakes import SOLUTION
 
+pytestmark = pytest.mark.grader
+
 Text = Annotated[str, msgspec.Meta(min_length=1)]
 Points = Annotated[int, msgspec.Meta(ge=0)]
 Instant = Annotated[str, msgspec.Meta(pattern=r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$")]

@@ -15,6 +15,8 @@ from raftlab.safety.scenario import Outcome
 from tests.simulation.designs import SOLUTION
 from tests.simulation.planting import scenarios_in_this_process
 
+pytestmark = pytest.mark.grader
+
 REPEATED = "a repeated request within a tick of its entries"
 OLD_REPLY = "a reply from an earlier leadership"
 OLD_MATCH = "a rejection of entries that were acknowledged in an earlier leadership"

@@ -14,6 +14,8 @@ from raftlab.learning.runtime.exits import explain_exit
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.program import ProgramError
 
+pytestmark = pytest.mark.grader
+
 STATE = {"role": "follower", "current_term": 0, "voted_for": "", "commit_index": 0, "peers": []}
 HEARTBEAT = {"type": "AppendEntries", "term": 1, "prev_log_index": 0, "prev_log_term": 0, "leader_commit": 0}
 

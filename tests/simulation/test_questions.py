@@ -14,6 +14,8 @@ from tests.sampling import sample
 from tests.simulation.designs import ONE_ENTRY, ONLY_HEARTBEATS
 from tests.simulation.mistakes import SOLUTION
 
+pytestmark = pytest.mark.grader
+
 # Correct Rafts with other times, and other ways to write a rule
 VARIANTS: dict[str, tuple[tuple[str, str], ...]] = {
     "as_it_is": (),

@@ -15,7 +15,7 @@ from tests.simulation.submissions import (
     SOURCES,
 )
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]  # the first test grades the whole class
+pytestmark = [pytest.mark.grader, pytest.mark.slow, pytest.mark.timeout(900)]  # the first test grades the whole class
 
 
 @cache

@@ -20,6 +20,8 @@ from raftlab.simulator.simulation import TooSlowError, UndecidedError
 from tests.simulation.nodes.injected_bugs import BUGS
 from tests.simulation.planting import first_violation
 
+pytestmark = pytest.mark.engine
+
 BUG = {bug.name: bug for bug in BUGS}
 WITHOUT_A_RULE_OF_THEIR_OWN = (
     "watch_reorders_changes",

@@ -19,6 +19,8 @@ from tests.simulation.designs import REPEATS_CONFIGURATION, SOLUTION
 from tests.simulation.mistakes import Mistake
 from tests.simulation.planting import changed, scenarios_in_this_process
 
+pytestmark = pytest.mark.grader
+
 LOG = [Entry(0, 0), Entry(1, 1), Entry(2, 2)]
 LEADER = State(is_leader=True, term=2, vote="n1", log=LOG, commit_index=1)
 

@@ -20,6 +20,8 @@ from tests.simulation import designs
 from tests.simulation.nodes import injected_bugs
 from tests.simulation.planting import changed, first_violation
 
+pytestmark = [pytest.mark.engine, pytest.mark.grader]
+
 PLAIN = Path(__file__).with_name("figure_2.py")  # Figure 2 alone, without a no-op
 
 ENGINE_BUGS = {  # from docs/develop/known-bugs.md

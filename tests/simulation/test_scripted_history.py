@@ -20,6 +20,8 @@ from raftlab.simulator.options import Options
 from tests.simulation.generated_designs import write
 from tests.simulation.scripted_history import History
 
+pytestmark = pytest.mark.grader
+
 ALL_LESSONS = {"HAS_READS": True, "HAS_SNAPSHOTS": True, "CHANGES_MEMBERS": True}
 LESSON_SCRIPTS = {
     **{each.name: (lesson, each.run) for lesson in LESSONS for each in lesson.scenarios() if not each.seed},

@@ -16,6 +16,8 @@ from raftlab.simulator.run import check_linearizable, run_plan
 from raftlab.simulator.trace import as_text
 from tests.sampling import sample
 
+pytestmark = pytest.mark.engine
+
 SEEDS = range(1, 41)
 GROUP = 5  # seeds in one test
 

@@ -16,6 +16,8 @@ from raftlab.learning.runtime.load import import_class
 from tests.simulation.endless_loops import OUT_OF_CPU_TIME, without_wait
 from tests.simulation.mistakes import ROOT
 
+pytestmark = pytest.mark.grader
+
 SOLUTION = ROOT / "examples" / "my_service.py"
 MISTAKES = {
     "committed_commands": ('if request.op == "append" else ""', 'if request.op == "put" else ""'),

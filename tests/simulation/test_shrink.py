@@ -1,9 +1,13 @@
 """A failing schedule becomes a short one that still fails alike."""
 
+import pytest
+
 from raftlab.simulator.faults import Fault
 from raftlab.simulator.plan import draw
 from raftlab.simulator.run import run_plan
 from raftlab.simulator.shrink import fewest, kind_of, shrink
+
+pytestmark = pytest.mark.engine
 
 
 def fault(number: int) -> Fault:

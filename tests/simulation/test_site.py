@@ -38,6 +38,8 @@ from raftlab.texts import Text, from_json
 from tests.sampling import sample
 from tests.simulation.mistakes import SOLUTION
 
+pytestmark = pytest.mark.site
+
 FIRST_LINE = "        self.role = "  # of the constructor in the solution
 TEMPLATE = Path(template.__file__)
 PAGE = Path(site.__file__).parent / "page"

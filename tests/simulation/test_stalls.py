@@ -12,6 +12,8 @@ from tests.simulation.generated_designs import PLAIN, write
 from tests.simulation.mistakes import named
 from tests.simulation.planting import first_violation
 
+pytestmark = pytest.mark.grader
+
 
 @pytest.mark.slow
 def test_raft_without_a_mistake_passes(tmp_path):

@@ -33,6 +33,8 @@ from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.simulation.test_experiment_bugs import ROWS
 from tests.simulation.truth import Audit, Truth
 
+pytestmark = [pytest.mark.verdicts, pytest.mark.experiments]
+
 EXPERIMENTS = [
     "figure-8", "grow-to-five", "leader-isolated", "leader-lost-disk", "leader-removed", "leadership-transfer",
     "failing-disk", "minority-partition", "power-failure", "rolling-restart", "snapshot-catch-up",

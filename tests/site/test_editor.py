@@ -10,7 +10,12 @@ from raftlab.playground.plan import Plan
 from tests.simulation.mistakes import MISTAKES, SOLUTION
 from tests.site.page import Page
 
-pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  # a busy machine builds for minutes
+pytestmark = [
+    pytest.mark.grader,
+    pytest.mark.browser,
+    pytest.mark.node,
+    pytest.mark.timeout(900),  # a busy machine builds for minutes
+]
 
 EXPLAINED = [mistake for mistake in MISTAKES if mistake.lesson == 1][:3]
 WITH_REPORT = next(mistake for mistake in MISTAKES if mistake.name == "sends heartbeats too rarely")

@@ -17,6 +17,8 @@ from raftlab.node_simulator.host import SimulatedHost
 from raftlab.node_simulator.workloads import Writes
 from raftlab.simulator.trace import BEGIN_S
 
+pytestmark = pytest.mark.chart
+
 RULES = (Path(__file__).parents[3] / "chart" / "files" / "alerts.yaml").read_text()
 BACKUP_MINUTES_MAX = 30  # instead of eight days
 BACKUP_TIME = "raft_backup_timestamp_seconds"

@@ -11,6 +11,8 @@ from raft_zmq.cli.data_directory import read_backup
 from raftlab.node_simulator.run import run_seed
 from tests.unit.node_status import STATUS
 
+pytestmark = pytest.mark.backups
+
 KEYS = 16
 
 

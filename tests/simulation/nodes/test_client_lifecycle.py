@@ -18,6 +18,8 @@ from raft_zmq.state_machine import kv
 from raft_zmq.wire.commands import Put
 from tests.simulation.nodes.programs import CANCELLED, ENDED, PROMPT_S, Async, Blocking, restore
 
+pytestmark = pytest.mark.client
+
 
 @pytest.fixture
 def cluster(simulate):

@@ -19,6 +19,8 @@ from raft_zmq import CompactedError, Holder, LockLostError, NotDoneError
 from tests.simulation.nodes.conftest import Cluster
 from tests.simulation.nodes.programs import CANCELLED, ENDED, Async, Blocking, restore
 
+pytestmark = pytest.mark.client
+
 KEYS = (b"a", b"b")
 TTL_S = 30  # so long that no lock passes on by expiring
 WITHIN_S = 8  # a client may first have to find a restored cluster

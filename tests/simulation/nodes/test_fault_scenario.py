@@ -14,6 +14,8 @@ from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.simulation.planting import changed
 
+pytestmark = pytest.mark.experiments
+
 SIMULATION = Path(__file__).parents[1]
 
 

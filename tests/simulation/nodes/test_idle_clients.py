@@ -6,6 +6,8 @@ from raftlab.node_simulator.cluster import CLIENTS
 from raftlab.node_simulator.zeromq import Dealer
 from tests.simulation.nodes.programs import Async, Blocking
 
+pytestmark = pytest.mark.client
+
 IDLE_S = 5
 ROUND_TRIPS_S = 0.05
 

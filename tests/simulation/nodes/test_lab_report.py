@@ -24,6 +24,8 @@ from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.unit.report.pages import answers_of, by_index, count_sentences, stories_of, text_of
 
+pytestmark = pytest.mark.verdicts
+
 MS = 0.0011  # the page rounds to milliseconds
 
 

@@ -6,6 +6,8 @@ from raft_zmq import events
 from raft_zmq.errors import NotDoneError
 from raftlab.node_simulator.workloads import RandomOperations
 
+pytestmark = pytest.mark.scaling
+
 
 def test_every_member_is_replaced_in_one_step(simulate):
     """Thesis 4.3: one change replaces all three members by three others, while clients work."""

@@ -6,6 +6,8 @@ from raft_zmq import events
 from raft_zmq.errors import RaftLabError
 from raft_zmq.node import digest_log
 
+pytestmark = pytest.mark.verdicts
+
 
 def digests(node) -> dict[int, str]:
     return {event.index: event.digest for event in node.logged(events.Applied)}

@@ -17,6 +17,8 @@ from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.unit.verify_samples import Sample
 
+pytestmark = pytest.mark.verdicts
+
 STEPS_S = (-3600, -30, -3, 3, 30, 3600)
 SEEDS = range(3)  # one for each way to save the logs
 NAMES = ("{node}-{number}.log", "{node}.{number}.log", "{number}.txt", "{node}.log.{number}")

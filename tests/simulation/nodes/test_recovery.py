@@ -14,6 +14,8 @@ from raft_zmq.wire.commands import Increment
 from raftlab.node_simulator.cluster import CLIENTS
 from raftlab.node_simulator.workloads import RandomOperations
 
+pytestmark = pytest.mark.backups
+
 
 def test_one_node_continues_after_the_loss_of_a_majority(simulate):
     """Its log has several messages' worth of entries, and a snapshot of the old cluster."""

@@ -9,6 +9,8 @@ from raft_zmq import CompactedError
 from raft_zmq.wire.commands import ClaimLock, ReleaseLock, Transact
 from raftlab.node_simulator.host import SimulatedHost
 
+pytestmark = pytest.mark.backups
+
 
 def claim(client, name, owner):
     return client.send_command(msgspec.msgpack.encode(ClaimLock(name, owner, 3_600_000)))

@@ -12,6 +12,8 @@ from raftlab.node_simulator.service import PERIOD_S
 from tests.sampling import sample
 from tests.simulation.nodes.programs import Async, Blocking
 
+pytestmark = pytest.mark.client
+
 KIB = 1 << 10
 
 

@@ -9,6 +9,8 @@ from raftlab.fault_scenario.phases import PHASES, diverge_and_repair
 from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 
+pytestmark = [pytest.mark.experiments, pytest.mark.verdicts]
+
 
 @pytest.fixture(autouse=True)
 def short_wait(monkeypatch):

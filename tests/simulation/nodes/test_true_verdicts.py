@@ -13,6 +13,8 @@ import pytest
 from raftlab.checker.verdict import missing_evidence
 from tests.simulation.nodes.used_release import UsedRelease
 
+pytestmark = pytest.mark.verdicts
+
 SIZES = (3, 3, 3, 3, 3, 1, 2, 5)
 
 HEALTHY = "a healthy cluster with all its lines passes"

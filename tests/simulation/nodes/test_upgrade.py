@@ -9,6 +9,8 @@ from raft_zmq.wire.commands import ClaimLock
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 from raftlab.node_simulator.workloads import RandomOperations
 
+pytestmark = pytest.mark.upgrades
+
 MIB = 1 << 20
 FEATURES = {
     "transaction": (2, lambda client: client.transact(put={b"a": b"1"})),

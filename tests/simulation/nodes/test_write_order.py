@@ -11,6 +11,8 @@ from raft_zmq.client.store import Store
 from raft_zmq.wire.commands import Put
 from tests.simulation.nodes.programs import Async
 
+pytestmark = pytest.mark.client
+
 WRITES = 60
 
 

@@ -12,6 +12,8 @@ from raftlab.checker.linearizability.search import SearchOutcome
 from tests.unit import differential
 from tests.unit.histories import operation
 
+pytestmark = pytest.mark.verdicts
+
 SECOND_NS = 10**9
 
 

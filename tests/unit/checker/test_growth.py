@@ -9,7 +9,7 @@ from raftlab.checker.check import check_run
 from raftlab.checker.facts import Histories, Run
 from tests.unit.histories import operation, recorded
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.verdicts, pytest.mark.slow]
 
 WRONG_OUTPUTS = {"stale": lambda earlier: earlier.output, "absent": lambda _: None, "unwritten": lambda _: "999999"}
 

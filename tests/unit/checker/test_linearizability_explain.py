@@ -10,6 +10,8 @@ from raftlab.checker.words import utc
 from raftlab.history import Operation
 from tests.unit.histories import operation, recorded
 
+pytestmark = pytest.mark.verdicts
+
 
 def explain(history: list[Operation]) -> Explanation:
     [explanation] = [verdict.explanation for verdict in check_history(history) if verdict.explanation]

@@ -12,6 +12,8 @@ from raftlab.history import Operation
 from tests.unit.histories import operation
 from tests.unit.small_histories import small_histories
 
+pytestmark = pytest.mark.verdicts
+
 
 def find_loss(history: list[Operation]) -> Loss | None:
     [verdict] = check_history(history)

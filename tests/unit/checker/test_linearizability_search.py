@@ -9,6 +9,8 @@ from raftlab.history import Operation
 from tests.unit.histories import operation, recorded
 from tests.unit.small_histories import brute_force, small_histories, until
 
+pytestmark = pytest.mark.verdicts
+
 GOOD = {
     "a put without a response explains why a swap failed": [
         operation("a", 1, "put", 0, 1, value="x"),

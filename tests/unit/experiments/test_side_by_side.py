@@ -14,6 +14,8 @@ from raftlab.experiments.runner import Runner, possible_jobs, run_apart
 from raftlab.experiments.show import NOT_RUN, Row, coverage, overall, show_coverage
 from raftlab.foreign.smoke_test.first_operations import ServerFailedError
 
+pytestmark = pytest.mark.experiments
+
 
 def run_all(names, jobs):
     running = Runner(SimpleNamespace(running=ExitStack(), forbids=lambda _: ""), seed=1, limit_s=600.0, rows=[])

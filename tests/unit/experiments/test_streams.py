@@ -18,6 +18,8 @@ from raftlab.experiments.plan.random_steps import drawn
 from raftlab.experiments.plan.targets import Effect, Fault
 from raftlab.experiments.run import run
 
+pytestmark = pytest.mark.experiments
+
 ALL = {name: catalog.read(catalog.find(name)) for name in catalog.names()}
 OVERLAPPING = ALL["overlapping-faults"]
 

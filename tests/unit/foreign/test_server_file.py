@@ -14,6 +14,8 @@ from raftlab.foreign.description.node_commands import plan
 from raftlab.foreign.description.reading import STRUCTS, read_server
 from raftlab.foreign.description.wrapped_code import SOURCES
 
+pytestmark = pytest.mark.servers
+
 ROOT = Path(__file__).parents[3]
 CLIENT = "client: {put: {url: 'http://{node}/{key}/{value}'}, get: {url: 'http://{node}/{key}'}}"
 

@@ -15,6 +15,8 @@ from raftlab.remote.connection import start_process
 from tests.ports import free_port
 from tests.waiting import TIMEOUT_S, wait_until
 
+pytestmark = pytest.mark.servers
+
 HELD_S = 0.3  # longer than a message takes, also on a busy machine, if nothing holds it back
 
 

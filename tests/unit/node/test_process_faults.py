@@ -12,6 +12,8 @@ import pytest
 
 from tests.waiting import TIMEOUT_S, wait_until
 
+pytestmark = pytest.mark.engine
+
 NODE = """
 import json, os, select, signal, sys, threading, time
 from pathlib import Path

@@ -17,6 +17,8 @@ from raft_zmq.observability.log import EventLog
 from raft_zmq.wire.client_messages import NodeStatus
 from tests.waiting import TIMEOUT_S
 
+pytestmark = pytest.mark.engine
+
 ROOT = Path(__file__).parents[3]
 EVENTS_BY_CLASS = {event.__name__: event for event in EVENTS.values()}
 LEADER = BecameLeader(term=7, last_log_index=3, last_log_term=6, commit_index=2, votes=("n1", "n2"))
