@@ -65,7 +65,7 @@ def test_helm_gets_the_values_the_release_and_the_namespace():
     [("chart/server.yaml", 3, "kv"), ("chart/by-hand.yaml", 5, "store"), ("deployments/server.yaml", 3, "")],
 )
 def test_released_server_file_is_read(tmp_path, file, nodes, release):
-    deployment = read_deployment(extract("c456ef61-files", tmp_path) / file)
+    deployment = read_deployment(extract("0.6.0-files", tmp_path) / file)
 
     assert (deployment.nodes, deployment.manifests[0].release) == (nodes, release)
     assert deployment.server.port_of("any") == 8000

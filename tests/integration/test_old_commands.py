@@ -10,6 +10,8 @@ import pytest
 
 from tests.released import OldVersion
 
+pytestmark = pytest.mark.upgrades
+
 ROOT = Path(__file__).parents[2]
 
 

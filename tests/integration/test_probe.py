@@ -9,16 +9,19 @@ import pytest
 from raftlab import rules
 from raftlab.checker.checks.check_playbook import judge_period
 from raftlab.evidence.probe_pod import PROGRAM, read_report
-from tests.released import OldVersion
+from tests.released import OldVersion, from_commit
+from tests.sampling import nightly
+
+pytestmark = pytest.mark.verdicts
 
 
-@pytest.mark.parametrize("version", ["current", pytest.param("0.3.0", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("version", ["current", nightly("0.3.0")])
 def test_probe_compares_busy_nodes_and_removes_only_its_keys(start_cluster, tmp_path, version):
     cluster = start_cluster()
     image = tmp_path / "image"  # `python -c` imports from its working directory first
     image.mkdir()
     if version != "current":
-        OldVersion(image, version)
+        OldVersion(image, from_commit.build(version, tmp_path / "sources"))
 
     command = [sys.executable, "-c", PROGRAM.read_text(), "check-1", str(tmp_path / "history")]
     environment = {**os.environ, "RAFT_CONFIG": str(cluster.directory / f"{cluster.names[0]}.yaml")}

@@ -14,10 +14,11 @@ import raft_zmq
 from tests.released import extract
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("commit", ["a38d18e7", "a5a3668f"])
-def test_client_tests_of_a_release_pass(commit, tmp_path):
-    folder = extract(f"{commit}-client-tests", tmp_path)
+@pytest.mark.nightly
+@pytest.mark.upgrades
+@pytest.mark.parametrize("build", ["0.3.0-1", "0.3.0-2"])
+def test_client_tests_of_a_release_pass(build, tmp_path):
+    folder = extract(f"{build}-client-tests", tmp_path)
     environment = os.environ | {"PYTHONPATH": str(Path(raft_zmq.__file__).parents[1])}
     options = ["-q", "-m", "not slow", "-Wignore::FutureWarning", f"--basetemp={tmp_path / 'tmp'}"]
     subprocess.run([sys.executable, "-m", "pytest", *options], cwd=folder, env=environment, check=True)

@@ -21,11 +21,21 @@ from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.marks import marks_of, total
 from raftlab.learning.runtime.load import load
 from tests.released import CLUSTERS, becomes_leader, different_keys, extract, unpack
-from tests.sampling import slow
+from tests.sampling import nightly, slow, sweep
 from tests.servers.foreign import raftlab
 from tests.waiting import wait_until
 
-FORMATS = ("ec09934-cluster", "23e9ff46-cluster", "a38d18e7-cluster")  # one data directory of each
+pytestmark = pytest.mark.upgrades
+
+FORMATS = ("0.1.0-1-cluster", "0.2.0-1-cluster", "0.3.0-1-cluster")  # the oldest data directory of each
+LAST_RELEASE = CLUSTERS[-2:]  # its cluster, and its restored cluster
+WITH_CHANGES = CLUSTERS[CLUSTERS.index("0.3.0-2-cluster") :]  # earlier snapshots keep no changes for watches
+
+
+def at_its_level(cluster: str):
+    if cluster in FORMATS:
+        return cluster
+    return slow(cluster) if cluster in LAST_RELEASE else nightly(cluster)
 
 
 @pytest.fixture
@@ -37,7 +47,7 @@ def folder(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Path]:
     local.down(found)
 
 
-@pytest.mark.parametrize("folder", [name if name in FORMATS else slow(name) for name in CLUSTERS], indirect=True)
+@pytest.mark.parametrize("folder", [at_its_level(name) for name in CLUSTERS], indirect=True)
 @pytest.mark.smoke
 def test_released_data_opens_whole(folder):
     with RaftClient(config.load(folder / "client.yaml"), timeout_s=30) as client:
@@ -46,11 +56,7 @@ def test_released_data_opens_whole(folder):
             check_whole(client, folder)
 
 
-@pytest.mark.parametrize(
-    "folder",
-    CLUSTERS[CLUSTERS.index("a5a3668f-cluster") :],  # earlier snapshots keep no changes for watches
-    indirect=True,
-)
+@pytest.mark.parametrize("folder", sweep(WITH_CHANGES, WITH_CHANGES[0], LAST_RELEASE[0]), indirect=True)
 def test_released_watch_resumes_and_tokens_grow(folder):
     stored = json.loads((folder / "locks.json").read_text())
     with RaftClient(config.load(folder / "client.yaml"), timeout_s=30) as client:
@@ -75,9 +81,9 @@ def check_whole(client: RaftClient, folder: Path) -> None:
 @pytest.mark.parametrize(
     ("archive", "contents"),
     [
-        ("23e9ff46-files", "310 keys and 4 client sessions, up to entry 389"),
-        ("a38d18e7-files", "312 keys and 5 client sessions, up to entry 395"),
-        ("a5a3668f-files", "client sessions, up to entry 374"),
+        ("0.2.0-1-files", "310 keys and 4 client sessions, up to entry 389"),
+        ("0.3.0-1-files", "312 keys and 5 client sessions, up to entry 395"),
+        ("0.3.0-2-files", "client sessions, up to entry 374"),
     ],
 )
 @pytest.mark.smoke
@@ -94,8 +100,8 @@ def test_released_backup_is_restored(tmp_path, archive, contents):
         local.down(folder)
 
 
-@pytest.mark.parametrize("folder", ["ec09934-large-values"], indirect=True)
-@pytest.mark.slow
+@pytest.mark.parametrize("folder", ["0.1.0-1-large-values"], indirect=True)
+@pytest.mark.nightly
 def test_new_disk_gets_large_values(folder):
     """First in messages with one entry each, and then in a snapshot."""
     with RaftClient(config.load(folder / "client.yaml"), timeout_s=30) as client:
@@ -112,7 +118,7 @@ def test_new_disk_gets_large_values(folder):
 
 
 def test_released_run_is_shown(tmp_path):
-    run = extract("23e9ff46-run", tmp_path)
+    run = extract("0.2.0-1-run", tmp_path)
     code, verdict = raftlab(run, "verify", ".")
     facts = ("3 nodes, 4 process runs", "2 leaders", "5132 acknowledged", "8344 operations by 73 clients", "16 of 16")
     assert (code, [fact for fact in facts if fact not in verdict]) == (0, []), verdict
@@ -122,7 +128,7 @@ def test_released_run_is_shown(tmp_path):
     assert [event["node"] for event in events if event["event"] == "became_leader"] == ["raft-0", "raft-1"]
 
 
-@pytest.mark.parametrize("archive", ["23e9ff46-files", pytest.param("a5a3668f-files", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("archive", sweep(["0.2.0-1-files", "0.3.0-2-files"], "0.2.0-1-files"))
 def test_released_experiment_and_server_run(tmp_path, archive):
     files = extract(archive, tmp_path)
     for arguments in (("experiment", "run", "experiment.yaml"), ("server", "check", "server/server.yaml")):
@@ -130,9 +136,8 @@ def test_released_experiment_and_server_run(tmp_path, archive):
         assert code == 0, output
 
 
-@pytest.mark.slow
 def test_released_marks_keep_their_corrections(tmp_path):
-    files = extract("23e9ff46-files", tmp_path)
+    files = extract("0.2.0-1-files", tmp_path)
 
     code, output = raftlab(files, "grade", "submissions", "--table=marks.csv", "--secret=any text", "--lesson=1")
 
@@ -146,18 +151,18 @@ def test_released_marks_keep_their_corrections(tmp_path):
         ]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_released_solution_keeps_all_its_points(tmp_path):
-    raft = load(extract("23e9ff46-files", tmp_path) / "submissions" / "team-1.py")
+    raft = load(extract("0.2.0-1-files", tmp_path) / "submissions" / "team-1.py")
 
     marks = marks_of(run_all(partial(examine, raft), LESSONS), LESSONS)
 
     assert total(marks) == (83, 83)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_released_course_file_and_marks_are_read(tmp_path):
-    files = extract("a5a3668f-files", tmp_path)
+    files = extract("0.3.0-2-files", tmp_path)
 
     def corrections():
         rows = list(csv.DictReader((files / "marks.csv").read_text(encoding="utf-8-sig").splitlines()))
@@ -171,7 +176,7 @@ def test_released_course_file_and_marks_are_read(tmp_path):
 
 def test_released_course_is_graded(tmp_path):
     """The commands are those of its workflow and of its file for Gradescope, for one scenario."""
-    course = extract("23e9ff46-files", tmp_path) / "course"
+    course = extract("0.2.0-1-files", tmp_path) / "course"
     code, output = raftlab(course, "grade", "my_raft.py", "--only", "NewerTerm")
     assert (code, "expected 5" in output) == (1, True), output
     script = (course / "gradescope" / "run_autograder").read_text(encoding="utf-8")

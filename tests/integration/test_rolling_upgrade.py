@@ -15,8 +15,10 @@ from raft_zmq.local.ports import free_ports
 from raft_zmq.node.status import VERSION
 from raftlab.checker.command import check_folder
 from tests.integration.conftest import rejection_of_put
-from tests.released import OldVersion, becomes_leader, different_keys, unpack
+from tests.released import OldVersion, becomes_leader, different_keys, from_commit, unpack
 from tests.waiting import TIMEOUT_S, wait_until
+
+pytestmark = pytest.mark.upgrades
 
 NODES = ["n1", "n2", "n3"]
 MIB = 1 << 20
@@ -88,10 +90,10 @@ def test_nodes_are_replaced_one_by_one(folder, old):
     assert [check for check in verdict.checks if check.status == "fail"] == []
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_first_release_upgraded_in_two_steps(tmp_path, old):
     """Version 0.1.0 hides its large values. There, nodes of both versions never work in one cluster."""
-    folder = unpack("ec09934-large-values", tmp_path)
+    folder = unpack("0.1.0-1-large-values", tmp_path)
     create_keys(folder)
     old.run("-m", "raft_zmq.cli.ctl", "local", "up", f"--dir={folder}")
     try:
@@ -111,7 +113,8 @@ def test_first_release_upgraded_in_two_steps(tmp_path, old):
 
 def test_last_release_opens_what_this_version_writes(tmp_path):
     """No feature of this version needs a new format, so a rollback is always possible."""
-    old, folder = OldVersion(tmp_path / "old", "0.3.0"), tmp_path / "cluster"
+    old = OldVersion(tmp_path / "old", from_commit.build("0.3.0", tmp_path / "sources"))
+    folder = tmp_path / "cluster"
     local.up(folder, ["n1"])
     try:
         with RaftClient(folder / "client.yaml", timeout_s=TIMEOUT_S) as client, client.lock(b"job", ttl_s=600) as lock:

@@ -1,13 +1,19 @@
-"""Clusters that released versions left behind. Every later version must open them with all their data.
+"""What released versions left behind. Every later version must open it with all its data.
 
-Each archive is the folder of a `raftctl local` cluster:
+An archive is named VERSION-CONTENTS.tar.xz, and has one directory, which is named after the commit. Two builds each
+called themselves 0.1.0, 0.2.0 and 0.3.0, so their archives have a build number too: 0.1.0-1 came before 0.1.0-2.
+
+Every release adds a `cluster` archive. It adds a `run` or `files` archive only if that has a file or a field that no
+earlier one has, or lacks one that they all have.
+
+A `cluster` archive is the folder of a `raftctl local` cluster, and may have a second cluster in `restored`:
 
 - `want.json` maps each key in hex to its value in hex, or to its length and SHA-256.
 - `session.json` has the last command of a client session, in hex. Repeating it must return its old response and change
   nothing. `more` has those of other sessions, with their responses.
 - `locks.json` has claims on locks. Repeating one must return its old token.
 
-The archives of runs and of other files are beside them. Those of 23e9ff46 say in `want.md` what must be read.
+A `run` archive is a run as the lab collects it. Where an archive has a `want.md`, that says what must be read.
 """
 
 import hashlib
@@ -36,21 +42,24 @@ from raft_zmq.wire.commands import Get
 from tests.waiting import TIMEOUT_S
 
 HERE = Path(__file__).parent
-CLUSTERS = ("ec09934-cluster", "ec09934-large-values", "ea85944-cluster", "23e9ff46-cluster")
-CLUSTERS += ("ab6bd159-cluster", "a38d18e7-cluster", "a5a3668f-cluster", "a5a3668f-cluster/restored")
-CLUSTERS += ("fb44c36f-cluster", "fb44c36f-cluster/restored", "15bab09a-cluster", "15bab09a-cluster/restored")
-CLUSTERS += ("c456ef61-cluster", "c456ef61-cluster/restored", "75d97a4b-cluster", "75d97a4b-cluster/restored")
-CLUSTERS += ("12c1beea-cluster", "12c1beea-cluster/restored", "46e631f5-cluster", "46e631f5-cluster/restored")
-CLUSTERS += ("506fe678-cluster", "506fe678-cluster/restored")
+FIRST_WHEEL = HERE / "raft_zmq-0.1.0-py3-none-any.whl"  # committed, because the fast tests need no Git history
+
+_FIRST_BUILDS = ("0.1.0-1", "0.1.0-2", "0.2.0-1", "0.2.0-2", "0.3.0-1")  # their archives have no restored cluster
+_LATER_BUILDS = ("0.3.0-2", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0")
+CLUSTERS = (  # oldest first
+    "0.1.0-1-large-values",
+    *(f"{build}-cluster" for build in _FIRST_BUILDS),
+    *(f"{build}-{folder}" for build in _LATER_BUILDS for folder in ("cluster", "cluster/restored")),
+)
 
 
 class OldVersion:
-    """Programs of version 0.1.0 (commit ea85944) or 0.3.0 (a38d18e7), from its wheel, which includes `client`."""
+    """Programs of a released version, from its wheel, which includes `client`. The default is the build 0.1.0-2."""
 
-    def __init__(self, directory: Path, version: str = "0.1.0") -> None:
+    def __init__(self, directory: Path, wheel: Path = FIRST_WHEEL) -> None:
         self._directory = directory
-        with zipfile.ZipFile(HERE / f"raft_zmq-{version}-py3-none-any.whl") as wheel:
-            wheel.extractall(directory)
+        with zipfile.ZipFile(wheel) as archive:
+            archive.extractall(directory)
 
     def start(self, *arguments: str, **options: Any) -> "subprocess.Popen[bytes]":
         """Run Python with that version. The nodes that it starts are of the same version."""
@@ -70,10 +79,13 @@ class OldVersion:
 
 
 def extract(name: str, directory: Path) -> Path:
-    """`name` is an archive, or a directory in one."""
-    with tarfile.open(HERE / f"{Path(name).parts[0]}.tar.xz") as archive:
-        archive.extractall(directory, filter="data")
-    return directory / name
+    """Extract an archive, and return its directory. `name` can continue with a path in that directory."""
+    stem, _, path = name.partition("/")
+    with tarfile.open(HERE / f"{stem}.tar.xz") as archive:
+        archive.extractall(directory / stem, filter="data")
+
+    [top] = (directory / stem).iterdir()
+    return top / path
 
 
 def unpack(name: str, directory: Path) -> Path:

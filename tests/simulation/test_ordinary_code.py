@@ -14,8 +14,9 @@ from raftlab.learning.runtime.languages import TEMPLATES, built
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.program import ProgramError
 from tests.released import extract
+from tests.sampling import sweep
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.grader]
 
 MARKS = {"go": pytest.mark.go, "java": pytest.mark.java, "rs": pytest.mark.rust, "ts": pytest.mark.typescript}
 ON_TIMER = re.compile(r"(onTimer\(\)|onTimer\(\): void|on_timer\(&mut self\)) \{")
@@ -32,7 +33,7 @@ def current(language):
 
 
 def released(language):
-    return (extract("506fe678-templates", Path()) / f"my_raft.{language}").read_text(encoding="utf-8")
+    return (extract("0.10.0-templates", Path()) / f"my_raft.{language}").read_text(encoding="utf-8")
 
 
 def each_language(**code):
@@ -55,7 +56,7 @@ def on_timer(language, code, template=current):
         return server.ask({"type": "timer"}), "".join(printed)
 
 
-@pytest.mark.parametrize("template", [current, released])
+@pytest.mark.parametrize("template", sweep([current, released], current))
 @each_language(
     go="""r.append(Entry{Index: 1, Term: 1}); r.Peers = nil; fmt.Println(r.log[1])
         r.send("n2", Message{Type: "AppendEntries"})""",

@@ -54,17 +54,16 @@ def test_sound_run_passes(tmp_path: Path, kubectl_stamps: bool) -> None:
 @pytest.mark.parametrize(
     ("version", "checks"),
     [
-        ("ec09934", 12),
-        ("ea85944", 13),
-        ("23e9ff46", 13),
-        ("a5a3668f", 13),
-        ("fb44c36f", 15),
-        ("15bab09a", 16),
-        ("c456ef61", 16),
-        ("75d97a4b", 16),
-        ("12c1beea", 16),
-        ("46e631f5", 16),
-        ("506fe678", 16),
+        ("0.1.0-1", 12),
+        ("0.1.0-2", 13),
+        ("0.2.0-1", 13),
+        ("0.3.0-2", 13),
+        ("0.4.0", 15),
+        ("0.5.0", 16),
+        ("0.7.0", 16),
+        ("0.8.0", 16),
+        ("0.9.0", 16),
+        ("0.10.0", 16),
     ],
 )
 def test_run_of_a_released_version_passes(tmp_path: Path, version: str, checks: int) -> None:

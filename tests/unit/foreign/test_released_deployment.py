@@ -5,7 +5,7 @@ from tests.released import extract
 
 
 def test_released_server_file_is_read(tmp_path):
-    deployment = read_deployment(extract("15bab09a-files", tmp_path) / "assignment" / "server.yaml")
+    deployment = read_deployment(extract("0.5.0-files", tmp_path) / "assignment" / "server.yaml")
 
     assert deployment.nodes == 3
     assert (deployment.server.pods, deployment.server.port) == ("app=raft", 6000)

@@ -21,6 +21,7 @@ from raftlab.fault_scenario.phases import PHASES
 from raftlab.report.page import render
 from raftlab.report.situations import ABOUT_LOGS
 from tests.released import extract
+from tests.sampling import sweep
 from tests.unit.report.faulty_samples import add, put, ts
 from tests.unit.report.pages import stories_of, text_of
 from tests.unit.verify_samples import Sample
@@ -159,7 +160,8 @@ def test_scenario_that_reached_nothing_says_why(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("version", ["ec09934", "ea85944", "23e9ff46", "a5a3668f", "fb44c36f"])
+@pytest.mark.upgrades
+@pytest.mark.parametrize("version", sweep(["0.1.0-1", "0.1.0-2", "0.2.0-1", "0.3.0-2", "0.4.0"], "0.1.0-1", "0.4.0"))
 def test_released_run_tells_its_faults(tmp_path, version):
     folder = extract(f"{version}-run", tmp_path)
     run = gather(folder)
@@ -169,5 +171,5 @@ def test_released_run_tells_its_faults(tmp_path, version):
     assert any(
         re.search("was killed|has logged nothing since", story) and "log line" in story for story in stories.values()
     )
-    if version == "fb44c36f":  # it has situations, but not their times
+    if version == "0.4.0":  # it has situations, but not their times
         assert stories["✓ Repair of a diverged log"].endswith("raft-1 deleted its entries 5735 to 5747.")

@@ -64,6 +64,6 @@ def test_partition_without_a_majority_has_no_failover_time(tmp_path):
 
 
 def test_released_run_has_failover_times_only_for_unhindered_elections(tmp_path):
-    rows = rows_of(gather(extract("fb44c36f-run", tmp_path)), 0.0, [])
+    rows = rows_of(gather(extract("0.4.0-run", tmp_path)), 0.0, [])
     failovers = {row.elected.term: row.failover_s and round(row.failover_s, 2) for row in rows if row.elected}
     assert failovers == {2: 0.27, 3: 0.55, 4: 0.36, 5: None, 6: None, 8: None, 9: None}
