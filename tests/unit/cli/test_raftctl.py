@@ -79,6 +79,7 @@ def test_misspelled_option_is_no_value(run):
 @pytest.mark.parametrize(
     "value", sample([b"word", bytes(range(256)), b"", "señal".encode(), b"line\r\n\n", b"\xff", b"\x1b[1m"], first=2)
 )
+@pytest.mark.client
 def test_only_text_gets_a_new_line_in_a_file(real_node, tmp_path, value):
     """Shell scripts read lines. Everything else, and all with --raw, is exactly what `put` has read."""
     (tmp_path / "value").write_bytes(value)

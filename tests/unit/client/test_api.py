@@ -78,6 +78,7 @@ def test_embedded_node_declares_all_settings():
 
 
 @pytest.mark.slow
+@pytest.mark.client
 def test_mypy_accepts_correct_calls_and_rejects_mistakes(tmp_path):
     (tmp_path / "program.py").write_text(PROGRAM)
     command = [sys.executable, "-m", "mypy", "--strict", f"--cache-dir={tmp_path}", tmp_path / "program.py"]

@@ -457,6 +457,7 @@ def test_request_survives_failed_handshakes(monkeypatch):
 
 @pytest.mark.parametrize("name", ["127.0.0.1", "localhost"])
 @pytest.mark.slow
+@pytest.mark.client
 def test_client_waits_for_slow_handshakes(real_node, name):
     """A node needs time for each of many new clients. New connections would only add to the work."""
     Leader(real_node)

@@ -53,6 +53,7 @@ def test_injector_does_not_substitute_another_action(melt, injector):
 
 
 @pytest.mark.slow
+@pytest.mark.engine
 def test_mypy_reports_an_unimplemented_action(tmp_path):
     changed = tmp_path / "actions.py"
     changed.write_text(

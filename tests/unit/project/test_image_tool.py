@@ -42,6 +42,7 @@ def test_installed_command_knows_its_version(root):
 
 
 @pytest.mark.slow
+@pytest.mark.packaging
 def test_installation_has_the_files_and_entry_points_of_the_wheel(root, tmp_path):
     python("-m", "hatchling", "build", "--target=wheel", f"--directory={tmp_path}")
     (archive,) = tmp_path.glob("*.whl")

@@ -52,6 +52,7 @@ def connect_as_peer() -> None:
 
 @pytest.mark.parametrize(("name", "listens_at"), [("node", "127.0.0.1"), ("localhost", "[::1]")])
 @pytest.mark.slow
+@pytest.mark.client
 def test_client_reaches_node_at_either_address(name, listens_at, tmp_path):
     run_with_hosts(tmp_path / "hosts", ask_as_client, name, listens_at)
 

@@ -80,6 +80,7 @@ def test_many_events_are_read_in_parts(eager: Watched, monkeypatch: pytest.Monke
 
 
 @pytest.mark.slow
+@pytest.mark.engine
 def test_unread_events_do_not_block_connections(eager: Watched) -> None:
     """libzmq reports each attempt to connect. It would block all connections when the queue of a socket is full."""
     rejected, monitor = eager

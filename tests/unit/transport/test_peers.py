@@ -275,6 +275,7 @@ def test_invalid_message_does_not_affect_valid_ones(new_node: NewNode) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.engine
 def test_unknown_senders_cause_a_limited_number_of_connections(new_node: NewNode) -> None:
     """Each connection needs file descriptors. Without CURVE, anyone can invent senders."""
     n1 = new_node("n1", None)
@@ -392,6 +393,7 @@ def test_member_with_an_invalid_address_is_reported(address: str, new_node: NewN
 
 @pytest.mark.parametrize(("first", "second"), [("curve", "none"), ("none", "curve"), ("curve", "other")])
 @pytest.mark.slow
+@pytest.mark.keys
 def test_peers_with_other_keys_are_named(
     first: str, second: str, keys_dir: Path, new_node: NewNode, tmp_path: Path
 ) -> None:

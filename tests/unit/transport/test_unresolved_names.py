@@ -92,6 +92,7 @@ def test_node_logs_the_name_of_a_peer(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.client
 @pytest.mark.parametrize("command", [["status"], ["init", "--yes"], ["get", "k"]], ids=lambda words: words[0])
 def test_raftctl_names_the_host(command, run_command, tmp_path):
     config = tmp_path / "client.yaml"
