@@ -140,23 +140,33 @@ def test_cluster_is_created_after_a_removal_in_the_same_run(refusal):
 def test_cluster_must_be_the_labs(refusal):
     said, _ = refusal("playbooks/destroy.yml", cases='"docker cp"*) echo tier=web ;; "docker image ls"*) echo a:b ;;')
 
-    assert "it already exists but does not belong to the lab" in said
+    assert "it already exists but does not belong to the lab, so it was left unchanged." in said
+
+
+NAMESPACES = {  # the metadata of a namespace that the lab must not use, and what the refusal says
+    "not-the-labs": ({"labels": {"team": "blue"}}, "it already exists but does not belong to the lab"),
+    "another-checkouts": (
+        {"labels": {"managed-by": "raft-zmq-lab"}, "annotations": {"raft-zmq/checkout": "other@laptop:/raft"}},
+        "holds the lab of other@laptop:/raft. Choose another namespace with",
+    ),
+}
 
 
 @pytest.mark.parametrize(
-    ("metadata", "problem"),
+    ("playbook", "namespace"),
     [
-        pytest.param({"labels": {"team": "blue"}}, "does not belong to the lab", marks=pytest.mark.smoke),
-        (
-            {"labels": {"managed-by": "raft-zmq-lab"}, "annotations": {"raft-zmq/checkout": "other@laptop:/raft"}},
-            "holds the lab of other@laptop:/raft",
-        ),
+        pytest.param("destroy", "not-the-labs", marks=pytest.mark.smoke),
+        ("destroy", "another-checkouts"),
+        ("deploy", "not-the-labs"),
+        ("scenario", "another-checkouts"),
     ],
 )
-def test_namespace_must_be_this_checkouts(refusal, metadata, problem):
+def test_namespace_must_be_this_checkouts(refusal, playbook, namespace):
+    """All three playbooks use the same check, so one of them needs both of its cases."""
+    metadata, problem = NAMESPACES[namespace]
     cases = f"""*"get namespace"*) echo '{json.dumps({"metadata": metadata})}' ;;"""
     cluster = {"lab_platform": "kubernetes", "lab_kube_context": "shared", "lab_registry": "registry.invalid"}
 
-    said, _ = refusal("playbooks/destroy.yml", cases=cases, **cluster)
+    said, _ = refusal(f"playbooks/{playbook}.yml", cases=cases, images_tag="any", **cluster)
 
     assert problem in said
