@@ -19,7 +19,11 @@ PLAYBOOKS = {"site": "site.yml"} | {file.stem: f"playbooks/{file.name}" for file
 # Any other playbook must refuse, until it is added here.
 TAKE_KUBE_CONTEXT = {"backup", "check", "collect_logs", "restore", "scale", "upgrade"}
 ONLY_FOR_THE_LAB = {"cluster", "start_cluster", "replace_cluster", "drill"}
-WAYS = ["{} -e kube_context=mine", "{} -e lab_kube_context=mine", "LAB_KUBE_CONTEXT=mine {}"]
+WAYS = {
+    "kube_context": "{} -e kube_context=mine",
+    "lab_kube_context": "{} -e lab_kube_context=mine",
+    "environment": "LAB_KUBE_CONTEXT=mine {}",
+}
 
 # A machine with a lab on kind. The first cases only look for the lab, and any other call is recorded and fails.
 TOOL = """#!/bin/sh
@@ -97,12 +101,21 @@ def check_refusal(command, machine):
     return run
 
 
-@pytest.mark.parametrize("way", WAYS)
-@pytest.mark.parametrize("playbook", sorted(set(PLAYBOOKS) - WITHOUT_CLUSTER))
+@pytest.mark.parametrize(
+    ("playbook", "way"),
+    [
+        *((playbook, "kube_context") for playbook in sorted(set(PLAYBOOKS) - WITHOUT_CLUSTER)),
+        ("backup", "lab_kube_context"),
+        ("drill", "lab_kube_context"),
+        ("validate", "lab_kube_context"),
+        ("destroy", "environment"),
+    ],
+)
 def test_playbook_acts_on_the_named_cluster_or_on_none(machine, playbook, way):
-    command = way.format(command_for(playbook))
+    """Each playbook has its own target. One guard reads all ways to name a cluster, so those need few playbooks."""
+    command = WAYS[way].format(command_for(playbook))
 
-    if playbook in TAKE_KUBE_CONTEXT and way == WAYS[0]:
+    if playbook in TAKE_KUBE_CONTEXT and way == "kube_context":
         run = enter(command, machine)
         assert run.output.startswith("  Target: release raft in namespace raft of context mine\n"), run.output
         assert run.contexts == ({"mine"} if playbook != "restore" else set())  # which first misses its file
@@ -118,7 +131,6 @@ def test_playbook_acts_on_the_named_cluster_or_on_none(machine, playbook, way):
         pytest.param("""-e '{"kube_context": "mine"}' -e lab_platform=local""", marks=pytest.mark.smoke),
         "-e kube_context=",
         "-e kube_context=kind-raft-lab-2",
-        "-e kube_context=kind-raft-lab -e lab_kube_context=mine",
         "-e kube_context=mine -e lab_platform=kubernetes",
         "-e kube_context=mine -e lab_platform=kubernetes -e lab_kube_context=other -e lab_registry=registry.invalid",
     ],

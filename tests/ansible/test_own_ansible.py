@@ -8,6 +8,7 @@ from importlib.metadata import version
 
 import pytest
 import uv
+import yaml
 
 from playbooks.filter_plugins.lab_packages import BUILD_TOOLS, LAB, Situation, needed_packages
 from tests.ansible.conftest import FITTING, ROOT
@@ -97,21 +98,41 @@ def check_refusal(ansible, command, machine):
     assert set(machine.rglob("*")) == files
 
 
-@pytest.mark.parametrize("playbook", PLAYBOOKS)
-def test_old_ansible_is_refused(old_ansible, machine, playbook):
-    check_refusal(old_ansible, playbook, machine)
+def test_old_ansible_is_refused(old_ansible, machine):
+    """Ansible parses all imports before the first task, so one run shows that no playbook fails before the check."""
+    imports = [{"import_playbook": str(ROOT / playbook)} for playbook in PLAYBOOKS]
+    (machine / "all.yml").write_text(json.dumps(imports))
+
+    check_refusal(old_ansible, str(machine / "all.yml"), machine)
+    check_refusal(old_ansible, "playbooks/destroy.yml", machine)
 
 
 @pytest.mark.parametrize(
     "command",
     [
-        *(playbook for playbook in PLAYBOOKS if playbook not in NEED_NO_PACKAGES),
+        "site.yml",
         "site.yml --tags=cluster,build -e lab_converge=true",
+        "playbooks/build.yml",
+        "playbooks/cluster.yml",
         "playbooks/collect_logs.yml -e kube_context=mine",
+        "playbooks/deploy.yml",
+        "playbooks/destroy.yml",
+        "playbooks/preflight.yml",
+        "playbooks/publish.yml",
     ],
 )
 def test_missing_packages_are_noticed_before_any_change(bare_ansible, machine, command):
+    """Every playbook starts with this check (test_layout.py). deploy.yml stands for those that always need the lab."""
     check_refusal(bare_ansible, command, machine)
+
+
+def test_other_steps_need_packages():
+    step_of = {playbook: yaml.safe_load((ROOT / playbook).read_text())[0].get("tags") for playbook in PLAYBOOKS}
+    running_lab = Situation(has_own_raft=False)
+
+    excused = [playbook for playbook, step in step_of.items() if not needed_packages(step, running_lab)]
+
+    assert excused == NEED_NO_PACKAGES
 
 
 @pytest.mark.parametrize(

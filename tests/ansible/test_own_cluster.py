@@ -36,9 +36,14 @@ def refusal(play, tmp_path):
 
 @pytest.mark.parametrize(
     ("playbook", "docker"),
-    [("check", "false"), *((name, "true") for name in ("collect_logs", "backup", "restore", "scale", "upgrade"))],
+    [
+        pytest.param("check", "false", id="check without Docker"),
+        pytest.param("restore", "true", id="restore"),  # like upgrade.yml, it would look for the images next
+        pytest.param("scale", "true", id="scale"),  # it has no default for lab_nodes
+    ],
 )
 def test_command_for_the_current_context_is_on_one_line(refusal, playbook, docker):
+    """One task prints it for all playbooks that act on a release."""
     said = refusal(f"playbooks/{playbook}.yml", MINIKUBE, docker, lab_nodes="5")
 
     options = "-e kube_context=minikube -e lab_namespace=default -e lab_release=raft"
