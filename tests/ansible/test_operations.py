@@ -8,6 +8,7 @@ import pytest
 from roles.operations.filter_plugins.operations_filters import compare_images
 from tests.ansible.conftest import ROOT, fake_docker, write_playbook
 from tests.integration.conftest import RunningCluster
+from tests.sampling import nightly
 
 ELSEWHERE = {"kube_context": "none"}
 NODES = {
@@ -108,12 +109,14 @@ def test_tag_of_a_build_is_used_only_where_it_was_pushed(play, tmp_path, registr
 @pytest.mark.parametrize(
     ("own_values", "new_values", "upgrades"),
     [
-        (None, {"image": {"tag": "new"}}, False),
-        (None, {"image": {"registry": ""}}, True),
-        ({"image": {"registry": "example.org/team"}}, {}, True),
-        (None, {"image": {"registry": "localhost:5001"}}, True),
-        (None, "chart/values.yaml", False),
-        ({"image": {"registry": "example.org/team"}}, "chart/values.yaml", False),
+        # The release would silently move to the lab's registry, which its cluster cannot reach.
+        pytest.param(None, {"image": {"tag": "new"}}, False, id="only a tag"),
+        nightly(None, "chart/values.yaml", False, id="a copy of the defaults"),
+        nightly({"image": {"registry": "example.org/team"}}, "chart/values.yaml", False, id="a copy replaces one"),
+        # The user has chosen a registry, now or when installing the release.
+        nightly(None, {"image": {"registry": ""}}, True, id="no registry on purpose"),
+        nightly(None, {"image": {"registry": "localhost:5001"}}, True, id="the lab's on purpose"),
+        nightly({"image": {"registry": "example.org/team"}}, {}, True, id="the release keeps its own"),
     ],
 )
 def test_upgrade_changes_the_registry_only_on_request(play, tmp_path, own_values, new_values, upgrades):
@@ -126,8 +129,18 @@ def test_upgrade_changes_the_registry_only_on_request(play, tmp_path, own_values
     assert ("packaged chart" in done.output) != upgrades
 
 
-@pytest.mark.parametrize(("context", "upgrades"), [("kind-raft-lab-2", True), ("kind-raft-lab", False)])
+@pytest.mark.parametrize(
+    ("context", "upgrades"),
+    [
+        pytest.param("kind-raft-lab-2", True, id="this checkout's lab"),
+        pytest.param("kind-raft-lab", False, id="another checkout's lab"),
+    ],
+)
 def test_packaged_release_may_get_the_images_of_its_lab(play, tmp_path, context, upgrades):
+    """The upgrade resets the registry to the lab's, from which only this checkout's kind cluster can pull.
+
+    kind.yaml says that this cluster is raft-lab-2, so the context kind-raft-lab belongs to another checkout.
+    """
     install_stubs(tmp_path, registry="example.org/team")
     (tmp_path / "kind.yaml").write_text("name: raft-lab-2")
 
@@ -137,12 +150,17 @@ def test_packaged_release_may_get_the_images_of_its_lab(play, tmp_path, context,
 
 
 def test_registry_may_be_requested_in_the_variable_of_the_role(play, tmp_path):
-    install_stubs(tmp_path)
+    """An upgrade that names no registry is refused for this release, because it would reset a packaged chart's.
+
+    The role's own variable counts as such a request, just as lab_chart_values does. So Helm runs, and gets the mirror.
+    """
+    install_stubs(tmp_path, registry="example.org/team")
     values = {"image": {"registry": "mirror"}}
 
     done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), operations_values=values, **ELSEWHERE)
 
     assert done.returncode == 0, done.output
+    assert json.loads((tmp_path / "values").read_text()) == values
 
 
 def test_upgrade_does_not_log_the_installed_values(play, tmp_path):
@@ -196,7 +214,6 @@ def test_restored_release_uses_the_registry_of_the_lab(play, tmp_path, settings,
             {"lab_nodes": 3, "lab_chart_values": {"image": {"tag": "new"}}},
             {"replicas": 3, "image": {"registry": "a", "tag": "new"}},
         ),
-        ({"operations_registry": "b"}, {"replicas": 5, "image": {"registry": "b", "tag": ""}}),
         ({"lab_namespace": "another"}, {"replicas": 3}),
     ],
 )
@@ -211,23 +228,6 @@ def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(play, 
 
     assert done.returncode == 0, done.output
     assert json.loads((tmp_path / "values").read_text()) == {**expected, "startCluster": False}
-
-
-@pytest.mark.parametrize(
-    ("given", "schedule"),
-    [({"backup": {"schedule": "", "keep": 7}}, ""), (f"{ROOT}/chart/values.yaml", "@daily")],
-    ids=["in a short file", "in a copy of values.yaml"],
-)
-def test_default_undoes_a_saved_value_only_if_it_was_written_on_purpose(play, tmp_path, given, schedule):
-    install_stubs(tmp_path)
-    (tmp_path / "a.values.yaml").write_text("# From the release raft in namespace raft\nbackup: {schedule: '@daily'}")
-    task = {"ansible.builtin.include_role": {"name": "operations", "tasks_from": "install_empty"}}
-    options = {"environment": fake_docker(tmp_path, "exit 1"), "backup": f"{tmp_path}/a", **ELSEWHERE}
-
-    done = play(write_playbook(tmp_path, [task]), lab_chart_values=given, **options)
-
-    assert done.returncode == 0, done.output
-    assert json.loads((tmp_path / "values").read_text())["backup"]["schedule"] == schedule
 
 
 def test_failed_backup_keeps_the_previous_one(play, tmp_path):

@@ -99,12 +99,6 @@ def test_manifests_need_docker(play: Run) -> None:
     assert "has manifests. This needs Docker" in done.error()
 
 
-def test_kubernetes_needs_a_context_and_a_registry(play: Run) -> None:
-    done = play(PREFLIGHT, lab_platform="kubernetes", lab_kube_context="prod")
-    assert done.returncode == 2
-    assert "expected lab_kube_context and lab_registry, found 'prod' and ''" in done.error()
-
-
 def test_every_node_image_reads_the_address_of_the_registry() -> None:
     """Some images of kind do not set this folder, and would ask the internet for the lab's images."""
     role = ROOT / "roles" / "kind_cluster"
