@@ -80,7 +80,7 @@ def test_errors_with_status_200_are_named_and_then_tolerated(tmp_path):
 
 
 def test_mistake_is_found_and_explained(tmp_path):
-    """`make test-servers` finds all of them."""
+    """tests/servers/test_servers.py has the other mistakes."""
     experiment, cause = MISTAKES["never-syncs"]
     write_server(tmp_path, "never-syncs")
     code, output = run_experiment(tmp_path, experiment)

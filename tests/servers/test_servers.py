@@ -1,8 +1,7 @@
-"""All mistakes of a server are found, and servers without a mistake pass all experiments."""
+"""All mistakes of a server are found, and servers without a mistake pass."""
 
 import os
 import re
-import shutil
 import subprocess
 import sys
 
@@ -10,17 +9,19 @@ import pytest
 
 from tests.servers.foreign import MISTAKES, SERVERS, quoted, raftlab, run_experiment, write_server
 
-LIMIT_S = 600  # for a test that runs all experiments, which take about seven minutes
+pytestmark = pytest.mark.nightly
+
+LIMIT_S = 600  # all experiments take about seven minutes
+# Redis and the server of a course make the first two below. tests/integration/test_foreign_server.py finds the third.
+FOUND_ELSEWHERE = {"acknowledges-alone", "forgets", "never-syncs"}
 
 
-def assert_passes_all(folder):
-    """With the default time limit of seven minutes, the last experiments might not run."""
-    code, output = raftlab(folder, "experiment", "run", "all", "--server=server.yaml", f"--time-limit={LIMIT_S}s")
+def assert_passes(folder, experiment):
+    code, output = run_experiment(folder, experiment)
     assert code == 0, output
-    assert " 0 not run" in output, output
 
 
-@pytest.mark.parametrize("mistake", MISTAKES)
+@pytest.mark.parametrize("mistake", [mistake for mistake in MISTAKES if mistake not in FOUND_ELSEWHERE])
 def test_mistake_is_found_and_explained(tmp_path, mistake):
     experiment, cause = MISTAKES[mistake]
     write_server(tmp_path, mistake)
@@ -43,8 +44,14 @@ def test_output_of_a_node_that_does_not_start_again_is_shown(tmp_path):
 
 @pytest.mark.timeout(LIMIT_S)
 def test_good_server_passes_all_experiments(tmp_path):
+    """It has no pre-vote and its isolated leader never steps down, so it is the likeliest to fail by mistake."""
     write_server(tmp_path)
-    assert_passes_all(tmp_path)
+    time_limit = f"--time-limit={LIMIT_S}s"  # with the default of seven minutes, the last experiments might not run
+
+    code, output = raftlab(tmp_path, "experiment", "run", "all", "--server=server.yaml", time_limit)
+
+    assert code == 0, output
+    assert " 0 not run" in output, output
 
 
 def test_long_run_prints_the_command_that_repeats_its_faults(tmp_path):
@@ -58,8 +65,8 @@ def test_long_run_prints_the_command_that_repeats_its_faults(tmp_path):
     assert faults.findall(output) == faults.findall(again) != []
 
 
-@pytest.mark.timeout(LIMIT_S)
-def test_nodes_of_this_project_pass_all_experiments(tmp_path):
+def test_nodes_of_this_project_pass_with_a_client_program(tmp_path):
+    """The experiment pauses a follower, kills a follower and the leader, and needs a snapshot."""
     program = quoted(sys.executable, SERVERS / "raft_node.py")
     (tmp_path / "server.yaml").write_text(
         f"node: {program} {{name}} {{listen}} {{client}} {{cluster}}\n"
@@ -67,23 +74,32 @@ def test_nodes_of_this_project_pass_all_experiments(tmp_path):
         'peer: "{name}/{peer}/{client}"\n'
         "snapshot_writes: 500\n"
     )
-    assert_passes_all(tmp_path)
+    assert_passes(tmp_path, "snapshot-catch-up")
 
 
 @pytest.fixture
 def etcd(tmp_path):
-    """Its description, if it is installed."""
-    if not shutil.which("etcd"):
-        pytest.skip("etcd is not on PATH")
+    """The file that describes etcd."""
     raftlab(tmp_path, "server", "new", "--like", "etcd")
     return tmp_path / "server.yaml"
 
 
-@pytest.mark.timeout(LIMIT_S)
-def test_etcd_passes_all_experiments(tmp_path, etcd):
-    assert_passes_all(tmp_path)
+@pytest.mark.etcd
+@pytest.mark.parametrize(
+    "experiment",
+    [
+        "concurrent-writes",  # unlike small_raft.py, etcd has compare-and-swap
+        "leader-isolated",  # its followers forward requests, so the lab must find the leader in another way
+        "snapshot-catch-up",  # it has snapshots
+        "power-failure",  # these two fail below, with an unsafe setting
+        "follower-isolated",
+    ],
+)
+def test_etcd_passes(tmp_path, etcd, experiment):
+    assert_passes(tmp_path, experiment)
 
 
+@pytest.mark.etcd
 def test_missing_syncs_of_etcd_are_found(tmp_path, etcd):
     etcd.write_text(etcd.read_text().replace("etcd --name", "etcd --unsafe-no-fsync --name"))
     code, output = run_experiment(tmp_path, "power-failure")
@@ -91,6 +107,7 @@ def test_missing_syncs_of_etcd_are_found(tmp_path, etcd):
     assert "lost-write" in output
 
 
+@pytest.mark.etcd
 def test_stale_reads_of_etcd_are_found(tmp_path, etcd):
     text = etcd.read_text()
     etcd.write_text(text.replace('{key|base64}"}', '{key|base64}", "serializable": true}'))
@@ -100,10 +117,9 @@ def test_stale_reads_of_etcd_are_found(tmp_path, etcd):
     assert "stale-read" in output
 
 
+@pytest.mark.databases
 def test_isolated_master_of_redis_acknowledges_writes(tmp_path):
     """Its copies are asynchronous. The writes are lost as soon as Sentinel has chosen another master."""
-    if not shutil.which("redis-server"):
-        pytest.skip("redis-server is not on PATH")
     raftlab(tmp_path, "server", "new", "--like", "redis")
     code, output = run_experiment(tmp_path, "leader-isolated")
     assert code == 1, output
@@ -118,8 +134,7 @@ def test_server_of_a_course_is_tested_with_the_written_client(tmp_path):
     for program, source in (("srvraft", SERVERS / "srvraft.go"), ("lab-client", tmp_path / "lab-client.go")):
         command = ["go", "build", "-o", tmp_path / program, source]
         subprocess.run(command, check=True, env={**os.environ, "GO111MODULE": "off"})
-    code, output = run_experiment(tmp_path, "leader-killed")
-    assert code == 0, output
+    assert_passes(tmp_path, "leader-killed")
     code, output = run_experiment(tmp_path, "power-failure")
     assert code == 1, output
     assert "lost-write" in output
