@@ -48,6 +48,7 @@ def refusal(play, tmp_path, helm):  # noqa: F811
     return refusal
 
 
+@pytest.mark.chart
 def test_chart_must_accept_the_values(refusal):
     said, _ = refusal("site.yml", "--check", lab_chart_values='{"replicaCount":5}')
 
@@ -89,6 +90,7 @@ def test_failure_names_a_cluster_that_was_left_to_boot(refusal, tmp_path, tags, 
     assert ("raft-lab was started in the background" in said) == is_left
 
 
+@pytest.mark.servers
 def test_images_of_a_server_must_build(refusal, tmp_path):
     (tmp_path / "mine").mkdir()
     (tmp_path / "mine" / "Dockerfile").touch()
@@ -100,6 +102,7 @@ def test_images_of_a_server_must_build(refusal, tmp_path):
     assert "unknown instruction" in said
 
 
+@pytest.mark.backups
 def test_volumes_of_a_stopped_cluster_must_be_copied(refusal):
     cases = '"docker cp"*local-path*) echo input/output error >&2; exit 1 ;;'
 

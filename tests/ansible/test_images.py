@@ -9,6 +9,8 @@ import pytest
 
 from tests.ansible.conftest import Play, fake_docker, write_playbook
 
+pytestmark = pytest.mark.packaging
+
 Run = Callable[..., Play]
 
 

@@ -4,6 +4,8 @@ import json
 
 import pytest
 
+pytestmark = pytest.mark.backups
+
 
 @pytest.mark.smoke
 def test_saving_only_a_part_ends_the_run(play, tmp_path):

@@ -36,6 +36,7 @@ def restore(play: Run, lab: dict[str, str]) -> None:
     assert done.returncode == 0, done.output
 
 
+@pytest.mark.verdicts
 @pytest.mark.slow
 def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     started = play("playbooks/deploy.yml", lab_nodes="3", **lab)
@@ -67,6 +68,7 @@ def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[s
     assert list((tmp_path / "build").iterdir()) == []
 
 
+@pytest.mark.backups
 @pytest.mark.slow
 def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     """The nodes are running, and have lost their majority."""
@@ -96,6 +98,7 @@ def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_pa
         raftctl(folder, "local", "down", f"--dir={folder}")
 
 
+@pytest.mark.backups
 @pytest.mark.slow
 def test_restore_does_not_delete_its_own_backup(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     folder = tmp_path / "build" / "local"
@@ -121,6 +124,7 @@ def test_scenario_without_nodes_is_rejected(play: Run, lab: dict[str, str], tmp_
     assert log.read_text() == "an earlier run"
 
 
+@pytest.mark.verdicts
 def test_log_collection_without_a_run_is_rejected(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     done = play("playbooks/collect_logs.yml", **lab)
     assert done.returncode == 2
@@ -128,6 +132,7 @@ def test_log_collection_without_a_run_is_rejected(play: Run, lab: dict[str, str]
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.verdicts
 def test_failed_check_records_no_pass(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     (tmp_path / "artifacts").mkdir()
 
@@ -159,6 +164,7 @@ def test_users_own_ansible_settings_do_not_matter(play: Run, lab: dict[str, str]
         assert "expected running nodes in" in done.error()
 
 
+@pytest.mark.backups
 @pytest.mark.slow
 @pytest.mark.timeout(900)
 def test_converging_run_keeps_the_data(play: Run, lab: dict[str, str], tmp_path: Path) -> None:

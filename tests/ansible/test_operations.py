@@ -48,13 +48,23 @@ def install_stubs(folder, version="v3.19.5", registry="localhost:5001", own_valu
 @pytest.mark.parametrize(
     ("playbook", "variables", "problem"),
     [
-        (
+        pytest.param(
             "scale",
             {"lab_platform": "local", "lab_nodes": "5"},
             "Expected a release on Kubernetes, found a lab with local processes.",
+            marks=pytest.mark.scaling,
+            id="scale",
         ),
-        ("backup", ELSEWHERE, "Choose the file with -e backup=FILE"),
-        ("restore", {**ELSEWHERE, "backup": "missing.backup"}, "missing.backup does not exist. Check the path."),
+        pytest.param(
+            "backup", ELSEWHERE, "Choose the file with -e backup=FILE", marks=pytest.mark.backups, id="backup"
+        ),
+        pytest.param(
+            "restore",
+            {**ELSEWHERE, "backup": "missing.backup"},
+            "missing.backup does not exist. Check the path.",
+            marks=pytest.mark.backups,
+            id="restore",
+        ),
     ],
 )
 def test_unusable_request_is_rejected(play, playbook, variables, problem):
@@ -63,6 +73,7 @@ def test_unusable_request_is_rejected(play, playbook, variables, problem):
     assert problem in done.output
 
 
+@pytest.mark.upgrades
 @pytest.mark.parametrize(
     ("version", "options"), [("v3.19.5", set()), ("v4.0.1", {"--force-conflicts", "--server-side=true"})]
 )
@@ -94,6 +105,7 @@ def test_upgrade_says_whether_the_images_changed(before, after, said):
     assert compare_images(after, before).startswith(said)
 
 
+@pytest.mark.upgrades
 @pytest.mark.parametrize(
     ("registry", "values"), [("localhost:5001", {}), ("mine", {"image": {"registry": "mine", "tag": "src-1"}})]
 )
@@ -106,6 +118,7 @@ def test_tag_of_a_build_is_used_only_where_it_was_pushed(play, tmp_path, registr
     assert json.loads((tmp_path / "values").read_text()) == values
 
 
+@pytest.mark.upgrades
 @pytest.mark.parametrize(
     ("own_values", "new_values", "upgrades"),
     [
@@ -129,6 +142,7 @@ def test_upgrade_changes_the_registry_only_on_request(play, tmp_path, own_values
     assert ("packaged chart" in done.output) != upgrades
 
 
+@pytest.mark.upgrades
 @pytest.mark.parametrize(
     ("context", "upgrades"),
     [
@@ -149,6 +163,7 @@ def test_packaged_release_may_get_the_images_of_its_lab(play, tmp_path, context,
     assert (tmp_path / "options").exists() == upgrades, done.output
 
 
+@pytest.mark.upgrades
 def test_registry_may_be_requested_in_the_variable_of_the_role(play, tmp_path):
     """An upgrade that names no registry is refused for this release, because it would reset a packaged chart's.
 
@@ -163,6 +178,7 @@ def test_registry_may_be_requested_in_the_variable_of_the_role(play, tmp_path):
     assert json.loads((tmp_path / "values").read_text()) == values
 
 
+@pytest.mark.upgrades
 def test_upgrade_does_not_log_the_installed_values(play, tmp_path):
     install_stubs(tmp_path, own_values={"extraEnv": [{"name": "TOKEN", "value": "confidential"}]})
     verbose = {"ANSIBLE_VERBOSITY": "1"}
@@ -173,6 +189,7 @@ def test_upgrade_does_not_log_the_installed_values(play, tmp_path):
     assert "confidential" not in done.output
 
 
+@pytest.mark.upgrades
 def test_upgrade_says_why_helm_cannot_read_the_values(play, tmp_path):
     install_stubs(tmp_path)
     (tmp_path / "helm").write_text("#!/bin/sh\necho 'Error: release: not found' >&2; exit 1")
@@ -183,6 +200,7 @@ def test_upgrade_says_why_helm_cannot_read_the_values(play, tmp_path):
     assert "release: not found" in done.output
 
 
+@pytest.mark.backups
 @pytest.mark.parametrize(
     ("settings", "image"),
     [
@@ -206,6 +224,7 @@ def test_restored_release_uses_the_registry_of_the_lab(play, tmp_path, settings,
     assert ("the chart's default images" in done.output) == (image is None)
 
 
+@pytest.mark.backups
 @pytest.mark.parametrize(
     ("settings", "expected"),
     [
@@ -230,6 +249,7 @@ def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(play, 
     assert json.loads((tmp_path / "values").read_text()) == {**expected, "startCluster": False}
 
 
+@pytest.mark.backups
 def test_failed_backup_keeps_the_previous_one(play, tmp_path):
     (tmp_path / "kubectl").write_text(KUBECTL)
     (tmp_path / "kubectl").chmod(0o755)
@@ -244,6 +264,7 @@ def test_failed_backup_keeps_the_previous_one(play, tmp_path):
     assert [file.read_text() for file in tmp_path.glob("backup*")] == ["previous"]
 
 
+@pytest.mark.backups
 @pytest.mark.slow
 def test_backup_is_restored(play, tmp_path):
     """A backup may have any name, even that of an archive."""

@@ -208,6 +208,7 @@ def next_steps(*settings: str) -> str:
     return run(*options, playbook=str(ROOT / "playbooks" / "validate.yml"))
 
 
+@pytest.mark.verdicts
 def test_checking_only_the_logs_advises_nothing_about_the_nodes() -> None:
     """The logs may come from any platform."""
     long_command = f"source /{'long-folder/' * 8}.venv/bin/activate"
@@ -218,6 +219,7 @@ def test_checking_only_the_logs_advises_nothing_about_the_nodes() -> None:
     assert f"Get the commands  {long_command}\n" in shown, "a command stays on one line"
 
 
+@pytest.mark.verdicts
 @pytest.mark.slow
 def test_next_steps_name_the_release_on_another_cluster() -> None:
     """tests/machines/test_readme.py runs the commands on kind."""

@@ -5,8 +5,12 @@ import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
+
 from tests.ansible.conftest import FITTING, Play, fake_docker
 from tests.chart.conftest import helm  # noqa: F401  (a fixture)
+
+pytestmark = pytest.mark.packaging
 
 
 def test_a_registry_is_needed(play: Callable[..., Play]) -> None:

@@ -8,6 +8,8 @@ import pytest
 
 from tests.ansible.conftest import ROOT
 
+pytestmark = pytest.mark.scaling
+
 
 @pytest.fixture
 def scale(play, tmp_path):

@@ -10,6 +10,8 @@ import yaml
 
 from tests.ansible.conftest import ROOT, Play
 
+pytestmark = pytest.mark.chart
+
 Values = Callable[..., dict[str, Any]]
 
 ARGUMENTS = [

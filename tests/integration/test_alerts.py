@@ -5,6 +5,8 @@ import pytest
 from tests.integration.control_groups import memory_limits  # noqa: F401  (a fixture)
 from tests.integration.prometheus import Prometheus
 
+pytestmark = pytest.mark.engine
+
 
 @pytest.fixture
 def watch(tmp_path):

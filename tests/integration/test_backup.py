@@ -13,6 +13,8 @@ from raft_zmq.keys.key_folder import load_client_keys
 from raft_zmq.wire.client_messages import ReadSnapshot, SnapshotPart
 from tests.integration.key_files import write
 
+pytestmark = pytest.mark.backups
+
 
 def test_a_backup_goes_through_pipes(start_cluster, tmp_path):
     """As `kubectl exec` copies it out of a pod and into another one. What is cut off creates no cluster."""
@@ -34,6 +36,7 @@ def test_a_backup_goes_through_pipes(start_cluster, tmp_path):
         assert client.get(b"k") == bytes(1_000_000)
 
 
+@pytest.mark.keys
 def test_client_without_the_role_learns_which_one_helps(start_cluster, tmp_path):
     cluster = start_cluster(1)
     keys = cluster.directory / "keys"

@@ -8,7 +8,7 @@ from raft_zmq.local import cluster as local
 from raft_zmq.storage.record import HEADER, MAGIC
 from tests.integration.conftest import run_node
 
-pytestmark = pytest.mark.smoke
+pytestmark = [pytest.mark.smoke, pytest.mark.engine]
 
 
 @pytest.mark.mount

@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = [pytest.mark.experiments, pytest.mark.verdicts]
+
 ROOT = Path(__file__).parents[2]
 SYNC = "self._disk.fdatasync(self._descriptor)"
 

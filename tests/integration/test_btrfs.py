@@ -11,6 +11,8 @@ from raft_zmq.storage.errors import DiskFullError
 from tests.integration.disks import run
 from tests.unit.storage_disks import log, opened, put, put_each
 
+pytestmark = pytest.mark.engine
+
 
 @pytest.fixture
 def btrfs(tmp_path: Path) -> Iterator[Path]:

@@ -15,6 +15,8 @@ from raft_zmq import LockLostError, RaftClient
 from tests.ports import free_port
 from tests.waiting import TIMEOUT_S
 
+pytestmark = pytest.mark.client
+
 PRELUDE = """
 import asyncio, multiprocessing, os, signal, sys, threading, time
 from raft_zmq import *

@@ -9,6 +9,8 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from tests.simulation import mit
 from tests.unit.foreign.commands import NODE, run
 
+pytestmark = pytest.mark.servers
+
 
 @pytest.fixture(autouse=True)
 def in_folder(tmp_path, monkeypatch):

@@ -15,7 +15,7 @@ import pytest
 from tests.ports import free_port
 from tests.waiting import wait_until
 
-pytestmark = pytest.mark.databases
+pytestmark = [pytest.mark.databases, pytest.mark.servers]
 
 
 def ask(name: str, *requests: dict[str, str], user: str = "postgres") -> list[dict[str, object]]:

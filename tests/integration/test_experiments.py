@@ -15,6 +15,8 @@ from raftlab.experiments.run import run
 from tests.verdicts import assert_passes
 from tests.waiting import wait_until
 
+pytestmark = pytest.mark.experiments
+
 # One for each injector, and those whose point is the real disk
 EXPERIMENTS = ("leader-killed", "failing-disk", "full-disk", "snapshot-catch-up")
 OTHER_ACTIONS = """name: other-actions

@@ -18,7 +18,7 @@ from raft_zmq.wire.client_messages import Status
 from tests.lone_node import lone_node
 from tests.waiting import TIMEOUT_S, wait_until
 
-pytestmark = pytest.mark.smoke
+pytestmark = [pytest.mark.smoke, pytest.mark.engine]
 
 
 def test_client_continues_after_the_leader_gets_sigterm(start_cluster):

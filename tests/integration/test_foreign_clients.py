@@ -11,6 +11,8 @@ from raftlab.foreign.description.server_format import HttpClient, Read, Request,
 from raftlab.remote.connection import start_process
 from tests.waiting import wait_until
 
+pytestmark = pytest.mark.servers
+
 URL = "http://{node}/{key}"
 
 

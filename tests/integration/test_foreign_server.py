@@ -19,6 +19,8 @@ from tests.servers.foreign import HTTP, MISTAKES, SERVERS, quoted, raftlab, run_
 from tests.verdicts import stall_in_output
 from tests.waiting import wait_until
 
+pytestmark = pytest.mark.servers
+
 SHORT = """
 name: short
 lesson: An isolated leader commits nothing.

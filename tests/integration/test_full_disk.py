@@ -10,7 +10,7 @@ from raft_zmq.storage.journal import JOURNAL_FILE
 from raft_zmq.wire.commands import Put
 from tests.waiting import wait_until
 
-pytestmark = pytest.mark.mount
+pytestmark = [pytest.mark.mount, pytest.mark.engine]
 
 SEGMENT_BYTES = 1 << 20
 DISK_BYTES = 16 << 20

@@ -22,7 +22,7 @@ from tests.integration.control_groups import MemoryLimit, memory_limits  # noqa:
 from tests.lone_node import lone_node
 from tests.waiting import TIMEOUT_S, wait_until
 
-pytestmark = pytest.mark.cgroup
+pytestmark = [pytest.mark.cgroup, pytest.mark.engine]
 VALUE_BYTES = 50_000
 
 
@@ -106,6 +106,7 @@ def test_full_memory_rejects_writes_until_raised(node, memory_limits):  # noqa: 
         client.put(b"after", b"value")
 
 
+@pytest.mark.backups
 def test_backup_is_restored_within_the_same_limit(node, tmp_path):
     """60 MB of data: the limit is too small for two copies of it."""
     with RaftClient(node.config, timeout_s=TIMEOUT_S) as client:

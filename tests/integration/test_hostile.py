@@ -22,6 +22,8 @@ from tests.integration import hostile
 from tests.integration.conftest import RunningCluster, StartCluster
 from tests.waiting import wait_until
 
+pytestmark = pytest.mark.engine
+
 CONNECTION_ROUNDS = 100
 MESSAGE_ROUNDS = 3
 MEMORY_BYTES_MAX = 700 << 20  # waiting messages, one message being read, its responses, and what malloc keeps
@@ -61,6 +63,7 @@ def memory_bytes_max(pid: int) -> int:
     return int(fields["VmHWM"].split()[0]) << 10
 
 
+@pytest.mark.keys
 def test_connections_without_a_valid_key_are_rejected(cluster: RunningCluster) -> None:
     """They get no response, change nothing, and are counted and logged, while the cluster keeps serving others."""
     leader = cluster.leader()

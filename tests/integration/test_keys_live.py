@@ -21,6 +21,8 @@ from tests.integration.conftest import RunningCluster, StartCluster
 from tests.integration.key_files import replace, write
 from tests.waiting import TIMEOUT_S, wait_until
 
+pytestmark = pytest.mark.keys
+
 APP = "app: {role: read-write}\n"
 ADMIN = "admin: {role: admin}\n"
 

@@ -10,6 +10,8 @@ from raftlab.experiments.our_nodes import release_nodes
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
 from tests.verdicts import assert_passes
 
+pytestmark = pytest.mark.experiments
+
 NODES = ["raft-0", "raft-1", "raft-2"]
 POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1", "securityContext": {}, "resources": {}}]}
 STATEFUL_SET = {

@@ -20,6 +20,8 @@ from raft_zmq.local.ports import HOST, is_free
 from raft_zmq.local.processes import process_id
 from tests.waiting import TIMEOUT_S, wait_until
 
+pytestmark = pytest.mark.engine
+
 # Loaded by every Python process that finds it: makes Linux look like macOS, which lacks these calls and /proc.
 LIKE_MACOS = """
 import os, sys
@@ -75,6 +77,7 @@ def test_stopped_cluster_restarts_with_new_settings(folder):
         local.up(folder, ["x"])
 
 
+@pytest.mark.backups
 @pytest.mark.parametrize(("names", "lost"), [(["n1"], ["n1"]), (["n1", "n2", "n3"], ["n1", "n2"])])
 def test_cluster_that_lost_its_majority_is_not_started_again(folder, names, lost):
     """A new cluster in its place would hide the loss."""
@@ -86,6 +89,7 @@ def test_cluster_that_lost_its_majority_is_not_started_again(folder, names, lost
         local.up(folder)
 
 
+@pytest.mark.backups
 def test_backup_starts_a_cluster_that_lost_all_data(folder, tmp_path):
     def raftctl(*arguments: str) -> str:
         return check_output([sys.executable, "-m", "raft_zmq.cli.ctl", *arguments], text=True, timeout=TIMEOUT_S)

@@ -2,6 +2,10 @@
 
 import threading
 
+import pytest
+
+pytestmark = [pytest.mark.client, pytest.mark.engine]
+
 CLIENTS = 120
 
 

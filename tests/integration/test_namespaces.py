@@ -14,7 +14,7 @@ from raftlab.remote.connection import start_process
 from raftlab.remote.linux.namespaces import HUB
 from tests.waiting import TIMEOUT_S, wait_until
 
-pytestmark = pytest.mark.namespaces
+pytestmark = [pytest.mark.namespaces, pytest.mark.servers]
 
 N1, N2 = own_hosts(2).values()
 BOTH_WAYS = [("n1", "n2"), ("n2", "n1")]

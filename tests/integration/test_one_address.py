@@ -10,6 +10,8 @@ from raft_zmq import AsyncClient, RaftClient
 from raft_zmq.client.config import Endpoint, load
 from tests.unit.transport_world import slow_link
 
+pytestmark = pytest.mark.client
+
 STALLED_CONNECTIONS = 3
 TIMEOUT_S = 25.0  # less than their handshake timeouts in a row
 

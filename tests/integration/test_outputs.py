@@ -5,6 +5,8 @@ import pytest
 from tests.outputs.transcript import FILES, replay
 from tests.sampling import slow
 
+pytestmark = pytest.mark.docs
+
 
 @pytest.mark.smoke
 @pytest.mark.parametrize(

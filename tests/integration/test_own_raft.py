@@ -10,6 +10,8 @@ from raft_zmq.cli.local import local
 from raft_zmq.errors import RaftLabError
 from raftlab.learning.new import TEMPLATE
 
+pytestmark = [pytest.mark.engine, pytest.mark.grader]
+
 EXAMPLE = str(Path(__file__).parents[2] / "examples" / "my_raft.py")
 
 

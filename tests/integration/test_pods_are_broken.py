@@ -15,7 +15,7 @@ from tests.integration.control_groups import remove_group
 from tests.network import own_network
 from tests.waiting import TIMEOUT_S, wait_until
 
-pytestmark = pytest.mark.cgroup
+pytestmark = [pytest.mark.cgroup, pytest.mark.servers]
 
 ALLOWED, OTHER, POD = "10.231.7.1", "10.231.7.2", "10.231.7.3"
 PORT = 7000

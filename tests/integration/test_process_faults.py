@@ -1,7 +1,11 @@
 """The faults of `raftctl fault` that end a real process."""
 
+import pytest
+
 from tests.verdicts import without_stall
 from tests.waiting import wait_until
+
+pytestmark = [pytest.mark.engine, pytest.mark.experiments]
 
 
 def test_killed_node_starts_again_in_the_same_process(start_cluster):

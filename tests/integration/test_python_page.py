@@ -14,6 +14,8 @@ from raft_zmq.local import cluster as local
 from tests.ports import free_port
 from tests.waiting import TIMEOUT_S
 
+pytestmark = [pytest.mark.client, pytest.mark.docs]
+
 PAGE = Path(__file__).parents[2] / "docs" / "build-on-it" / "python.md"
 BLOCKS = re.findall(r"^```(\w+)\n(.*?)^```", PAGE.read_text(), re.MULTILINE | re.DOTALL)
 FIRST, *OTHERS = [code for language, code in BLOCKS if language == "python"]

@@ -4,6 +4,8 @@ import pytest
 
 from tests.integration.conftest import run_node
 
+pytestmark = pytest.mark.backups
+
 
 @pytest.mark.parametrize("program", ["raftctl", "raft-node"])
 def test_one_node_continues_the_cluster(start_cluster, program):

@@ -22,7 +22,7 @@ from tests.browser import Browser
 from tests.unit.report.faulty_samples import put, ts
 from tests.unit.verify_samples import Sample
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.verdicts]
 
 # The strip at the bottom of the timeline, which marks the visible period.
 OVERVIEW = """(() => {

@@ -10,6 +10,8 @@ import pytest
 from raft_zmq.errors import OutcomeUnknownError, RejectedError
 from tests.waiting import wait_until
 
+pytestmark = pytest.mark.engine
+
 MEMORY_GROWTH_MAX_KB = 8 << 10
 
 

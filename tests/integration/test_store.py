@@ -29,7 +29,7 @@ from raft_zmq.state_machine.errors import ApplyError
 from tests.ports import free_port
 from tests.waiting import TIMEOUT_S, wait_until
 
-pytestmark = pytest.mark.smoke
+pytestmark = [pytest.mark.smoke, pytest.mark.client]
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 
@@ -206,6 +206,7 @@ def test_example_counter(tmp_path):
     assert 1 == totals[0] < totals[1]
 
 
+@pytest.mark.engine
 @pytest.mark.slow
 def test_embedded_node_survives_an_exception_in_apply(tmp_path, caplog):
     settings = {"node_id": "n1", "members": f"n1=127.0.0.1:{free_port()}:{free_port()}", "data_dir": tmp_path}
@@ -244,6 +245,7 @@ def test_embedded_node_says_that_it_runs_the_built_in_raft(tmp_path, caplog):
     assert "ignores implementation=my_raft.py" in caplog.text
 
 
+@pytest.mark.engine
 @pytest.mark.slow
 def test_nodes_run_a_custom_state_machine(start_cluster):
     cluster = start_cluster(1, state_machine=f"{EXAMPLES / 'counter.py'}:Counter")

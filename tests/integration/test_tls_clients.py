@@ -16,7 +16,7 @@ from raftlab.foreign.description.server_format import HttpClient, Read, Write
 from tests.ports import free_port
 from tests.waiting import wait_until
 
-pytestmark = pytest.mark.databases
+pytestmark = [pytest.mark.databases, pytest.mark.servers]
 
 
 @pytest.fixture
