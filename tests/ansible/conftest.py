@@ -24,6 +24,10 @@ class Play(NamedTuple):
     returncode: int
     output: str
 
+    def text(self) -> str:
+        """The output without line breaks."""
+        return " ".join(self.output.split())
+
     def error(self) -> str:
         """The line that says what is wrong, when exactly one has ended the run."""
         tasks = "\n".join(task for task in self.output.split("\nTASK ") if "...ignoring" not in task)
@@ -47,34 +51,35 @@ def write_playbook(folder: Path, tasks: Sequence[Mapping[str, object]]) -> str:
     return str(playbook)
 
 
+def run_playbook(
+    *playbooks: str,
+    checkout: Path = ROOT,
+    environment: Mapping[str, str] | None = None,
+    timeout_s: float = 280,
+    **extra: object,
+) -> Play:
+    """Run playbooks of a checkout with extra variables and environment variables, and return Ansible's own output."""
+    config = checkout / "ansible.cfg"  # `make` exports that of its own checkout
+    done = subprocess.run(
+        [PLAYBOOK_COMMAND, *playbooks, "--extra-vars", json.dumps(extra)],
+        cwd=checkout,
+        env={
+            **os.environ,
+            **({"ANSIBLE_CONFIG": str(config)} if config.exists() else {}),
+            "ANSIBLE_STDOUT_CALLBACK": "default",
+            "ANSIBLE_NOCOLOR": "1",
+            "COLUMNS": "400",
+            "PYTHONUNBUFFERED": "",  # as in lab_environment, which the tests' own playbooks lack
+            **(environment or {}),
+        },
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=timeout_s,
+    )
+    return Play(done.returncode, done.stdout + done.stderr)
+
+
 @pytest.fixture
 def play() -> Callable[..., Play]:
-    """Run playbooks of a checkout with extra variables and environment variables, and return Ansible's own output."""
-
-    def play(
-        *playbooks: str,
-        checkout: Path = ROOT,
-        environment: Mapping[str, str] | None = None,
-        timeout_s: float = 280,
-        **extra: str,
-    ) -> Play:
-        config = checkout / "ansible.cfg"  # `make` exports that of its own checkout
-        done = subprocess.run(
-            [PLAYBOOK_COMMAND, *playbooks, "--extra-vars", json.dumps(extra)],
-            cwd=checkout,
-            env={
-                **os.environ,
-                **({"ANSIBLE_CONFIG": str(config)} if config.exists() else {}),
-                "ANSIBLE_STDOUT_CALLBACK": "default",
-                "ANSIBLE_NOCOLOR": "1",
-                "COLUMNS": "400",
-                "PYTHONUNBUFFERED": "",  # as in lab_environment, which the tests' own playbooks lack
-                **(environment or {}),
-            },
-            capture_output=True,
-            text=True,
-            timeout=timeout_s,
-        )
-        return Play(done.returncode, done.stdout + done.stderr)
-
-    return play
+    return run_playbook

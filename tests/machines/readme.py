@@ -138,6 +138,10 @@ def first_commands() -> dict[str, str]:
     return dict(re.findall(r"^\| (?:<a .*</a>)?([\w ]+) \| `(.+?)` \|", table, re.MULTILINE))
 
 
+COMMANDS = [*commands(README.read_text()), *first_commands().values()]
+TUTORIAL_COMMANDS = commands(TUTORIAL.read_text())
+
+
 class Terminal:
     """A shell that keeps its variables between commands. Its own files and the local cluster are in `scratch`."""
 

@@ -10,17 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.conftest import LAB_CONTEXT, LAB_NAMESPACE
-from tests.infra.conftest import run
-from tests.infra.named_tests import ROOT
-from tests.infra.releases import CHART, SMALL, Releases, empty_namespace
 from tests.machines.conftest import LIKE_MACOS, OWN_SETTINGS, check_passed_run, clone, has_system_python, shell
-from tests.machines.readme import README, STEPS, TUTORIAL, Terminal, commands, first_commands
+from tests.machines.readme import COMMANDS, README, STEPS, TUTORIAL, TUTORIAL_COMMANDS, Terminal, commands
 
-pytestmark = pytest.mark.timeout(1800)
-
-COMMANDS = [*commands(README.read_text()), *first_commands().values()]
-TUTORIAL_COMMANDS = commands(TUTORIAL.read_text())
+pytestmark = pytest.mark.docs
 
 HAS_SYSTEM_PYTHON = has_system_python()  # any other Python, and its pip settings, may be in a private home folder
 READER = 65534 if os.geteuid() == 0 and HAS_SYSTEM_PYTHON else None  # nobody, or else the user who runs the tests
@@ -50,31 +43,6 @@ def test_tutorial_shows_the_line_that_it_changes() -> None:
 def test_new_block_is_noticed(language: str) -> None:
     text = README.read_text()
     assert commands(f"{text}\n```{language}\n$ make it  # new\n```\n") == [*commands(text), "make it"]
-
-
-@pytest.fixture
-def programs(tmp_path: Path) -> Path:
-    """A folder on the reader's PATH."""
-    folder = tmp_path / "bin"
-    folder.mkdir()
-    (folder / "python3").symlink_to(Path(sys.executable).resolve())
-    for name in ("docker", "kind", "helm", "kubectl"):
-        (folder / name).symlink_to(str(shutil.which(name)))
-    return folder
-
-
-@pytest.fixture
-def terminal(tmp_path: Path, programs: Path) -> Iterator[Terminal]:
-    """The clone gets a lab and a kubeconfig of its own, so the lab of this checkout is left alone."""
-    variables = {"PATH": f"{programs}:/usr/bin:/bin", "KUBECONFIG": str(tmp_path / "kubeconfig"), "LC_ALL": "C.UTF-8"}
-    checkout = clone(tmp_path / "ana's raft")
-    (checkout / "build").mkdir()
-    shutil.copy(ROOT / "build" / "kind.yaml", checkout / "build")  # a copied checkout names the original's cluster
-
-    terminal = Terminal(checkout, tmp_path, **variables)
-    yield terminal
-    terminal.run("make destroy")
-    terminal.stop_cluster()
 
 
 @pytest.fixture
@@ -149,47 +117,3 @@ def check_installation(checkout: Path) -> None:
         show_module = f"{python} -c 'import raftlab; print(raftlab.__file__)'"
         shown = shell(f".venv/bin/python -m raftlab.foreign.pods.portable_python copy; {show_module}", checkout, READER)
         assert shown.startswith(f"{checkout}/copy/")
-
-
-@pytest.fixture
-def neighbor() -> Iterator[Releases]:
-    """A namespace in the cluster of this checkout's lab."""
-    yield from empty_namespace()
-
-
-@pytest.mark.kind
-@pytest.mark.slow
-def test_readme_and_tutorial_on_kind(terminal: Terminal, neighbor: Releases) -> None:
-    """The tutorial takes over the README's lab and removes it. The README then creates one step by step.
-
-    The reader works in a second checkout, which must leave the first one's cluster unchanged.
-    """
-    neighbor.helm("install", "raft", CHART, f"--set={SMALL},replicas=1,client.enabled=false", "--wait")
-    assert neighbor.in_pod("raftctl", "put", "key", "value").returncode == 0
-    before = running_containers()
-
-    follow_next_steps(terminal, terminal.follow("make lab"))
-    assert before < running_containers()
-
-    handover = COMMANDS.index("make test")
-    same_without_docker = {first_commands()[audience] for audience in ("students", "teachers", "Python developers")}
-    for command in [*COMMANDS[1:handover], *TUTORIAL_COMMANDS[1:], *COMMANDS[handover:], "make destroy"]:
-        if not STEPS[command].local_only and command not in same_without_docker:
-            terminal.follow(command)
-
-    assert running_containers() == before
-    assert "3 of 3 voters respond" in Releases(LAB_CONTEXT, LAB_NAMESPACE).in_pod("raftctl", "status").stdout
-    assert neighbor.in_pod("raftctl", "get", "key").stdout == "value\n"
-
-
-def running_containers() -> set[str]:
-    return set(run("docker", "ps", "--quiet").split())
-
-
-def follow_next_steps(terminal: Terminal, printed: str) -> None:
-    """The last lines of the run name the release, and their commands work."""
-    assert "Next steps (Helm release raft in namespace raft)" in printed
-    assert len(printed.splitlines()) <= 40
-    assert "raftctl local" not in printed
-    _, status = map(terminal.run, re.findall(r"  (kubectl .+)", printed.partition("Next steps")[2]))
-    assert "3 of 3 voters respond" in status

@@ -26,9 +26,8 @@ def test_lab_client_is_the_template():
 
 
 @pytest.mark.go
-@pytest.mark.parametrize("mistake", ["", "broken_rule"])
-def test_build_commands_make_what_the_dockerfiles_copy(tmp_path, mistake):
-    server = msgspec.yaml.decode(copy_example(tmp_path, mistake).read_text(), type=RunningServer)
+def test_build_commands_make_what_the_dockerfiles_copy(tmp_path):
+    server = msgspec.yaml.decode(copy_example(tmp_path).read_text(), type=RunningServer)
 
     assert len(server.images) == 2
     for image in server.images.values():

@@ -22,34 +22,25 @@ from raftlab.checker.formats.lines import read_lines
 from raftlab.checker.linearizability import read_history
 from raftlab.history import Operation
 from tests.conftest import LAB_CONTEXT
-from tests.infra.conftest import run
-from tests.infra.releases import CHART, Releases, wait_for
+from tests.kind.release import NODES, Release, wait_for
 from tests.performance.figures import Figure, Measured
-from tests.performance.plan import ROOT, Plan
+from tests.performance.plan import Plan
 
 PLANNED_GAP_S, FAILURE_GAP_S = 1.0, 3.0
-PLAYBOOK_S = 900.0
-NODES = ("raft-0", "raft-1", "raft-2")
 CONTROL = "import time\nfor _ in range(180_000): print(time.time_ns(), flush=True); time.sleep(0.04)"  # as the workload
 WORKLOAD = (
-    'printf %s "$CONFIG" >/tmp/client.yaml && exec python -m client workload --config /tmp/client.yaml '
+    "python -m client workload --config /config/client.yaml "
     "--history /tmp/history.jsonl --clients 8 --keys 10 --seconds 7200 --pause-s 0.04 --timeout-s 30"
 )
-# As in the chart's client pod. Without a request, the clients hardly run while other pods start.
-CPU_REQUEST = [{"op": "add", "path": "/spec/containers/0/resources", "value": {"requests": {"cpu": "50m"}}}]
 
 
-class Measurement(Releases):
+class Measurement(Release):
     """A release with clients, in a namespace of its own."""
 
-    def play(self, name: str, **variables: object) -> None:
-        """Run a playbook for this release."""
-        selected = {"lab_kube_context": self.context, "lab_namespace": self.namespace, **variables}
-        selected["operations_healthy_timeout_s"] = 300  # a busy machine delays the responses of the nodes
-        playbook = Path(sys.executable).with_name("ansible-playbook")
-        command = (str(playbook), str(ROOT / "playbooks" / f"{name}.yml"), f"--extra-vars={json.dumps(selected)}")
-        done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=PLAYBOOK_S)
-        assert done.returncode == 0, done.stdout + done.stderr
+    def operate(self, playbook: str, **settings: object) -> None:
+        """Run a playbook for this release. A busy machine delays the responses of the nodes."""
+        settings |= {"kube_context": self.context, "operations_healthy_timeout_s": 300}
+        assert self.play(f"playbooks/{playbook}.yml", **settings).returncode == 0
 
     def leader(self) -> str:
         """The node that is the leader now."""
@@ -133,17 +124,12 @@ def _release() -> Iterator[Measurement]:
     restored = f"{release.namespace}-restored"
     options = f"client.enabled=false,raft.fault_injection=true,podLabels.measured={release.namespace}"
     try:
-        release.helm("install", "raft", CHART, "--create-namespace", f"--set={options}", "--wait", "--timeout=230s")
-        settings = release.in_pod("raftctl", "keys", "client", "lab").stdout
-        image = release.get("pod", "raft-0")["spec"]["containers"][0]["image"].replace("-server", "-client")
-        pod = ("load", f"--image={image}", "--labels=raft-client=true", f"--env=CONFIG={settings}")
-        overrides = ("--override-type=json", f"--overrides={json.dumps(CPU_REQUEST)}")
-        release.kubectl("run", *pod, *overrides, "--command", "--", "sh", "-c", WORKLOAD)
+        release.install(f"--set={options}", "--wait", "--timeout=230s")
+        release.start_client("load", *WORKLOAD.split(), image=release.image().replace("-server", "-client"))
         wait_for(lambda: release.in_pod("test", "-s", "/tmp/history.jsonl", pod="load").returncode == 0, 120, "writes")
         yield release
     finally:
-        command = ("kubectl", f"--context={LAB_CONTEXT}", "delete", "namespace", "--ignore-not-found")
-        run(*command, release.namespace, restored, timeout_s=240)
+        release.kubectl("delete", "namespace", release.namespace, restored, "--ignore-not-found")
 
 
 def _roll_back(release: Measurement, _: Path) -> None:
@@ -174,18 +160,18 @@ def _lose_volume(release: Measurement, _: Path) -> None:
 
 def _restore(release: Measurement, folder: Path) -> None:
     release.in_pod("raftctl", "put", "kept", "value")
-    release.play("backup", backup=str(folder / "b"))
-    release.play("restore", backup=str(folder / "b"), lab_namespace=f"{release.namespace}-restored")
-    restored = Releases(release.context, f"{release.namespace}-restored")
+    release.operate("backup", backup=str(folder / "b"))
+    release.operate("restore", backup=str(folder / "b"), lab_namespace=f"{release.namespace}-restored")
+    restored = Release(release.context, f"{release.namespace}-restored")
     assert restored.in_pod("raftctl", "get", "kept").stdout == "value\n"
 
 
 # What an administrator does, and the longest time without an acknowledged write.
 ACTIONS: dict[str, tuple[Callable[[Measurement, Path], object], float]] = {
-    "scale from 3 to 5 nodes": (lambda release, _: release.play("scale", lab_nodes=5), PLANNED_GAP_S),
-    "scale from 5 to 3 nodes": (lambda release, _: release.play("scale", lab_nodes=3), PLANNED_GAP_S),
+    "scale from 3 to 5 nodes": (lambda release, _: release.operate("scale", lab_nodes=5), PLANNED_GAP_S),
+    "scale from 5 to 3 nodes": (lambda release, _: release.operate("scale", lab_nodes=3), PLANNED_GAP_S),
     "upgrade of all pods": (
-        lambda release, _: release.play("upgrade", lab_chart_values={"podAnnotations": {"upgraded": "yes"}}),
+        lambda release, _: release.operate("upgrade", lab_chart_values={"podAnnotations": {"upgraded": "yes"}}),
         PLANNED_GAP_S,
     ),
     "rollback of all pods": (_roll_back, PLANNED_GAP_S),

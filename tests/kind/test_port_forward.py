@@ -1,0 +1,20 @@
+"""A client outside the cluster needs one forwarded port."""
+
+import sys
+
+import pytest
+
+from tests.commands import run
+
+pytestmark = pytest.mark.client
+
+
+# At least one of the two pods is a follower, which forwards the requests.
+@pytest.mark.parametrize("target", ["service/service-raft", "pod/raft-0", "pod/raft-1"])
+def test_client_writes_and_reads_through_one_port(lab, target, tmp_path):
+    with lab.forwarded(target, tmp_path) as config:
+        raftctl = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={config}"]
+
+        run(*raftctl, "put", "forwarded", target)
+        assert run(*raftctl, "get", "forwarded") == f"{target}\n"
+        run(*raftctl, "delete", "forwarded")

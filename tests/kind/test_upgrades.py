@@ -1,0 +1,104 @@
+"""Upgrade from a released chart and image, roll back, and upgrade again, while the old client works.
+
+tests/integration opens the data of the releases between the oldest and the last.
+"""
+
+import time
+from functools import partial
+
+import pytest
+
+from raftlab.checker.command import check_folder
+from raftlab.checker.formats.lines import read_lines
+from raftlab.checker.linearizability import read_history
+from raftlab.foreign.pods.image import find_registry
+from tests.commands import run
+from tests.kind.images import newest_image
+from tests.kind.release import WITHOUT_CLIENT, wait_for
+from tests.released import HERE, from_commit
+
+pytestmark = [pytest.mark.upgrades, pytest.mark.nightly, pytest.mark.timeout(900)]
+
+OLDEST, *_, LAST = from_commit.COMMITS
+OBSERVE_S = 60
+NEWEST_FORMAT = "Data format 3"
+OLD_IMAGE = "raft-zmq-old"  # another name, as tests use the newest image raft-zmq-server
+NEW_IMAGE = "raft-zmq-server"
+WORKLOAD = (
+    "python -m client workload --config /config/client.yaml "
+    "--history /tmp/history.jsonl --clients 4 --seconds 3600 --pause-s 0.1 --timeout-s 30"
+)
+
+
+def push_image(sources, name):
+    context = sources / "dist"
+    (sources / "client").rename(context / "client")
+
+    server = f"--build-arg=SERVER={newest_image('server')}"
+    run("docker", "build", server, f"--tag={name}", f"--file={HERE / 'Dockerfile'}", str(context))
+    run("docker", "push", name)
+
+
+@pytest.fixture(params=[OLDEST, LAST])
+def release(request, home, tmp_path_factory):
+    """A release of an old version, and the pod `load` with its client, which keeps its keys to the end."""
+    sources = tmp_path_factory.mktemp("release")
+    from_commit.build(request.param, sources)
+    push_image(sources, f"{find_registry(home.context, '').address}/{OLD_IMAGE}:{request.param}")
+
+    image = f"--set=image.tag={request.param},image.server.repository={OLD_IMAGE}"
+    home.install(image, WITHOUT_CLIENT, "--wait", chart=sources / "chart")
+    home.start_client("load", *WORKLOAD.split())
+    wait_for(lambda: len(history(home)) > 10_000, 120, "operations of the old client")
+    return home
+
+
+def history(release):
+    return release.in_pod("cat", "/tmp/history.jsonl", pod="load").stdout
+
+
+def replace_pods(release, change):
+    """Make the change, wait until the client works with the new pods, and return the name of their image."""
+    before = release.pods()
+    assert [name for name, (_, restarts) in before.items() if restarts] == [], "pods that crashed"
+
+    change()
+    release.wait_until_ready()
+    done = len(history(release))
+    wait_for(lambda: len(history(release)) > done + 10_000, 120, "operations with the new nodes")
+
+    after = release.pods()
+    assert [name for name, (uid, restarts) in after.items() if restarts or uid == before[name][0]] == []
+    return release.image().rpartition("/")[2].partition(":")[0]
+
+
+def upgrade_with_the_playbook(release):
+    values = {"image": {"tag": "", "server": {"repository": NEW_IMAGE}}}
+    assert release.play("playbooks/upgrade.yml", kube_context=release.context, lab_chart_values=values).returncode == 0
+
+
+def test_upgrade_and_rollback_fail_no_write(release, tmp_path):
+    upgrade_with_helm = partial(release.upgrade, f"--set=image.tag=,image.server.repository={NEW_IMAGE}")
+    assert replace_pods(release, upgrade_with_helm) == NEW_IMAGE
+
+    if NEWEST_FORMAT not in release.raftctl("status"):
+        time.sleep(OBSERVE_S)  # the nodes must keep the old format, or the rollback fails
+    for name in release.pods():
+        release.raftctl("snapshot", name)
+    assert replace_pods(release, partial(release.helm, "rollback", "raft")) == OLD_IMAGE
+
+    assert replace_pods(release, partial(upgrade_with_the_playbook, release)) == NEW_IMAGE
+    release.kubectl("exec", "raft-0", "--", "sh", "-c", "head -c 3000000 /dev/zero | raftctl put large -")
+    release.wait_for_status(NEWEST_FORMAT)
+
+    check_history(release, tmp_path / "history.jsonl")
+
+
+def check_history(release, file):
+    file.write_text(history(release).rpartition("\n")[0] + "\n")  # the last line may be incomplete
+
+    writes = [operation for operation in read_history(read_lines(file)) if operation.is_write]
+    assert [write for write in writes if write.result != "ok"] == []
+
+    _, verdict = check_folder(file.parent)
+    assert {check.name: check.status for check in verdict.checks}["Linearizability"] == "pass"
