@@ -43,17 +43,10 @@ SETTINGS += $(foreach name,$(NAMED),-e "kube_context={{ lookup('ansible.builtin.
 CODE := raft_zmq raftlab client playbooks roles tools tests examples
 CORE_TESTS = tests/unit/node/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/*/test_*.py)
 QUICK_SIMULATIONS := $(addprefix tests/simulation/,test_golden.py test_regressions.py nodes/test_simulator.py)
-WITHOUT_NODES := tests/unit tests/simulation tests/chart
-# The first folder has the longest tests. At the end, the last of them would run alone.
-WITH_NODES := $(addprefix tests/,machines ansible drills infra integration)
-# These tests change the lab's own release or its images, or create a second cluster, so they run one at a time.
-ALONE_ON_KIND := $(addprefix tests/,infra/test_lab_guide.py infra/test_sequences.py ansible machines)
-# These depend on the nodes' response times, which other tests would distort.
-ALONE_ON_KIND += tests/infra/test_busy_rollout.py tests/servers/test_running_pods.py
-# This and test_assignment.py would remove each other's deployments.
-ALONE_ON_KIND += tests/servers/test_deployment_forms.py
-# `test-kind` runs these, and leaves only their slow cases to `test-kind-more`.
-SPLIT_ON_KIND := $(addprefix tests/infra/,test_pods.py test_images.py test_experiments.py)
+# tests/levels.py and pyproject.toml describe the markers.
+EVERY_COMMIT := not fast and not nightly
+PROCESSES := not simulated and not site and not kind
+PYTEST := pytest -q --durations 10
 VENV := .venv/installed
 DEV := .venv/installed-dev
 BIOME := .venv/biome/installed
@@ -62,7 +55,7 @@ BIOME := .venv/biome/installed
 UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || echo unusable)
 
 .PHONY: unusable help lab destroy publish tools helm simulate golden fuzz mutants bench site coverage clean .venv dev
-.PHONY: quick test test-rest test-all test-processes test-simulations test-site test-kind
+.PHONY: quick test test-rest test-nightly test-all test-processes test-simulations test-site test-kind test-sweeps
 .PHONY: test-on-kind test-kind-more test-servers test-root check check-python check-yaml check-javascript
 .PHONY: lint check-source check-types test-code test-deployment test-drills test-lab test-slow
 # Timeouts count real time, so two groups of tests must not share the machine.
@@ -86,45 +79,51 @@ test: lint helm ## run the Python checks and the fast tests (2 to 5 minutes)
 	pytest --collect-only -qq >/dev/null & mypy; wait
 	pytest -q -n 3 --dist worksteal -m fast
 
-test-rest: check-yaml check-javascript test-processes test-simulations test-site test-kind ## run the other checks and tests
+test-rest: check-yaml check-javascript test-processes test-simulations test-site test-kind ## run the rest of .ci/run
 
-test-all: test test-rest ## run both; with -k, a failure does not stop the rest
+test-nightly: test-sweeps test-servers test-kind-more ## run what .ci/run leaves out
 
+test-all: test test-rest test-nightly ## run everything; with -k, a failure does not stop the rest
+
+# These mostly wait, so there are more workers than cores.
 test-processes: $(DEV) helm
-	pytest -q -n 4 --dist worksteal --durations 20 -m "not fast and not kind" $(WITH_NODES)
+	$(PYTEST) -n 4 --dist worksteal -m "$(EVERY_COMMIT) and $(PROCESSES)"
 
 test-simulations: $(DEV) helm
-	pytest -q -n 2 --dist worksteal --durations 20 -m "not fast and not kind" $(WITHOUT_NODES)
+	$(PYTEST) -n 2 --dist worksteal -m "$(EVERY_COMMIT) and simulated"
 
-test-site: $(DEV) ## build the web page and test it in a browser
-	pytest -q tests/site
+test-site: $(DEV)
+	$(PYTEST) -m "$(EVERY_COMMIT)" tests/site
 
 test-kind: $(DEV) ## run and test the lab on kind; only CI insists on Docker
 	@$(WAIT_FOR_DOCKER)
 	@if [ "$${CI-}" = true ] || docker version >/dev/null; then $(MAKE) test-on-kind; \
 	  else echo 'test-kind: skipped, because Docker fails.'; fi
 
-# test_afternoon.py needs an empty cluster, and leaves the lab that the other tests share.
 test-on-kind:
 	ansible-playbook site.yml --tags preflight,cluster,build -e lab_platform=kind
-	pytest -q -s -m kind tests/infra/test_afternoon.py
-	pytest -q -n 3 -m "kind and not slow" tests/infra/test_pods.py tests/infra/test_images.py
-	pytest -q -m "kind and not slow" tests/infra/test_experiments.py
+	$(PYTEST) -s -m creates_lab tests/kind
+	$(PYTEST) -n 2 -m "$(EVERY_COMMIT) and not creates_lab and not alone" tests/kind
+	$(PYTEST) -m "$(EVERY_COMMIT) and alone" tests/kind
+
+test-sweeps: $(DEV) helm
+	status=0; \
+	$(PYTEST) -n 4 --dist worksteal -m "nightly and $(PROCESSES) and not servers" || status=1; \
+	$(PYTEST) -n 2 --dist worksteal -m "nightly and simulated" || status=1; \
+	$(PYTEST) -m nightly tests/site && exit $$status
+
+# An experiment has a fixed duration, so two at a time take about half as long.
+test-servers: $(DEV) ## run the nightly experiments with other servers
+	$(PYTEST) -n 2 --dist worksteal -m "nightly and $(PROCESSES) and servers"
 
 # On two cores, the pods of two tests fit only on a worker, because the control plane requests half of its machine.
 # A third installation would starve the pods. Even a test that only waits keeps starting kubectl.
 test-kind-more: export LAB_CLUSTER_WORKERS := 1
-test-kind-more: $(DEV) ## replace the lab, and run the other tests for kind
+test-kind-more: $(DEV) ## replace the lab, and run the nightly tests on kind
 	ansible-playbook site.yml -e lab_platform=kind
 	status=0; \
-	pytest -m "kind and slow" $(SPLIT_ON_KIND) || status=1; \
-	pytest --durations 20 -m kind $(ALONE_ON_KIND) || status=1; \
-	pytest -n 2 --dist loadfile --durations 20 -m kind tests --ignore=tests/infra/test_afternoon.py \
-	  $(addprefix --ignore=,$(SPLIT_ON_KIND) $(ALONE_ON_KIND)) && exit $$status
-
-# An experiment has a fixed duration, so two at a time take about half as long.
-test-servers: $(DEV) ## run all experiments with other servers
-	pytest -n 2 --dist worksteal -m "not kind" tests/servers
+	$(PYTEST) -n 2 --dist loadfile -m "nightly and not alone" tests/kind || status=1; \
+	$(PYTEST) -m "nightly and alone" tests/kind && exit $$status
 
 test-root: $(DEV) ## run the tests that need root, with sudo
 	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" "CI=$${CI-}" \

@@ -82,6 +82,9 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         if is_fast(item.nodeid, {marker.name for marker in item.iter_markers()}):
             item.add_marker("fast")
 
+    # These are the longest tests. At the end of a parallel run, the last of them would run alone.
+    items.sort(key=lambda item: not item.nodeid.startswith("tests/machines/"))
+
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)  # so that the summary follows pytest's own
 def pytest_sessionfinish(session: pytest.Session) -> Generator[None, None, None]:

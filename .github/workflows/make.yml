@@ -23,8 +23,8 @@ jobs:
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v5
-        with:  # the upgrade test builds old releases from their commits; '0' is all history, and a bare 0 is false
-          fetch-depth: ${{ contains(inputs.target, 'test-kind-more') && '0' || '1' }}
+        with:  # the slow tests build old releases from their commits; '0' is all history, and a bare 0 is false
+          fetch-depth: ${{ contains(inputs.target, 'test-') && '0' || '1' }}
       - uses: actions/setup-python@v6
         with:
           python-version: |  # the last one is the default; tests/machines uses the others

@@ -11,12 +11,9 @@ permissions:
 
 jobs:
   test:
-    strategy:
-      matrix:
-        target: [test, test-kind, test-kind-more]
     uses: ./.github/workflows/make.yml
     with:
-      target: ${{ matrix.target }}
+      target: test-all
 
   images:  # each architecture on its own runner, because an emulated build takes many times as long
     needs: test

@@ -1,4 +1,4 @@
-# Tries new random inputs every night, and runs what is too slow for a pull request: mutants, other servers, and kind.
+# Tries new random inputs every night, and runs what is too slow for a pull request: all tests, and mutants.
 name: Scheduled
 
 on:
@@ -10,10 +10,10 @@ permissions:
   contents: read
 
 jobs:
-  test-kind-more:
+  test-all:
     uses: ./.github/workflows/make.yml
     with:
-      target: test-kind-more
+      target: --keep-going test-all
 
   lab-on-arm:
     uses: ./.github/workflows/make.yml
@@ -53,8 +53,6 @@ jobs:
             command: make mutants PACKAGE=raftlab/last_backup MUTANTS=--floor=85
           - name: mutants of the collector
             command: make mutants PACKAGE=raftlab/evidence MUTANTS=--floor=60
-          - name: other servers
-            command: make test-servers
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
@@ -66,8 +64,6 @@ jobs:
         with:
           go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
           cache: false  # it needs a go.mod at the root
-      - run: sudo apt-get update
-      - run: sudo apt-get install --yes etcd-server postgresql redis-server
       - name: Continue with the inputs that the fuzzer has found so far
         if: matrix.name == 'fuzzing'
         uses: actions/cache@v4
