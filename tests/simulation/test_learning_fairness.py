@@ -14,6 +14,7 @@ from raftlab.learning.runtime.load import load
 from raftlab.safety.run import run_tests
 from tests.simulation.designs import EAGER, SOLUTION
 from tests.simulation.mistakes import named
+from tests.simulation.planting import first_violation
 
 pytestmark = pytest.mark.grader
 
@@ -179,7 +180,7 @@ def test_lease_is_not_blamed_on_round_numbers(changed):
     assert "lease" in result_of(raft, "ReplyBeforeTheRead").failure.hint
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("departure", "lesson", "lost"),
     [
@@ -194,4 +195,4 @@ def test_harmless_departure_costs_neither_the_lesson_nor_safety(departure, lesso
     results = run_all(partial(examine, load(file)), [LESSONS[lesson - 1]])
 
     assert {each.scenario: each.failure.unsafe for each in results if each.failure} == {lost: False}
-    assert run_tests(file).violations == []
+    assert first_violation(file) is None
