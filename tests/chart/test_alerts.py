@@ -10,6 +10,7 @@ import pytest
 import yaml
 
 from tests.chart.conftest import CHART, NAMESPACE, ROOT
+from tests.sampling import nightly
 
 RULES = CHART / "files" / "alerts.yaml"
 ALERTS = {rule["alert"]: rule for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"] if "alert" in rule}
@@ -206,12 +207,19 @@ def promtool_test(case: Case, name: str) -> dict[str, Any]:
     }
 
 
+def takes_days(case: Case) -> bool:
+    """Prometheus needs seconds to evaluate such a case."""
+    return case.interval == "1h"
+
+
 @pytest.mark.prometheus
-def test_each_alert_fires_for_its_fault_only(tmp_path):
-    for number, (name, case) in enumerate(CASES.items()):
-        (tmp_path / f"{number}.yaml").write_text(yaml.safe_dump(promtool_test(case, name)))
-    files = sorted(map(str, tmp_path.iterdir()))
-    done = subprocess.run(["promtool", "test", "rules", *files], capture_output=True, text=True, timeout=240)
+@pytest.mark.parametrize("name", [nightly(name) if takes_days(case) else name for name, case in CASES.items()])
+def test_each_alert_fires_for_its_fault_only(name, tmp_path):
+    file = tmp_path / "test.yaml"
+    file.write_text(yaml.safe_dump(promtool_test(CASES[name], name)))
+
+    done = subprocess.run(["promtool", "test", "rules", file], capture_output=True, text=True, timeout=240)
+
     assert done.returncode == 0, done.stdout + done.stderr
 
 
