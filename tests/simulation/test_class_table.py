@@ -21,6 +21,7 @@ from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.scenarios.election import start_election
 from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import built
+from tests.sampling import nightly
 from tests.simulation.mistakes import SOLUTION
 
 pytestmark = pytest.mark.grader
@@ -83,10 +84,10 @@ def as_saved(cell):
     ("delimiter", "encoding", "line_end", "title"),
     [
         (";", "utf-8-sig", "\r\n", ""),
-        (",", "utf-8", "\n", ""),
-        ("\t", "utf-16", "\r\n", ""),
-        (";", "cp1252", "\r\n", "sep=;\r\n"),
-        (",", "mac_roman", "\n", "Raft course 2026,,\n,,\n"),
+        nightly(",", "utf-8", "\n", ""),
+        nightly("\t", "utf-16", "\r\n", ""),
+        nightly(";", "cp1252", "\r\n", "sep=;\r\n"),
+        nightly(",", "mac_roman", "\n", "Raft course 2026,,\n,,\n"),
     ],
     ids=["Excel with semicolons", "Google", "Unicode text", "Excel in the code page of Windows", "Mac, with a title"],
 )
@@ -301,11 +302,11 @@ def test_marks_have_the_decimal_sign_of_the_table(school):
     ("encoding", "comment"),
     [
         ("cp1252", "solo mayúsculas"),
-        ("cp1252", "¡Bien! ¿Y el 2º caso? 5 € «más»"),
-        ("mac_roman", "solo mayúsculas"),
-        ("cp1251", "очень хорошо"),
-        ("cp1253", "πολύ καλά"),
-        ("cp932", "よくできました"),
+        nightly("cp1252", "¡Bien! ¿Y el 2º caso? 5 € «más»"),
+        nightly("mac_roman", "solo mayúsculas"),
+        nightly("cp1251", "очень хорошо"),
+        nightly("cp1253", "πολύ καλά"),
+        nightly("cp932", "よくできました"),
     ],
 )
 def test_comment_in_a_code_page_stays(encoding, comment, tmp_path):

@@ -44,7 +44,7 @@ def test_former_peer_that_is_not_counted_is_safe(tmp_path):
     assert not failure.unsafe
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("name", "unsafe"),
     [("confirms its own reads while it removes itself", [True]), ("confirms a read with a single reply", [])],

@@ -22,6 +22,7 @@ from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.marks import LessonMarks
 from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.new import TEMPLATE, new
+from tests.sampling import nightly
 from tests.simulation.mistakes import SOLUTION
 from tests.simulation.submissions import ELECTIONS, FIGURE_2, SOURCES
 
@@ -96,7 +97,11 @@ def test_mark_follows_weights_and_maximum(weights, maximum, second, mark):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("options", [["--lesson", "1-2"], ["--lesson", "2", "--lesson", "1"], ["--lesson", "1,2"]])
+@pytest.mark.parametrize(
+    "options",
+    [["--lesson", "2", "--lesson", "1"], nightly(["--lesson", "1-2"]), nightly(["--lesson", "1,2"])],
+    ids=" ".join,
+)
 def test_several_lessons_can_be_chosen(options):
     write("my_raft.py", EMPTY)
     assert [each["lesson"] for each in json.loads(run(grade, "my_raft.py", "--json", *options, code=1))["lessons"]] == [
@@ -219,7 +224,7 @@ def test_course_with_a_raft_and_a_service():
     assert "SyntaxError" in row["automated feedback"]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.timeout(600)
 def test_two_lessons_from_moodle_and_back():
     write(NAME, "lessons: 1-2\nweights: {1: 4, 2: 6}\nlanguage: es\n")

@@ -9,6 +9,7 @@ from click.testing import CliRunner
 from raftlab.checker.reading.gather import gather
 from raftlab.cli import raftlab
 from raftlab.learning.runtime.limits import PRINTED_LINES_MAX
+from tests.sampling import nightly
 from tests.simulation.mistakes import EXAMPLE, named
 
 pytestmark = pytest.mark.grader
@@ -51,7 +52,7 @@ def test_printed_lines_do_not_push_the_failure_off_the_screen(command):
 @pytest.mark.parametrize(
     ("mistake", "scenario"),
     [
-        ("votes only for members of its configuration", "MixedFaults3"),
+        nightly("votes only for members of its configuration", "MixedFaults3"),
         ("ignores the reply to a snapshot because its round is 0", "BareMajority3"),
     ],
 )
@@ -69,9 +70,9 @@ def test_failed_cluster_has_a_report_and_printed_lines_with_times(mistake, scena
 @pytest.mark.parametrize(
     ("scenario", "actions"),
     [
-        ("HealthyMajority3", {"kill"}),
-        ("BareMajority1", {"partition", "drop"}),
-        ("MixedFaults1", {"partition", "duplicate"}),
+        nightly("HealthyMajority3", {"kill"}),
+        nightly("BareMajority1", {"partition", "drop"}),
+        nightly("MixedFaults1", {"partition", "duplicate"}),
         ("LostEntries4", {"partition", "duplicate"}),
     ],
 )
@@ -85,7 +86,7 @@ def test_report_of_each_kind_of_scenario_has_its_faults(scenario, actions):
     assert {fault.action for fault in faults} >= actions
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_all_scenarios_show_the_last_lines_of_the_root_cause():
     output = run("safety", named("keeps match_index from an earlier term").source()).output
 

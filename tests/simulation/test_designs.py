@@ -6,6 +6,7 @@ import pytest
 
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.safety.run import run_tests
+from tests.sampling import sweep
 from tests.simulation.accusations import IN_LESSONS, failed_safety_tests, lost_points
 from tests.simulation.designs import DESIGNS, source
 
@@ -14,7 +15,7 @@ pytestmark = [pytest.mark.grader, pytest.mark.slow, pytest.mark.usefixtures("few
 OTHER_STRUCTURES = Path(__file__).with_name("legal_designs")
 
 
-@pytest.mark.parametrize("design", DESIGNS)
+@pytest.mark.parametrize("design", sweep(DESIGNS, "timeouts of the paper"))
 def test_variant_of_the_example_passes(design, tmp_path):
     file = tmp_path / "my_raft.py"
     file.write_text(source(design))
@@ -25,6 +26,7 @@ def test_variant_of_the_example_passes(design, tmp_path):
     assert [outcome for outcome in failed if not outcome.not_reached] == []
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("file", sorted(OTHER_STRUCTURES.glob("*.py")), ids=lambda file: file.stem)
 def test_other_structure_runs_every_safety_test_to_its_end(file):
     tests = run_tests(file)

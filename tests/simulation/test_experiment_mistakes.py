@@ -16,9 +16,11 @@ from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
 from raftlab.simulator.disk import Disk
 from raftlab.simulator.server import Server
+from tests.sampling import nightly
 
 pytestmark = pytest.mark.experiments
 
+TELLING_EXPERIMENTS = ("leader-killed", "lost-disk")  # one bug breaks safety, and the other one liveness
 BUGS = {}  # by name: the function that injects it, and the experiments that catch it
 
 
@@ -188,8 +190,14 @@ def test_each_experiment_has_a_bug():
     assert sorted(name for _, names in BUGS.values() for name in names) == catalog.names()
 
 
+def cases():
+    for name, (_, experiments) in BUGS.items():
+        for experiment in experiments:
+            yield (experiment, name) if experiment in TELLING_EXPERIMENTS else nightly(experiment, name)
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize(("experiment", "name"), [(item, name) for name, (_, found) in BUGS.items() for item in found])
+@pytest.mark.parametrize(("experiment", "name"), list(cases()))
 def test_experiment_catches_its_bug(experiment, name):
     results = simulate(catalog.read(catalog.find(experiment)), name)
     assert verdict(results) == "failed", results

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 from raftlab.checker.reading.gather import gather
 from raftlab.cli import raftlab
 from raftlab.experiments.plan import catalog
-from tests.sampling import slow
+from tests.sampling import sweep
 from tests.unit.report.pages import answers_of, count_sentences, opening_answer, stories_of
 
 pytestmark = [pytest.mark.experiments, pytest.mark.verdicts]
@@ -48,7 +48,7 @@ def test_new_member_is_a_learner_first(told):
     assert "n5 joined" not in story
 
 
-@pytest.mark.parametrize("name", [name if name == "leader-killed" else slow(name) for name in OPENING_ANSWERS])
+@pytest.mark.parametrize("name", sweep(OPENING_ANSWERS, "leader-killed"))
 def test_report_opens_on_the_answer(told, tmp_path, name):
     told(name)
 
@@ -96,7 +96,7 @@ def test_outage_on_a_slow_network_comes_from_the_elections(told, tmp_path):
     assert max(later - earlier for earlier, later in pairwise(times_s)) < 3, "a leader is killed every 3 s"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("bug", ["commits-an-earlier-term-by-counting", "reads-before-the-first-commit-of-the-term"])
 def test_renamed_copy_of_figure_8_still_shows_its_bugs(told, tmp_path, bug):
     (tmp_path / "mine.yaml").write_text(catalog.find("figure-8").read_text().replace("figure-8", "mine"))

@@ -27,7 +27,7 @@ from raftlab.experiments.run import run
 from raftlab.history import Operation
 from raftlab.playground.plan import Plan
 from raftlab.playground.recording import Playground
-from tests.sampling import slow
+from tests.sampling import sweep
 
 pytestmark = pytest.mark.experiments
 
@@ -47,7 +47,7 @@ def simulate(name):
     return run(one, Simulator(), 1, Path(), lambda line: None)
 
 
-@pytest.mark.parametrize("name", [name if name in IN_MAKE_TEST else slow(name) for name in catalog.names()])
+@pytest.mark.parametrize("name", sweep(catalog.names(), *IN_MAKE_TEST))
 def test_experiment_passes(name):
     results = simulate(name)
     assert verdict(results) == "passed", results
@@ -97,7 +97,9 @@ def test_mistake_names_line_and_allowed_values(tmp_path, old, new, error):
         catalog.read(path)
 
 
-@pytest.mark.parametrize("name", ["leader-killed", "figure-8", "grow-to-five", *BEYOND_FIGURE_2])
+@pytest.mark.parametrize(
+    "name", sweep(["leader-killed", "figure-8", "grow-to-five", *BEYOND_FIGURE_2], "leader-killed", "follower-isolated")
+)
 @pytest.mark.slow
 def test_figure_2_alone_passes_with_known_exceptions(name):
     one = catalog.read(catalog.find(name))

@@ -18,6 +18,7 @@ from raftlab.learning.runtime.observer import Observer
 from raftlab.safety import lost_entries, mixed_faults, progress
 from raftlab.safety.random_run import RandomRun
 from raftlab.safety.run import run_tests
+from tests.sampling import sweep
 from tests.simulation.accusations import IN_LESSONS, failed_safety_tests, lost_points
 from tests.simulation.generated_designs import CHOICES, IN_THE_MANUAL, name_of, pairwise_designs, write
 from tests.simulation.mistakes import ROOT, named
@@ -26,6 +27,7 @@ pytestmark = pytest.mark.grader
 
 DESIGNS = pairwise_designs()
 OPTIONAL_LESSONS = {5: "HAS_READS", 6: "HAS_SNAPSHOTS", 7: "CHANGES_MEMBERS"}
+WITH_ALL_LESSONS = [design for design in DESIGNS if all(design[choice] for choice in OPTIONAL_LESSONS.values())]
 GO_PIPELINE = Path(__file__).with_name("legal_designs") / "pipeline_raft.go"
 
 
@@ -37,7 +39,7 @@ def test_each_choice_of_the_manual_is_generated():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("design", DESIGNS, ids=name_of)
+@pytest.mark.parametrize("design", sweep(DESIGNS, WITH_ALL_LESSONS[-1]), ids=name_of)
 def test_correct_design_is_not_accused(design, tmp_path, monkeypatch):
     """The designs share the seeds of the random runs, because those take most of the time."""
     for runs in (progress, mixed_faults):
@@ -124,7 +126,7 @@ def test_removed_leader_may_save_commit_and_step_down_in_one_call(tmp_path):
 
 
 @pytest.mark.go
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.usefixtures("few_majorities")
 def test_go_leader_that_saves_only_when_it_needs_its_copy_is_not_accused():
     tests = run_tests(GO_PIPELINE)

@@ -3,7 +3,7 @@
 import pytest
 
 from raftlab.simulator.known_bugs import BUGS, CAUGHT, DOCUMENT, HEADER, find, row
-from tests.sampling import sample
+from tests.sampling import sweep
 
 pytestmark = pytest.mark.engine
 
@@ -19,7 +19,7 @@ LIKELY_SEEDS = {  # they only shorten the search, which continues with the other
 RULES = {1, 2, 3, 4, 5, 6, 9, 13, 15, 16, 17, 19, 20, 21, 22, 24, 29, 30, 31, 32, 33, 34, 36, 37, 38}
 
 
-@pytest.mark.parametrize("bug", sample(BUGS, first=2), ids=lambda bug: bug.name)
+@pytest.mark.parametrize("bug", sweep(BUGS, *BUGS[:2]), ids=lambda bug: bug.name)
 def test_an_injected_bug_is_caught(bug):
     seed, failure = find(bug, LIKELY_SEEDS.get(bug.name, 1))
     print(f"seed {seed}: {failure}")

@@ -40,7 +40,7 @@ def test_template_builds_and_gets_the_first_explanation(suffix):
 
 
 @pytest.mark.parametrize("suffix", [JAVA, RUST, TYPESCRIPT])
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_template_can_hold_a_whole_raft(suffix):
     Path(f"my_raft{suffix}").write_text(whole_raft(suffix), encoding="utf-8")
     new_raft = load(Path(f"my_raft{suffix}"))
@@ -51,7 +51,7 @@ def test_template_can_hold_a_whole_raft(suffix):
 
 
 @pytest.mark.java
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_java_under_other_machines_and_locales(monkeypatch):
     """The heap of a large machine begins above the limit, and Windows saves the source with other characters."""
     monkeypatch.setenv("JAVA_TOOL_OPTIONS", "-XX:MaxRAM=128g")

@@ -111,7 +111,7 @@ def test_simulator_knows_the_log_of_a_leader(index, term, lacks):
     assert seen.leader_lacks(5, index, term) == lacks
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_follower_may_delete_a_conflict_without_appending(tmp_path):
     source = SOLUTION.read_text(encoding="utf-8")
     (tmp_path / "eager.py").write_text(source.replace(*EAGER[0]), encoding="utf-8")

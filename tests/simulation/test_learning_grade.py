@@ -17,6 +17,7 @@ from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.grade import INCLUDED, LESSONS, run_lesson
 from raftlab.learning.runtime.limits import RESPONSE_S_MAX
 from raftlab.learning.runtime.program import PRINTED_LINES_MAX
+from tests.sampling import nightly
 from tests.simulation.endless_loops import OUT_OF_CPU_TIME, without_wait
 from tests.simulation.mistakes import SOLUTION, find, named, results_of
 from tests.verdicts import without_stall
@@ -79,7 +80,7 @@ def failure_in_child(source, tmp_path):
     ("line", "replacement", "problem"),
     [
         ("self.votes.add(voter)", "self.votes.append(voter)", "AttributeError: 'set' object has no attribute 'append'"),
-        (
+        nightly(
             "match_index = self.match",
             "self.send_entries(peer); match_index = self.match",
             "AppendEntries for each AppendReply",
@@ -235,7 +236,7 @@ def test_mistake_in_a_second_file_is_found(name, text, problem, tmp_path):
     assert "check()" in result.failure.code
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_entry_at_the_start_of_a_term_can_have_any_command(tmp_path):
     file = tmp_path / "noop.py"
     file.write_text(SOLUTION.read_text().replace('self.append_as_leader(b"")', 'self.append_as_leader(b"noop")'))

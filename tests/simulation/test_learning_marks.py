@@ -20,6 +20,7 @@ from raftlab.learning.runtime.failure import NotApplicableError
 from raftlab.learning.runtime.load import load
 from raftlab.playground import own_raft
 from raftlab.site import grading
+from tests.sampling import sweep
 from tests.simulation.mistakes import SOLUTION, named
 
 pytestmark = pytest.mark.grader
@@ -47,13 +48,13 @@ def test_secret_hides_no_mistake(name, scenario, tmp_path):
     assert result.failure.unsafe
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_secret_does_not_change_the_points(tmp_path):
     file = named("remains leader after a vote request with a higher term").write(tmp_path)
     assert len({points(file, LESSONS[:1], secret)[0] for secret in ("", "a", "b", "c")}) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_never_committing_is_worse_than_an_unsafe_edge_case(tmp_path):
     file = tmp_path / "never.py"
     file.write_text(SOLUTION.read_text().replace("self.commit_index = index", "pass"))
@@ -108,7 +109,7 @@ def test_scenario_that_is_not_applicable_leaves_the_maximum():
     assert [(each.points, each.possible) for each in marks_of(results, [lesson])] == [(SEEDS + 1, SEEDS + 1)]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_missing_rejections_take_points_only_in_lesson_1(tmp_path):
     file = tmp_path / "silent.py"
     reply = "        self.node.send(candidate, VoteReply"
@@ -132,7 +133,7 @@ def test_rare_mistake_takes_only_the_points_of_failed_runs():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("lesson", LESSONS, ids=lambda lesson: lesson.title)
+@pytest.mark.parametrize("lesson", sweep(LESSONS, LESSONS[0]), ids=lambda lesson: lesson.title)
 def test_example_passes_hidden_scenarios(lesson):
     scenarios = list(lesson.scenarios("secret"))[:-SEEDS]
     assert [each.name for each in scenarios if examine(load(SOLUTION), lesson, each).failure] == []

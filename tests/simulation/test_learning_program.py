@@ -10,7 +10,7 @@ from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.program import ProgramError
-from tests.sampling import sample
+from tests.sampling import sweep
 from tests.simulation.mistakes import ROOT, results_of
 from tests.waiting import wait_until
 
@@ -26,7 +26,7 @@ def go_example(tmp_path_factory):
 
 
 @pytest.mark.go
-@pytest.mark.parametrize("lesson", sample(LESSONS, first=2), ids=lambda lesson: lesson.title)
+@pytest.mark.parametrize("lesson", sweep(LESSONS, LESSONS[1]), ids=lambda lesson: lesson.title)
 def test_go_example_passes(lesson, go_example):
     results = results_of(go_example, lesson)
     assert results[-1].failure is None

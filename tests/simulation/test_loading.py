@@ -11,10 +11,12 @@ from raftlab.experiments.commands.experiment import experiment
 from raftlab.learning.runtime.load import load_factory
 from raftlab.learning.runtime.sources import sources_of
 from raftlab.simulator.world import World
+from tests.sampling import sweep
 from tests.simulation.generated_designs import name_of, pairwise_designs, source, write
 
 pytestmark = [pytest.mark.grader, pytest.mark.experiments]
 
+DESIGNS = pairwise_designs()
 SUBCLASS = """
 import decimal, functools
 {imports}
@@ -119,7 +121,7 @@ def test_image_gets_the_modules_that_a_class_imports_and_no_others(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("design", pairwise_designs(), ids=name_of)
+@pytest.mark.parametrize("design", sweep(DESIGNS, DESIGNS[0]), ids=name_of)
 def test_correct_design_passes_an_experiment(design, tmp_path):
     done = CliRunner().invoke(experiment, ["run", "leader-killed", "--raft", str(write(design, tmp_path))])
     assert done.exit_code == 0, done.output

@@ -10,7 +10,16 @@ from raftlab.fault_scenario.phases import PHASES
 from raftlab.learning.lessons.explain import attempt, fails
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.load import load
-from tests.simulation.mistakes import DOCUMENT, IN_LESSONS, MISTAKES, InLesson, InSafetyTests, InSituation, InVerdict
+from tests.simulation.mistakes import (
+    DOCUMENT,
+    IN_LESSONS,
+    MISTAKES,
+    InLesson,
+    InSafetyTests,
+    InSituation,
+    InVerdict,
+    named,
+)
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.simulation.planting import first_violation
 
@@ -21,6 +30,12 @@ SCENARIO_OF = {name: scenario for _, scenario, names in ROWS for name in names.s
 LONG_SCENARIOS = {
     *("ElectionTimer", "FollowerCopiesLog", "TryEarlierEntries", "Backup", "UnreliableAgree", "Count", "RPCBytes"),
     *("Clients", "SnapshotInstall", "SnapshotAllCrash", "ChangeEveryServer"),
+}
+TELLING_MISTAKES = {  # their slow cases run for every commit, and those of the other mistakes nightly
+    named("compares logs only by length"),  # in the safety tests, a situation and the verdict
+    named("sends a snapshot only once"),  # in a long scenario of a lesson
+    named("ignores the reply to a snapshot because its round is 0"),  # a stall
+    named("votes only for members of its configuration"),  # in a random run
 }
 
 PHASE_OF = {situation: phase for phase in PHASES for situation in phase.situations}
@@ -37,7 +52,9 @@ def case(mistake, place):
             where, is_slow = f"{place.situation.title}, {place.nodes} nodes", place.nodes != 3
         case InVerdict():
             where, is_slow = "verdict", True
-    return pytest.param(mistake, place, id=f"{where}: {mistake.name}", marks=[pytest.mark.slow] if is_slow else [])
+
+    level = pytest.mark.slow if mistake in TELLING_MISTAKES else pytest.mark.nightly
+    return pytest.param(mistake, place, id=f"{where}: {mistake.name}", marks=[level] if is_slow else [])
 
 
 @pytest.mark.parametrize(("mistake", "place"), [case(each, place) for each in MISTAKES for place in each.places])

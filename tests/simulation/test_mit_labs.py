@@ -7,7 +7,7 @@ import pytest
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.explain import scenario_of
 from raftlab.learning.lessons.grade import LESSONS
-from tests.sampling import sample
+from tests.sampling import sweep
 
 pytestmark = [pytest.mark.engine, pytest.mark.grader]
 
@@ -19,7 +19,7 @@ NAMES = """
 SCENARIOS = {scenario.name: scenario for lesson in LESSONS for scenario in map(scenario_of, lesson.functions)}
 
 
-@pytest.mark.parametrize("seed", sample(range(3)))
+@pytest.mark.parametrize("seed", sweep(range(3), 0))
 @pytest.mark.parametrize("name", NAMES.split())
 def test_mit_scenario(name, seed):
     SCENARIOS[name].run(SimpleNamespace(cluster=lambda servers, **options: Cluster(servers, seed, **options)))

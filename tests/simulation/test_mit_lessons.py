@@ -23,10 +23,15 @@ from raftlab.learning.lessons.scenarios import election, replication
 from raftlab.learning.lessons.solo import SAVES, Solo
 from raftlab.mit.build import build
 from raftlab.mit.solution import find_solution, require_solution
+from tests.sampling import nightly, sweep
 from tests.simulation import mit
 from tests.simulation.mit import BUG_VARIABLE, BUGS, Bug, adding
 
 pytestmark = [pytest.mark.grader, pytest.mark.go]
+
+# Found by a script, a restart, a cluster and a call that does not return.
+TELLING_NAMES = ("votes twice", "does not save its vote", "commits alone", "deadlocks in Start")
+TELLING_BUGS = [bug for bug in BUGS if bug.name in TELLING_NAMES]
 
 # Unusual, but allowed.
 HABITS = [
@@ -106,7 +111,7 @@ def test_correct_solution_passes_each_scenario_that_it_can_experience(program, m
     assert all(each.not_applicable for each in results if each.lesson in OTHER_LESSONS)
 
 
-@pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
+@pytest.mark.parametrize("bug", sweep(BUGS, *TELLING_BUGS), ids=lambda bug: bug.name)
 def test_injected_bug_is_found(program, monkeypatch, bug):
     result = examine(program, monkeypatch, bug)
     assert result.failure, result.not_applicable
@@ -118,7 +123,7 @@ def test_injected_bug_is_found(program, monkeypatch, bug):
     ("name", "lesson", "is_attempted"),
     [
         ("sends no snapshot", 6, True),
-        ("keeps its whole log", 6, False),
+        nightly("keeps its whole log", 6, False),
         ("does not save its vote", 3, True),
         ("commits entries of earlier terms", 4, True),
     ],
@@ -129,14 +134,16 @@ def test_lesson_with_a_bug_counts_as_attempted(program, monkeypatch, name, lesso
     assert next(each.failure for each in results if each.failure).attempted == is_attempted
 
 
-@pytest.mark.parametrize("habit", HABITS, ids=lambda habit: habit.name)
+@pytest.mark.parametrize("habit", sweep(HABITS, HABITS[0]), ids=lambda habit: habit.name)
 def test_unusual_solution_passes(program, monkeypatch, habit):
     result = examine(program, monkeypatch, habit)
     assert (result.failure, result.not_applicable) == (None, "")
     assert ("request of term 7" in result.printed) == (habit.name == "prints")
 
 
-@pytest.mark.parametrize("name", ["stays leader if the consistency check fails", "forgets its vote when it steps down"])
+@pytest.mark.parametrize(
+    "name", [nightly("stays leader if the consistency check fails"), "forgets its vote when it steps down"]
+)
 def test_unsafe_handler_is_named(program, monkeypatch, name):
     failure = examine(program, monkeypatch, next(bug for bug in BUGS if bug.name == name)).failure
     assert failure.unsafe
@@ -172,7 +179,7 @@ def test_unsafe_solution_that_starts_in_term_1_fails(program, monkeypatch, name)
     assert bug.problem in failure.problem
 
 
-@pytest.mark.parametrize(("habit", "scenario"), [(REJECTS, "OlderTerm"), (STICKY, "NewerTerm")])
+@pytest.mark.parametrize(("habit", "scenario"), [nightly(REJECTS, "OlderTerm"), (STICKY, "NewerTerm")])
 def test_skipped_cases_are_flagged_for_review(program, monkeypatch, habit, scenario):
     result = examine(program, monkeypatch, habit._replace(scenario=scenario))
     (marks,) = marks_of([result], [LESSONS[0]], scenario)
@@ -199,6 +206,7 @@ def test_scenario_that_cannot_be_set_up_stays_in_the_maximum(program, monkeypatc
     assert "initial state" in marks.warning
 
 
+@pytest.mark.nightly
 def test_busy_loop_is_named_and_not_run_again(program, monkeypatch):
     """The course's skeleton of 2021 and 2022 has one."""
     monkeypatch.setenv(BUG_VARIABLE, SPINS.name)
@@ -223,6 +231,7 @@ def test_failure_names_the_line_in_the_original_file(program, monkeypatch):
     assert re.match(r"replication.go:\d+: if rf.termAt\(args.PrevLogIndex\)", failure.callers[0])
 
 
+@pytest.mark.nightly
 def test_unknown_field_makes_scripted_scenarios_not_applicable(tmp_path):
     files = mit.edited(mit.edited(mit.sources(), "LastLogIndex", "Height"), ") Snapshot(", ") Compact(")
     build(require_solution(mit.write(tmp_path, files)), "lessons", tmp_path / "lessons")
@@ -236,7 +245,7 @@ def test_unknown_field_makes_scripted_scenarios_not_applicable(tmp_path):
     assert not next(each.failure for each in run_all(examiner.examine, [LESSONS[5]]) if each.failure).attempted
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_scenarios_with_unreadable_rpcs_stay_in_the_maximum(tmp_path, monkeypatch):
     """Only those scenarios would find the bug of this solution."""
     monkeypatch.chdir(tmp_path)
@@ -263,6 +272,7 @@ def test_struct_that_json_cannot_represent_is_no_crash(tmp_path):
     assert result.unreadable
 
 
+@pytest.mark.nightly
 def test_repository_of_an_earlier_year_without_snapshots(tmp_path):
     repository = mit.write(tmp_path, mit.before_2025())
     before = {path: path.read_bytes() for path in repository.rglob("*") if path.is_file()}
@@ -308,7 +318,7 @@ def test_reworded_texts_still_exist():
     assert wording.hint(SAVES[1], "SaveVote") == wording.PERSIST
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_class_table_has_repositories_and_single_files(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     mit.write(Path("class/ana"), mit.before_2025())

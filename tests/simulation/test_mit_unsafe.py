@@ -7,6 +7,7 @@ from raftlab.learning.lessons.mit.examine import Examiner
 from raftlab.learning.lessons.mit.wording import NEVER_SENT
 from raftlab.mit.build import build
 from raftlab.mit.solution import require_solution
+from tests.sampling import nightly
 from tests.simulation import mit
 
 pytestmark = [pytest.mark.grader, pytest.mark.go]
@@ -97,17 +98,17 @@ def examine(program, monkeypatch):
     [
         ("FollowerCommits", "commits its tail+sends the rest", False),
         ("FollowerCommits", "commits its tail+sends one entry", True),
-        ("FollowerCommits", "commits its tail+sends 1024 entries", True),
-        ("FollowerCommits", "commits its tail+adds empty heartbeats", True),
-        ("FollowerCommits", "commits its tail+adds heartbeats to snapshots", True),
-        ("FollowerCommits", "commits all on a heartbeat+sends the rest", True),
-        ("FollowerCommits", "commits before it checks+sends the rest", True),
-        ("LateRequest", "truncates earlier terms+sends the rest", False),
-        ("LateRequest", "truncates earlier terms+sends one entry", True),
-        ("LateRequest", "truncates+sends the rest", True),
-        ("LateRequest", "truncates on a heartbeat+sends the rest", True),
-        ("ConsistencyCheck", "accepts any heartbeat+starts at matchIndex", False),
-        ("ConsistencyCheck", "accepts any heartbeat+sends the rest", True),
+        nightly("FollowerCommits", "commits its tail+sends 1024 entries", True),
+        nightly("FollowerCommits", "commits its tail+adds empty heartbeats", True),
+        nightly("FollowerCommits", "commits its tail+adds heartbeats to snapshots", True),
+        nightly("FollowerCommits", "commits all on a heartbeat+sends the rest", True),
+        nightly("FollowerCommits", "commits before it checks+sends the rest", True),
+        nightly("LateRequest", "truncates earlier terms+sends the rest", False),
+        nightly("LateRequest", "truncates earlier terms+sends one entry", True),
+        nightly("LateRequest", "truncates+sends the rest", True),
+        nightly("LateRequest", "truncates on a heartbeat+sends the rest", True),
+        nightly("ConsistencyCheck", "accepts any heartbeat+starts at matchIndex", False),
+        nightly("ConsistencyCheck", "accepts any heartbeat+sends the rest", True),
     ],
 )
 def test_point_is_lost_but_safety_depends_on_the_leader(examine, scenario, design, is_unsafe):
@@ -121,10 +122,10 @@ def test_point_is_lost_but_safety_depends_on_the_leader(examine, scenario, desig
     [
         ("keeps a conflict", False),
         ("keeps a conflict+discards a match", True),
-        ("moves its entries", True),
-        ("forgets a new term", False),
-        ("forgets the term", True),
-        ("raises a new term", True),
+        nightly("moves its entries", True),
+        nightly("forgets a new term", False),
+        nightly("forgets the term", True),
+        nightly("raises a new term", True),
     ],
 )
 def test_follower_may_safely_understate_only_a_snapshot_that_it_lacked(examine, design, is_unsafe):
@@ -133,7 +134,7 @@ def test_follower_may_safely_understate_only_a_snapshot_that_it_lacked(examine, 
     assert result.failure.unsafe == is_unsafe
 
 
-@pytest.mark.parametrize(("role", "is_unsafe"), [("candidate", False), ("follower", True)])
+@pytest.mark.parametrize(("role", "is_unsafe"), [nightly("candidate", False), ("follower", True)])
 def test_second_vote_is_unsafe_only_if_the_winner_may_have_the_first(examine, role, is_unsafe):
     result = examine("OneVote", f"{role} frees its vote")
     assert "vote_granted=True" in result.failure.problem

@@ -102,7 +102,7 @@ def reached_states(program, seed):
         yield from states_of_one_server(name, lines)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("design", [None, SLOW_DESIGN], ids=["the example", "a slow design"])
 def test_default_seeds_reach_each_rare_state(design, tmp_path):
     program = as_program(load(generated_designs.write(design, tmp_path) if design else designs.SOLUTION))

@@ -18,7 +18,7 @@ SURVIVORS = {name for each in REASONS for name in each["mutants"]}
 SAMPLE = int(os.environ.get("RAFT_MUTANTS", "20"))
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.timeout(60 * SAMPLE)
 def test_mutants_lose_points(tmp_path):
     pytest.importorskip("mutmut", reason="mutmut needs libcst, which has no wheel for macOS on x86-64")

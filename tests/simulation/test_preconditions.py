@@ -101,7 +101,7 @@ def runs_by_state(*prefixes):
     return counts
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_several_default_seeds_reach_each_precondition():
     counts = runs_by_state("MixedFaults", "LostEntries")
 

@@ -10,7 +10,7 @@ from raftlab.playground.run import Run
 from raftlab.playground.situations import IsCommitted, MayBeLost, QuizQuestion, TwoLogs, WhoCanWin, WhoVotes
 from raftlab.playground.story import may_win
 from raftlab.texts import LANGUAGES, translate
-from tests.sampling import sample
+from tests.sampling import sample, sweep
 from tests.simulation.designs import ONE_ENTRY, ONLY_HEARTBEATS
 from tests.simulation.mistakes import SOLUTION
 
@@ -59,7 +59,7 @@ def end_of_log(run: Run, name: str) -> tuple[int, int]:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("variant", VARIANTS)
+@pytest.mark.parametrize("variant", sweep(VARIANTS, "as_it_is"))
 def test_answers_follow_from_the_rules(variant, tmp_path):
     file = tmp_path / f"{variant}.py"
     file.write_text(text_of(variant))

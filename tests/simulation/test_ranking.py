@@ -10,6 +10,7 @@ import pytest
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.marks import marks_of, total
 from raftlab.learning.runtime.load import load
+from tests.sampling import nightly
 from tests.simulation.submissions import (
     RANKS,
     SOURCES,
@@ -30,6 +31,7 @@ def lessons(name):
     return [each.points for each in marks(name)]
 
 
+@pytest.mark.nightly
 def test_better_work_gets_more_points():
     points = [{name: total(marks(name))[0] for name in rank} for rank in RANKS]
     assert len(SOURCES) >= 20
@@ -39,10 +41,10 @@ def test_better_work_gets_more_points():
 @pytest.mark.parametrize(
     ("name", "points"),
     [
-        ("complete", [16, 19, 10, 7, 9, 12, 10]),
-        ("Figure 2", [16, 19, 10, 7, 0, 0, 0]),
-        ("Figure 2 with empty methods and capitalized roles", [16, 19, 10, 7, 0, 0, 0]),
-        ("never saves", [16, 19, 0, 7, 0, 0, 0]),
+        nightly("complete", [16, 19, 10, 7, 9, 12, 10]),
+        nightly("Figure 2", [16, 19, 10, 7, 0, 0, 0]),
+        nightly("Figure 2 with empty methods and capitalized roles", [16, 19, 10, 7, 0, 0, 0]),
+        nightly("never saves", [16, 19, 0, 7, 0, 0, 0]),
         ("elections", [16, 0, 0, 0, 0, 0, 0]),
         ("template", [0, 0, 0, 0, 0, 0, 0]),
     ],
@@ -55,12 +57,12 @@ def test_only_attempted_lessons_get_points(name, points):
 @pytest.mark.parametrize(
     ("name", "unsafe"),
     [
-        ("complete, but serves stale reads", [5]),
-        ("complete, but votes twice", [1]),
-        ("votes for any log", [2]),
+        nightly("complete, but serves stale reads", [5]),
+        nightly("complete, but votes twice", [1]),
+        nightly("votes for any log", [2]),
         ("elections, but one vote wins", [1]),
-        ("commits entries of earlier terms", [4]),
-        ("commits without a follower", [2, 4]),
+        nightly("commits entries of earlier terms", [4]),
+        nightly("commits without a follower", [2, 4]),
     ],
 )
 def test_safety_violation_costs_most_of_the_lesson_that_teaches_it(name, unsafe):
@@ -69,6 +71,7 @@ def test_safety_violation_costs_most_of_the_lesson_that_teaches_it(name, unsafe)
     assert [each.lesson for each in attempted if 2 * each.points < each.possible] == unsafe
 
 
+@pytest.mark.nightly
 def test_milliseconds_cost_one_point():
     assert [each.failed for each in marks("Figure 2 in milliseconds")[:4]] == [("StartElection",), (), (), ()]
 

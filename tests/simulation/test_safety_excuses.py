@@ -17,6 +17,7 @@ from raftlab.safety.run import run_tests
 from raftlab.safety.scenario import NOT_SAFETY
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.simulation import TooSlowError, UndecidedError
+from tests.sampling import sweep
 from tests.simulation.nodes.injected_bugs import BUGS
 from tests.simulation.planting import first_violation
 
@@ -33,7 +34,7 @@ WITHOUT_A_RULE_OF_THEIR_OWN = (
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", WITHOUT_A_RULE_OF_THEIR_OWN)
+@pytest.mark.parametrize("name", sweep(WITHOUT_A_RULE_OF_THEIR_OWN, "watch_omits_deletes"))
 def test_broken_guarantee_fails(name):
     with BUG[name].injected():
         assert first_violation(prefix="Nodes").rule_id == rules.ENGINE_GUARANTEES.id

@@ -127,7 +127,7 @@ def test_class_that_fails_only_as_a_single_server_is_not_accused(alone, tmp_path
     assert any(outcome.not_reached.startswith(lost_entries.SINGLE_SERVER) for outcome in outcomes)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_leader_that_refuses_its_own_removal_is_not_accused(tmp_path):
     old = "len(self.members.symmetric_difference"
     result = result_with(old, f"self.me in new.members and {old}", "ChangeEveryServer", tmp_path)

@@ -15,7 +15,7 @@ from raftlab.safety import run
 from raftlab.safety.run import outcome_of, run_tests
 from raftlab.safety.scenario import Scenario
 from raftlab.simulator import known_bugs
-from tests.sampling import sample
+from tests.sampling import sweep
 from tests.simulation import designs
 from tests.simulation.nodes import injected_bugs
 from tests.simulation.planting import changed, first_violation
@@ -78,7 +78,7 @@ def test_figure_8_is_found_without_a_no_op_and_its_replay_runs_as_printed(tmp_pa
     assert first.what in " ".join(replay.stdout.split())
 
 
-@pytest.mark.parametrize("name", sample(ENGINE_BUGS, first=2))
+@pytest.mark.parametrize("name", sweep(ENGINE_BUGS, "commits_an_earlier_term_by_counting", "replies_before_the_sync"))
 def test_bug_in_the_core_fails_at_its_root_cause(name):
     with INJECT[name]():
         assert first_violation().rule_id == ENGINE_BUGS[name].id
@@ -90,7 +90,7 @@ def test_bug_in_the_storage_fails_at_its_root_cause(name):
         assert first_violation(prefix="Nodes").rule_id == STORAGE_BUGS[name].id
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_example_runs_every_scenario_to_its_end():
     """tests/ansible/test_site_run.py checks the same for the engine."""
     tests = run_tests(designs.SOLUTION)
@@ -112,7 +112,7 @@ def test_slow_raft_without_optional_features_passes(tmp_path):
     assert f"raftlab grade {file}" in tests.not_tested[1]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_wasteful_engine_passes():
     with INJECT["repeats_entries_without_a_reply"]():
         assert first_violation() is None
@@ -138,7 +138,7 @@ def test_infinite_loop_is_inconclusive(monkeypatch):
     assert "did not finish" in outcome_of(Scenario("Loop", loop)).missing
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_class_that_never_returns_gets_one_result_with_its_function(tmp_path):
     loop = "def on_command(self, command):\n        while True:\n            pass\n"
     file = changed(tmp_path, "def on_command(self, command):\n", loop, PLAIN)

@@ -14,7 +14,7 @@ from raftlab.simulator.faults import KINDS
 from raftlab.simulator.plan import draw
 from raftlab.simulator.run import check_linearizable, run_plan
 from raftlab.simulator.trace import as_text
-from tests.sampling import sample
+from tests.sampling import sweep
 
 pytestmark = pytest.mark.engine
 
@@ -29,7 +29,7 @@ def groups() -> list[list[int]]:
     return [seeds[start : start + GROUP] for start in range(0, len(seeds), GROUP)]
 
 
-@pytest.mark.parametrize("seeds", sample(groups()), ids=lambda seeds: f"{seeds[0]}-{seeds[-1]}")
+@pytest.mark.parametrize("seeds", sweep(groups(), groups()[0]), ids=lambda seeds: f"{seeds[0]}-{seeds[-1]}")
 def test_random_faults_keep_every_invariant(seeds):
     for seed in seeds:
         result, world = run_plan(draw(seed))

@@ -128,7 +128,7 @@ def test_result_for_a_platform(source, points, tmp_path, monkeypatch):
     assert (lesson["number"], lesson["score"], lesson["max_score"]) == ("8", points, 11)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_table_of_a_class(tmp_path, monkeypatch):
     """Each submission gets its points, its Raft in the same folder does not matter, and nothing is printed."""
     folder, table = tmp_path / "class", tmp_path / "marks.csv"

@@ -15,7 +15,7 @@ from tests.simulation.planting import first_violation
 pytestmark = pytest.mark.grader
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_raft_without_a_mistake_passes(tmp_path):
     assert first_violation(write(PLAIN, tmp_path), prefix="BareMajority") is None
 

@@ -29,6 +29,7 @@ from raftlab.simulator.run import run_plan
 from raftlab.simulator.run_folder import write_run
 from raftlab.simulator.server import Server
 from raftlab.simulator.trace import BEGIN_S
+from tests.sampling import nightly, sweep
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.simulation.test_experiment_bugs import ROWS
 from tests.simulation.truth import Audit, Truth
@@ -40,6 +41,8 @@ EXPERIMENTS = [
     "failing-disk", "minority-partition", "power-failure", "rolling-restart", "snapshot-catch-up",
     "split-votes", "stale-leader-read",
 ]  # fmt: skip
+RUNS = [*(("", name) for name in EXPERIMENTS), *(row[:2] for row in ROWS)]  # the injected bug and the experiment
+TELLING_RUNS = [("", "snapshot-catch-up"), ("votes-twice", "split-votes")]
 RANDOM_PERIODS = 4
 ALL_QUESTIONS = {question for questions in (outcomes.GENERAL, *outcomes.QUESTIONS.values()) for question in questions}
 
@@ -168,7 +171,7 @@ def test_audit_notices_a_report_that_guesses_terms(isolated, monkeypatch):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, 2, 3])
+@pytest.mark.parametrize("seed", sweep([1, 2, 3], 1))
 def test_unsafe_deletion_is_not_called_safe(tmp_path, monkeypatch, seed):
     """As with real nodes, only the logs can reveal the bug."""
     for check in ("stepped", "round", "written", "synced", "sent", "applies", "state_changed"):
@@ -181,8 +184,8 @@ def test_unsafe_deletion_is_not_called_safe(tmp_path, monkeypatch, seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, 2])
-@pytest.mark.parametrize(("bug", "name"), [*(("", name) for name in EXPERIMENTS), *(row[:2] for row in ROWS)])
+@pytest.mark.parametrize("seed", sweep([1, 2], 1))
+@pytest.mark.parametrize(("bug", "name"), [run if run in TELLING_RUNS else nightly(*run) for run in RUNS])
 def test_experiment(tmp_path, bug, name, seed):
     audit = audit_of(tmp_path, simulate(tmp_path, name, seed, bug), gaps=2)
     assert audit.errors == []
@@ -190,7 +193,7 @@ def test_experiment(tmp_path, bug, name, seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("bug", list(simulator.BUG_NAMES)[:8])
+@pytest.mark.parametrize("bug", sweep(list(simulator.BUG_NAMES)[:8], "votes-twice"))
 def test_random_faults_outside_an_experiment(tmp_path, bug):
     with simulator.BUG_NAMES[bug].planted(), pytest.MonkeyPatch.context() as watching:
         truth = watch(watching)
@@ -202,7 +205,7 @@ def test_random_faults_outside_an_experiment(tmp_path, bug):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("nodes", "bug"), [(3, ""), (5, ""), (3, "votes-twice")])
+@pytest.mark.parametrize(("nodes", "bug"), [(3, ""), nightly(5, ""), nightly(3, "votes-twice")])
 def test_lab(tmp_path, monkeypatch, nodes, bug):
     """Whole nodes log far fewer of their entries than the core simulator does."""
     lab = SimulatedLab(tmp_path, nodes, log_level="debug")

@@ -10,6 +10,7 @@ from raft_zmq.client.store import Store
 from raft_zmq.node import kept_log
 from raft_zmq.state_machine.kv import KeyValueStore
 from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload, Writes
+from tests.sampling import nightly
 
 KIB, MIB = 1 << 10, 1 << 20
 SMALL_LOG = {"snapshot_log_bytes": 512 * KIB, "segment_bytes": 256 * KIB}
@@ -498,7 +499,7 @@ def test_corrupt_kept_log_is_replaced_by_a_snapshot(installing):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("clients", "value_bytes"), [(12, 256 * KIB), (130, 15 * KIB)])
+@pytest.mark.parametrize(("clients", "value_bytes"), [(12, 256 * KIB), nightly(130, 15 * KIB)])
 def test_small_writes_and_locks_overtake_bulk_writes(simulate, clients, value_bytes):
     """The bulk writes need over a second on the links between the nodes, which they still keep busy."""
     cluster = simulate()

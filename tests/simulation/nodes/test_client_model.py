@@ -200,7 +200,7 @@ class Lifecycle(RuleBasedStateMachine):
             assert len(self.replica.locks) == len(self.queue)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_generated_sequences_reach_every_situation(tmp_path):
     reached = set()
     limits = settings(max_examples=25, stateful_step_count=25)

@@ -9,7 +9,7 @@ from raftlab import rules
 from raftlab.fault_scenario import run
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.learning.runtime.load import load
-from tests.sampling import sample
+from tests.sampling import nightly, slow
 from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.simulation.planting import changed
@@ -40,12 +40,12 @@ def assert_passes_in_one_attempt(lab):
     assert sum(fault.action == "pause" for fault in facts.faults) == (len(lab.node_ids()) >= 3)
 
 
-@pytest.mark.parametrize("nodes", sample([3, 1, 2, 4, 5]))
+@pytest.mark.parametrize("nodes", [3, slow(1), slow(2), nightly(4), nightly(5)])
 def test_built_in_raft_passes(tmp_path, nodes):
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, nodes))
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_built_in_raft_passes_with_slow_timeouts(tmp_path):
     timeouts = {"election_timeout_s_min": 2, "election_timeout_s_max": 5, "heartbeat_interval_s": 0.5}
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, 3, **timeouts))
@@ -58,15 +58,15 @@ def test_built_in_raft_passes_with_slow_timeouts(tmp_path):
         ("legal_designs/c_roles.py", 1),
         ("legal_designs/c_roles.py", 2),
         ("legal_designs/b_everything.py", 3),
-        ("legal_designs/b_everything.py", 4),
-        ("configurable_raft.py", 3),
+        nightly("legal_designs/b_everything.py", 4),
+        nightly("configurable_raft.py", 3),
     ],
 )
 def test_legal_design_passes(tmp_path, design, nodes):
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, nodes, load(SIMULATION / design)))
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_own_raft_passes_with_slow_timeouts(tmp_path):
     file = changed(tmp_path, "(0.25, 0.5)", "(2.5, 5.0)")
     changed(tmp_path, "HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.25", file)

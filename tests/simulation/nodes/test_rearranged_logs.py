@@ -12,7 +12,7 @@ from raftlab.checker.check import check_run
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
-from tests.sampling import sample
+from tests.sampling import sweep
 from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.unit.verify_samples import Sample
@@ -38,7 +38,7 @@ LAB_BUGS = (
     "does not compare the term of the previous entry",
     "no volumes",
 )
-RUNS = ["correct sample", *SAMPLE_BUGS, "correct lab", *sample(LAB_BUGS)]
+RUNS = ["correct sample", *SAMPLE_BUGS, "correct lab", *sweep(LAB_BUGS, "never saves")]
 
 Runs = dict[str, list[list[str]]]  # by node: the lines of each process run
 
@@ -236,7 +236,7 @@ class SteppingLab(SimulatedLab):
         return self.now_s() + (self._step_s if self.cluster.now_s > self._after_s else 0)
 
 
-@pytest.mark.parametrize("step", sample([(-3, 5), (3, 1), (-3, 3), (3, 5), (3, 7), (-3, 9)]), ids=str)
+@pytest.mark.parametrize("step", sweep([(-3, 5), (3, 1), (-3, 3), (3, 5), (3, 7), (-3, 9)], (-3, 5)), ids=str)
 def test_scenario_checks_each_restart_although_the_clock_steps(tmp_path, step):
     step_s, after_s = step
 

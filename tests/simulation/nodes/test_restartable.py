@@ -12,6 +12,7 @@ from raft_zmq.errors import OutcomeUnknownError
 from raft_zmq.storage.errors import CorruptionError
 from raftlab.node_simulator.disk import File, FileDamage, os_error
 from raftlab.node_simulator.node import SimulatedNode
+from tests.sampling import nightly
 from tests.simulation.nodes.slow_apply import slow_down, start_import
 
 KEYS = [b"key/%d" % number for number in range(6)]
@@ -371,11 +372,7 @@ def crash_at(cluster, node, crash, calls: int) -> bool:
 CRASHES = [
     *(pytest.param(fault, SimulatedNode.cut_power) for fault in ONE_OF_EACH_REPAIR),
     *(pytest.param(fault, SimulatedNode.kill, marks=pytest.mark.slow) for fault in ONE_OF_EACH_REPAIR),
-    *(
-        pytest.param(fault, SimulatedNode.cut_power, marks=pytest.mark.slow)
-        for fault in FAULTS
-        if fault not in ONE_OF_EACH_REPAIR
-    ),
+    *(nightly(fault, SimulatedNode.cut_power) for fault in FAULTS if fault not in ONE_OF_EACH_REPAIR),
 ]
 
 

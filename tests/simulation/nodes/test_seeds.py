@@ -17,7 +17,7 @@ from raftlab.node_simulator.promises.fairness import Cell
 from raftlab.node_simulator.run import Plan, draw, run_plan, run_seed
 from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
-from tests.sampling import sample
+from tests.sampling import nightly, slow
 from tests.simulation.nodes.injected_bugs import BUGS, HEADER, row
 
 REPLAY = """
@@ -27,11 +27,22 @@ from raftlab.simulator.trace import as_text
 print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
 LIKELY_SEEDS = {
+    "fencing_token_is_ignored": 2,
+    "full_disk_stays_full": 2,
     "log_is_not_kept": 9,
 }  # they only shorten the search, which continues with the other seeds
+TELLING_BUGS = {  # in the storage, the node, transactions, locks and watches
+    "directory_is_not_synced",
+    "applying_never_yields",
+    "transaction_is_lost",
+    "snapshot_omits_locks",
+    "watch_omits_deletes",
+}
 
 
-@pytest.mark.parametrize("load", sample(["light", "store", "large", "heavy", "filling", "minority"], first=2))
+@pytest.mark.parametrize(
+    "load", ["light", "store", slow("large"), nightly("heavy"), nightly("filling"), slow("minority")]
+)
 def test_cluster_survives_random_faults(load):
     plan = draw(int(os.environ.get("RAFT_SEED", 3)), load)
     quick_cell = Cell("a small write", "a slow apply", "fast")  # test_fairness.py has the others
@@ -45,13 +56,20 @@ def test_only_some_seeds_have_a_service():
     assert {draw(seed, "light").has_service for seed in range(20)} == {False, True}
 
 
+def case(bug):
+    """The first bug runs in `make test`, the telling ones for every commit, and the rest nightly."""
+    if bug is BUGS[0]:
+        return bug
+    return slow(bug) if bug.name in TELLING_BUGS else nightly(bug)
+
+
 @functools.cache
 def failure_without_bug(encoded_plan):
     """Several bugs are found with the same plan."""
     return run_plan(msgspec.json.decode(encoded_plan, type=Plan))[0].failure
 
 
-@pytest.mark.parametrize("bug", sample(BUGS), ids=lambda bug: bug.name)
+@pytest.mark.parametrize("bug", [case(bug) for bug in BUGS], ids=lambda bug: bug.name)
 def test_injected_bug_is_found(bug):
     seed, failure = bug.find(LIKELY_SEEDS.get(bug.name, 1))
     print(f"seed {seed}: {failure}")
@@ -64,7 +82,7 @@ def test_the_document_lists_the_bugs():
     assert DOCUMENT.read_text().endswith(table), "run: python -m tests.simulation.nodes.injected_bugs"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_seed_replays_exactly_with_any_order_of_hashes():
     first, second = (
         subprocess.run(
@@ -98,7 +116,7 @@ def test_large_batch_fails_if_a_situation_never_occurs(monkeypatch):
     assert "a snapshot transfer interrupted by an election" in " ".join(result.output.split("Inconclusive")[1].split())
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_memory_does_not_grow_with_the_number_of_seeds():
     def nodes():
         return sum(type(each) is SimulatedNode for each in gc.get_objects())

@@ -9,7 +9,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.observability.probe import GRACE_S
 from raftlab.node_simulator.cluster import CLIENTS
 from raftlab.node_simulator.service import PERIOD_S
-from tests.sampling import sample
+from tests.sampling import sweep
 from tests.simulation.nodes.programs import Async, Blocking
 
 pytestmark = pytest.mark.client
@@ -74,7 +74,7 @@ def test_stalled_node_stays_in_the_service_for_the_grace_period(cluster):
     cluster.run_until(lambda: "n1" in cluster.service.ready)
 
 
-@pytest.mark.parametrize("kind", sample([Blocking, Async]))
+@pytest.mark.parametrize("kind", sweep([Blocking, Async], Blocking))
 @pytest.mark.parametrize("stall", [pause, hang_disk])
 @pytest.mark.parametrize("role", ["follower", "leader"])
 def test_99_of_100_new_clients_write_while_a_node_is_stalled(cluster, role, stall, kind):

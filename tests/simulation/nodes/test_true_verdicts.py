@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from raftlab.checker.verdict import missing_evidence
+from tests.sampling import nightly
 from tests.simulation.nodes.used_release import UsedRelease
 
 pytestmark = pytest.mark.verdicts
@@ -121,7 +122,7 @@ def check_seeds(seeds, folder):
     return reached, broken, descriptions
 
 
-@pytest.mark.parametrize("seeds", [range(5, 10), pytest.param(range(100, 160), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [range(5, 10), nightly(range(100, 160))], ids=str)
 def test_verdict_agrees_with_the_truth(tmp_path, seeds):
     reached, _, descriptions = check_seeds(seeds, tmp_path)
 

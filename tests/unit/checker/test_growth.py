@@ -7,10 +7,12 @@ from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import Histories, Run
+from tests.sampling import sweep
 from tests.unit.histories import operation, recorded
 
 pytestmark = [pytest.mark.verdicts, pytest.mark.slow]
 
+ALL_WRITES = "put cas append incr"
 WRONG_OUTPUTS = {"stale": lambda earlier: earlier.output, "absent": lambda _: None, "unwritten": lambda _: "999999"}
 
 
@@ -41,7 +43,7 @@ def lines_to_check(run):
 
 @pytest.mark.parametrize("allows_stale_reads", [False, True])
 @pytest.mark.parametrize("wrong", WRONG_OUTPUTS)
-@pytest.mark.parametrize("writes", ["put", "put cas", "incr", "put append", "put cas append incr"])
+@pytest.mark.parametrize("writes", sweep(["put", "put cas", "incr", "put append", ALL_WRITES], ALL_WRITES))
 def test_classification_grows_linearly(writes, wrong, allows_stale_reads):
     histories = [Histories(failed_history(size, writes, wrong)) for size in (500, 2000)]
     assert all(failed.explanations for failed in histories)  # not counted: their bisection takes O(n log n)
@@ -65,7 +67,7 @@ def stale_and_lost_keys(size):
             yield {"op": "get", "key": key, "output": key}
 
 
-@pytest.mark.parametrize("steps", [lost_append, stale_and_lost_keys])
+@pytest.mark.parametrize("steps", sweep([lost_append, stale_and_lost_keys], lost_append))
 def test_work_grows_linearly_with_appends_and_keys(steps):
     def lines(size):
         history = [operation("c", at, call=2 * at, back=2 * at + 1, **step) for at, step in enumerate(steps(size))]
