@@ -3,6 +3,7 @@
 import pytest
 
 from raftlab.playground.plan import Action, Plan
+from tests.sampling import sweep
 from tests.site.page import Page, native
 
 pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  # a busy machine builds for minutes
@@ -13,10 +14,10 @@ new MutationObserver(([{ target }]) => heard.push({ text: target.textContent, at
   .observe(document.querySelector('#spoken'), { childList: true });"""
 
 
-def test_runs_are_those_of_the_simulator(page: Page) -> None:
-    for seed in range(10):
-        plan = Plan(seed=seed, clients=2, actions=(Action(0.7, "cut", ("n1",)), Action(1.0, "heal")))
-        page.open(plan, 1.5)
+@pytest.mark.parametrize("seed", sweep(range(10), 0))
+def test_runs_are_those_of_the_simulator(page: Page, seed: int) -> None:
+    plan = Plan(seed=seed, clients=2, actions=(Action(0.7, "cut", ("n1",)), Action(1.0, "heal")))
+    page.open(plan, 1.5)  # which compares the run with that of the simulator
 
 
 def test_shared_run_is_repeated(page: Page) -> None:
@@ -65,6 +66,7 @@ def test_damaged_link_starts_another_run(page: Page, run: str) -> None:
     assert page.python("digest") == native(Plan(), 0.9).digest()
 
 
+@pytest.mark.nightly
 def test_screen_reader_hears_of_a_commit(page: Page) -> None:
     """Also of one that the page no longer lists at the end of the pause between two sentences."""
     page.evaluate(LISTEN)

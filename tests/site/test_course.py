@@ -4,11 +4,13 @@ import pytest
 
 from raftlab.playground.plan import Plan
 from raftlab.playground.situations import COURSE, FourthServer
+from tests.sampling import nightly
 from tests.site.page import Page
 
 pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  # a busy machine builds for minutes
 
 
+@pytest.mark.nightly
 def test_each_task_is_failed_and_solved(page: Page) -> None:
     page.follow("task=1")
     page.shows("#course .know", "A single copy of the data is lost with its server")
@@ -43,9 +45,9 @@ def test_each_task_is_failed_and_solved(page: Page) -> None:
 @pytest.mark.parametrize(
     ("number", "asked", "later_s", "part", "shown"),
     [
-        (6, "n5 is still isolated", 0.5, "#events", "n5deleted entr"),
-        (8, "two seconds later", 1.9, "#story", "Only 2 of 5 servers are running"),
-        (9, "A client asks it", 1, "#events", "n5received a read from a client"),
+        nightly(6, "n5 is still isolated", 0.5, "#events", "n5deleted entr"),
+        nightly(8, "two seconds later", 1.9, "#story", "Only 2 of 5 servers are running"),
+        nightly(9, "A client asks it", 1, "#events", "n5received a read from a client"),
         (10, "n1 and n5 have taken turns as leader", 0.5, "#events", "n2deleted entries 2"),
     ],
 )

@@ -7,6 +7,7 @@ import pytest
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.limits import PRINTED_LINES_MAX
 from raftlab.playground.plan import Plan
+from tests.sampling import nightly, sweep
 from tests.simulation.mistakes import MISTAKES, SOLUTION
 from tests.site.page import Page
 
@@ -44,7 +45,7 @@ def test_solution_passes_all_lessons(page: Page) -> None:
     assert f"{points} of {points} points" in page.text("#results")
 
 
-@pytest.mark.parametrize("mistake", EXPLAINED, ids=lambda mistake: mistake.name)
+@pytest.mark.parametrize("mistake", sweep(EXPLAINED, EXPLAINED[0]), ids=lambda mistake: mistake.name)
 def test_mistake_is_explained_with_its_line(page: Page, mistake: Any) -> None:
     found = page.grade(elections_only(mistake))
     assert mistake.places[0].rule in found
@@ -86,7 +87,7 @@ def test_stop_ends_a_grading(page: Page) -> None:
     assert page.is_in_view("#grade")
 
 
-@pytest.mark.parametrize(("language", "limits"), [("es", "0,25"), ("en", "0.25 to 0.5 s")])
+@pytest.mark.parametrize(("language", "limits"), [nightly("es", "0,25"), ("en", "0.25 to 0.5 s")])
 def test_guide_is_beside_the_editor(page: Page, language: str, limits: str) -> None:
     page.grade(elections_only(EXPLAINED[0]))
     page.use_language(language)
@@ -109,7 +110,7 @@ def test_report_of_a_failed_cluster_opens(page: Page) -> None:
 
 @pytest.mark.parametrize(
     ("code", "message"),
-    [("unknown()", "name 'unknown' is not defined"), ("while True: pass", "did not return within 2 s")],
+    [("unknown()", "name 'unknown' is not defined"), nightly("while True: pass", "did not return within 2 s")],
 )
 def test_failure_in_the_cluster_marks_its_line(page: Page, code: str, message: str) -> None:
     source = SOLUTION.read_text().replace("self.votes = {self.me}", code)
@@ -129,8 +130,8 @@ def test_failure_in_the_cluster_marks_its_line(page: Page, code: str, message: s
     ("code", "message"),
     [
         ("while True: pass", "did not return within 2 s"),
-        ("while True: print('here')", "printed more than 100,000 characters"),
-        ("sum(iter(int, 1))", "Is there an infinite loop?"),
+        nightly("while True: print('here')", "printed more than 100,000 characters"),
+        nightly("sum(iter(int, 1))", "Is there an infinite loop?"),
     ],
 )
 def test_endless_loop_is_ended(page: Page, code: str, message: str) -> None:
@@ -147,6 +148,7 @@ def test_shared_run_has_the_built_in_raft(page: Page) -> None:
     page.open(Plan(), 1.0)
 
 
+@pytest.mark.nightly
 def test_loop_in_a_built_in_function_ends_in_the_cluster(page: Page) -> None:
     source = SOLUTION.read_text().replace("self.votes = {self.me}", "sum(iter(int, 1))")
     page.write(source)

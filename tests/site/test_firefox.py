@@ -27,6 +27,7 @@ class Visit:
         wait_until(lambda: text in self._browser.evaluate(found), f"{selector} with {text!r}", TIMEOUT_S)
 
 
+@pytest.mark.nightly
 @pytest.mark.usefixtures("network")
 def test_leader_is_cut_off_and_a_class_graded_in_firefox() -> None:
     with serve_site() as server, Firefox(firefox_path()) as browser:

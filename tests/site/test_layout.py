@@ -5,6 +5,7 @@ from collections.abc import Iterator
 import pytest
 
 from raftlab.playground.plan import Plan
+from tests.sampling import sweep
 from tests.site.conftest import HEIGHT, WIDTH
 from tests.site.page import Page
 
@@ -14,7 +15,7 @@ LAPTOPS = ((1366, 640), (1280, 600))
 TOGETHER = ("#story", "#drawing", "#actions button:last-child", "#logs tbody tr:last-child th", "#play")
 
 
-@pytest.fixture(params=["en", "es"])
+@pytest.fixture(params=sweep(["en", "es"], "es"))  # Spanish texts are longer
 def reader(page: Page, request: pytest.FixtureRequest) -> Iterator[Page]:
     page.use_language(request.param)
     yield page
@@ -43,7 +44,7 @@ def test_everything_is_in_one_view(reader: Page) -> None:
     assert hidden(reader, LAPTOPS, *TOGETHER, "#violation h2") == []
 
 
-@pytest.mark.parametrize("number", [1, 10], ids=["first", "Figure 8"])
+@pytest.mark.parametrize("number", sweep([1, 10], 10), ids=["first", "Figure 8"])
 def test_long_task_is_in_view_with_its_choices(reader: Page, number: int) -> None:
     reader.follow(f"task={number}")
     assert hidden(reader, LAPTOPS, "#course .know", "#course .choices", "#logs tbody tr:last-child th") == []
@@ -90,7 +91,7 @@ def test_phone_shows_the_first_question_with_the_timers(reader: Page) -> None:
     assert reader.is_in_view("#drawing")
 
 
-@pytest.mark.parametrize("number", [7, 10], ids=["who can win", "Figure 8"])
+@pytest.mark.parametrize("number", sweep([7, 10], 10), ids=["who can win", "Figure 8"])
 def test_phone_shows_the_question_with_the_logs(reader: Page, number: int) -> None:
     reader.follow(f"task={number}")
     assert hidden(reader, ((390, 844),), "#course h2", "#course .choices", "#logs tbody tr:last-child th") == []

@@ -78,6 +78,7 @@ def test_reload_shows_the_same_part_with_the_last_result(page: Page) -> None:
     assert page.evaluate("!document.querySelector('#own').hidden")
 
 
+@pytest.mark.nightly
 def test_shared_run_begins_with_a_picture_of_its_own(page: Page) -> None:
     """Before Python has loaded: four servers, and no leader."""
     page.open(Plan(servers=4), 0.2)
