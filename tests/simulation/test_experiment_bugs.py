@@ -72,7 +72,7 @@ def test_pass_with_an_injected_bug_says_that_it_stayed_hidden(tmp_path, monkeypa
     assert ("did not expose the injected bug" in done.output) == is_hidden
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_node_that_votes_twice_is_found(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     example = Path(__file__).parents[2] / "examples" / "votes_twice.py"

@@ -57,7 +57,7 @@ def test_report_opens_on_the_answer(told, tmp_path, name):
     assert {count_sentences(answer) for answer in answers_of(page)} <= {1, 2}
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_figure_8_draws_the_entries_that_a_leader_inherits(told):
     stories = [story for story in told("figure-8") if "inherited" in story]
 
@@ -72,7 +72,7 @@ def test_experiment_of_a_user_gets_the_general_answer(told, tmp_path):
     assert re.search(r"won term 2 .* The cluster acknowledged \d+ writes during the fault", story)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_read_belongs_to_the_fault_of_its_node(told):
     for story in told("stale-leader-read"):
         paused = story.split()[1]

@@ -37,7 +37,7 @@ def test_each_lesson_needs_only_its_own_rules(tmp_path):
     assert results_of(file, LESSONS[1])[-1].scenario == "AppendCommand"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_repeated_rejections_are_explained(tmp_path):
     mistake = named("gives match_index in a rejection a nonstandard meaning")
     assert "less than prev_log_index" in find(mistake, tmp_path).failure.hint

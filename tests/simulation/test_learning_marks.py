@@ -90,7 +90,7 @@ def test_loading_the_example_gets_a_remark(line, loads, tmp_path):
     assert remark.startswith("the public example") == loads
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_single_lesson_has_the_points_of_the_whole_run(tmp_path):
     """Lesson 4 passes only with the help that the missing saves of lesson 3 earn."""
     file = tmp_path / "forgetful.py"

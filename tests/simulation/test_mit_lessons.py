@@ -194,6 +194,7 @@ def test_skipped_late_replies_are_flagged_for_review(program, monkeypatch):
     assert "could not run: MajorityCommits. The solution cannot be brought" in marks.warning
 
 
+@pytest.mark.nightly
 def test_solution_for_part_a_needs_no_cases_with_a_log(program, monkeypatch):
     result = examine(program, monkeypatch, PART_A._replace(scenario="StepDown"))
     (marks,) = marks_of([result], [LESSONS[0]], "StepDown")
@@ -264,6 +265,7 @@ def test_scenarios_with_unreadable_rpcs_stay_in_the_maximum(tmp_path, monkeypatc
         assert "failed" not in text.lower()
 
 
+@pytest.mark.nightly
 def test_struct_that_json_cannot_represent_is_no_crash(tmp_path):
     files = mit.edited(mit.sources(), "VoteGranted bool", "VoteGranted bool; Done chan bool")
     build(require_solution(mit.write(tmp_path, files)), "lessons", tmp_path / "lessons")

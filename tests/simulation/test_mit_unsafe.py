@@ -141,18 +141,21 @@ def test_second_vote_is_unsafe_only_if_the_winner_may_have_the_first(examine, ro
     assert result.failure.unsafe == is_unsafe
 
 
+@pytest.mark.nightly
 def test_second_vote_in_a_term_learned_from_a_reply(examine):
     failure = examine("OneVote", "records only a new term's vote").failure
     assert "votes for both n2 and n3" in failure.problem
     assert failure.unsafe
 
 
+@pytest.mark.nightly
 def test_refusal_after_a_rejected_request_is_not_blamed_on_the_logs(examine):
     failure = examine("UpToDateLog", "records a refused vote").failure
     assert "only when you grant" in failure.hint
     assert any(event.startswith("n3 sends RequestVote") for event in failure.events)
 
 
+@pytest.mark.nightly
 def test_half_of_the_servers_intersect_every_majority(examine):
     result = examine("MajorityCommits", "commits with half")
     assert "2 of 4" in result.failure.problem

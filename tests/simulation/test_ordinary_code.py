@@ -18,7 +18,12 @@ from tests.sampling import sweep
 
 pytestmark = [pytest.mark.slow, pytest.mark.grader]
 
-MARKS = {"go": pytest.mark.go, "java": pytest.mark.java, "rs": pytest.mark.rust, "ts": pytest.mark.typescript}
+MARKS = {  # Java and Rust compile for seconds; test_languages.py builds their templates for every commit
+    "go": [pytest.mark.go],
+    "java": [pytest.mark.java, pytest.mark.nightly],
+    "rs": [pytest.mark.rust, pytest.mark.nightly],
+    "ts": [pytest.mark.typescript],
+}
 ON_TIMER = re.compile(r"(onTimer\(\)|onTimer\(\): void|on_timer\(&mut self\)) \{")
 START = {"type": "start", "me": "n1", "peers": ["n2"], "current_term": 0, "voted_for": "", "log": [Entry(0, 0)]}
 
@@ -122,6 +127,7 @@ def test_vote_that_is_declared_null_starts_as_null(language, code):
     assert printed.strip() == "null"
 
 
+@pytest.mark.nightly
 @pytest.mark.java
 def test_java_with_an_inner_class_an_enum_and_a_set():
     def template(language):
@@ -156,6 +162,7 @@ def test_concurrent_call_is_refused(language, code):
         on_timer(language, code)
 
 
+@pytest.mark.nightly
 @pytest.mark.java
 def test_parallel_stream_is_no_concurrent_call():
     _, printed = on_timer("java", "System.out.print(List.of(1, 2, 3).parallelStream().filter(n -> n > 1).count());")

@@ -142,7 +142,7 @@ def test_nothing_is_inferred_across_a_gap(isolated):
     assert audit.compared["unknown role"]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_audit_notices_a_report_that_ignores_gaps(isolated, monkeypatch):
     for module in (reported_logs, timeline):
         monkeypatch.setattr(module, "gaps_of", lambda *_: [])

@@ -6,6 +6,7 @@ from examples.my_raft import MyRaft
 from raftlab import rules
 from raftlab.fault_scenario import driver, run
 from raftlab.fault_scenario.phases import PHASES, diverge_and_repair
+from tests.sampling import nightly
 from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 
@@ -64,7 +65,7 @@ def sync_slower_than_elections(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("phase", [deafen_the_leader, send_no_command, sync_slower_than_elections])
+@pytest.mark.parametrize("phase", [deafen_the_leader, nightly(send_no_command), nightly(sync_slower_than_elections)])
 def test_majority_that_had_no_chance_to_commit_is_not_accused(monkeypatch, tmp_path, phase):
     verdict = verdict_of(phase, monkeypatch, tmp_path, MyRaft)
 
