@@ -41,8 +41,6 @@ NAMED := $(foreach name,kube_context KUBE_CONTEXT,$(if $(findstring command,$(or
 SETTINGS += $(foreach name,$(NAMED),-e "kube_context={{ lookup('ansible.builtin.env', '$(name)') }}")
 
 CODE := raft_zmq raftlab client playbooks roles tools tests examples
-CORE_TESTS = tests/unit/node/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/*/test_*.py)
-QUICK_SIMULATIONS := $(addprefix tests/simulation/,test_golden.py test_regressions.py nodes/test_simulator.py)
 # tests/levels.py and pyproject.toml describe the markers.
 EVERY_COMMIT := not fast and not nightly
 PROCESSES := not simulated and not site and not kind
@@ -130,11 +128,11 @@ test-root: $(DEV) ## run the tests that need root, with sudo
 	  pytest -p no:cacheprovider -m "(mount or btrfs or cgroup) and not kind"
 
 quick: lint ## lint and run the fastest tests, within a minute
-	pytest -q -n 2 --dist worksteal $(CORE_TESTS) $(QUICK_SIMULATIONS)
+	pytest -q -n 2 --dist worksteal -m "quick and not nightly"
 
 coverage: $(DEV) ## print the unit tests' coverage of the core
 	coverage erase
-	coverage run -m pytest -q -n 2 --dist worksteal $(CORE_TESTS)
+	coverage run -m pytest -q -n 2 --dist worksteal -m quick tests/unit
 	coverage combine --quiet
 	coverage report
 

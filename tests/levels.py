@@ -21,6 +21,7 @@ NOT_FAST = {"slow", "nightly", *OTHER_PROGRAMS}
 
 MARKER_OF_FOLDER = {
     **dict.fromkeys(SIMULATED_FOLDERS, "simulated"),
+    **dict.fromkeys(("tests/unit/core/", "tests/unit/requests/"), "quick"),
     "tests/kind/": "kind",
 }
 FEATURE_OF_FOLDER = {  # a test elsewhere names its feature itself
@@ -84,6 +85,17 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
     # These are the longest tests. At the end of a parallel run, the last of them would run alone.
     items.sort(key=lambda item: not item.nodeid.startswith("tests/machines/"))
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Fail a slow test that `pytest -m FEATURE` would never run."""
+    markers = {marker.name for marker in item.iter_markers()}
+    if markers & {"fast", "creates_lab"}:
+        return
+
+    features = [line.partition(":")[0] for line in item.config.getini("markers") if "(feature)" in line]
+    if markers.isdisjoint(features):
+        pytest.fail(f"A slow test needs the marker of its feature. Add one of {', '.join(features)}.", pytrace=False)
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)  # so that the summary follows pytest's own

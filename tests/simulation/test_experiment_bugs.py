@@ -1,7 +1,6 @@
 """Experiments show planted bugs, as docs/lab/experiments.md lists them."""
 
 import json
-import re
 from pathlib import Path
 
 import pytest
@@ -11,11 +10,9 @@ from raftlab.experiments.commands.experiment import experiment
 from raftlab.experiments.our_nodes.simulator import BUG_NAMES, Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
+from tests.simulation.shown_bugs import ROWS
 
 pytestmark = pytest.mark.experiments
-
-DOCUMENT = Path(__file__).parents[2] / "docs" / "lab" / "experiments.md"
-ROWS = re.findall(r"^\| `([\w-]+)` \| `([\w-]+)` \| (.+) \|$", DOCUMENT.read_text(), re.MULTILINE)
 
 
 def test_document_lists_planted_bugs():

@@ -4,7 +4,7 @@ import pytest
 
 from tests.simulation.golden import GoldenError, ScenarioLog, play, scripts
 
-pytestmark = pytest.mark.engine
+pytestmark = [pytest.mark.engine, pytest.mark.quick]
 
 
 @pytest.mark.parametrize("path", scripts(), ids=lambda path: path.stem)

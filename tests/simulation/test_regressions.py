@@ -13,7 +13,7 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
 from raftlab.simulator.world import World, noop_command
 
-pytestmark = pytest.mark.engine
+pytestmark = [pytest.mark.engine, pytest.mark.quick]
 
 FIRST = Membership(tuple(Member(name, incarnation=f"{name}.1") for name in ("n1", "n2", "n3")))
 

@@ -31,7 +31,7 @@ from raftlab.simulator.server import Server
 from raftlab.simulator.trace import BEGIN_S
 from tests.sampling import nightly, sweep
 from tests.simulation.nodes.simulated_lab import SimulatedLab
-from tests.simulation.test_experiment_bugs import ROWS
+from tests.simulation.shown_bugs import ROWS
 from tests.simulation.truth import Audit, Truth
 
 pytestmark = [pytest.mark.verdicts, pytest.mark.experiments]

@@ -17,6 +17,8 @@ from raftlab.node_simulator.network import Machine, Network, Stream
 from raftlab.node_simulator.processes import Process, Scheduler
 from raftlab.node_simulator.workloads import Writes
 
+pytestmark = pytest.mark.quick
+
 DIRECTORY = Path("/simulated")
 FILE = DIRECTORY / "file"
 MIB = 1 << 20

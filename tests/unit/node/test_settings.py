@@ -9,6 +9,8 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.settings import load, parse_members
 from tests.lone_node import lone_node
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.parametrize(("heartbeat_s", "shortest_s"), [(0.05, 0.15), (0.1, 0.3), (0.075, 0.225)])
 def test_three_heartbeats_are_just_enough(tmp_path, heartbeat_s, shortest_s):

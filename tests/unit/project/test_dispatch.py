@@ -23,6 +23,8 @@ from raftlab.experiments.plan.targets import Fault
 from raftlab.experiments.run import run
 from tests.unit.raft_server import Server
 
+pytestmark = pytest.mark.quick
+
 ROOT = Path(__file__).parents[3]
 
 
