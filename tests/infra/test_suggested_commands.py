@@ -100,6 +100,7 @@ def errors_in(code: str, is_whole: bool) -> list[str]:
 
 
 @pytest.mark.slow
+@pytest.mark.docs
 def test_parsers_accept_the_commands(suggested):
     assert sum(len(COMMAND.findall(code)) for code, _ in suggested) > 200
     assert [error for code, is_whole in suggested for error in errors_in(code, is_whole)] == []

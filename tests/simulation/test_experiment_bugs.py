@@ -1,6 +1,7 @@
 """Experiments show planted bugs, as docs/lab/experiments.md lists them."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
