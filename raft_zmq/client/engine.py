@@ -1,7 +1,7 @@
 """Multiplex many concurrent requests over a few connections, in the caller's thread.
 
 The caller submits calls and repeats `turn()`. A turn sends the queued requests as one batch per node, receives
-responses, and invokes `on_end` for each completed call. Nothing runs between turns, not even a reconnection.
+responses, and invokes `on_end` for each completed call. Between turns, only libzmq runs, which slowly reconnects.
 
 A request for the leader goes through these steps:
 - It waits until the client knows a leader and is connected to it. To find the leader, the client asks all nodes for
@@ -440,7 +440,11 @@ class Engine:
             return
         if self.view.may_be_service(call.address) and self._carries_only_probes(call.address):
             self._links.race(call.address, now)  # the call is due again soon
-        silent = not call.address and self._links.heard_at.get(call.sent_to, 0.0) < now - SUSPECT_S
+        is_link_silent = self._links.heard_at.get(call.sent_to, 0.0) < now - SUSPECT_S
+        if is_link_silent and call.retry and (blocked := self._links.replace_if_blocked(call.sent_to, now)):
+            self._handle_change(blocked, Change.LOST)
+            return
+        silent = is_link_silent and not call.address
         if silent and self.view.leader in (None, call.leader):
             self._search(now)
         if call.retry and now - call.sent_at >= call.resend_after_s:

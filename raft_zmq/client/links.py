@@ -1,4 +1,4 @@
-"""An engine's connections, which are opened and retried only while a call needs them."""
+"""An engine's connections, which are opened when a call needs them, and retried quickly while it waits."""
 
 import contextlib
 import math
@@ -18,6 +18,7 @@ from raft_zmq.wire.client_messages import Response, Status
 
 GIVEN_UP_S = 1.0  # replace a lost connection after this time, because libzmq may not reconnect
 BROKEN_S = 0.1  # the same after a failed handshake, which libzmq never retries
+SHORTCUT_PAUSE_S = 10.0  # after one that has failed, because each replaced link leaves its lookup in libzmq's queue
 _SPARE_PROBE = Status(0)  # no call has this ID
 
 Received = tuple[OnDemandConnection, list[Response]]
@@ -35,6 +36,7 @@ class Links:
         self._spares: dict[str, int] = {}  # opened since the last response, by address; it outlasts a replaced link
         self.heard_at: dict[str, float] = {}  # time of the last response, by address
         self.missing_since: dict[str, float] = {}  # when the connection went missing, by address
+        self._shortcut_at: dict[str, float] = {}  # by address, until a link connects
         self._by_socket: dict[Polled, OnDemandConnection] = {}  # each has two sockets
         self._poller = poller or host.new_poller()
         self._process_id = 0  # of the process that has opened links
@@ -48,17 +50,33 @@ class Links:
         """Return the link to that address, which connects in the background. Raises ZMQError if it cannot be opened."""
         self._check_process()
         link = self._links.get(address)
-        if link is not None and (now >= self._replace_at(link) or link.uses_wrong_address(now)):
+        ip_address = "" if link is None or link.connected else self._take_shortcut(link, now)
+        if link is not None and (ip_address or now >= self._replace_at(link) or link.uses_wrong_address(now)):
             self.drop([address])
             link = None
         if link is None:
-            link = self._open(address)
+            link = self._open(address, ip_address)
             self.missing_since.setdefault(address, now)
             self._links[address] = link  # last, so that `close` never finds a half-registered link
         link.retry(now)
         self._poller.recheck(link.socket)  # the caller may send on it
-        if not link.monitor.accepted:  # then `uses_wrong_address` may have queried the monitor
+        if not link.monitor.accepted:  # then the link may have queried its monitor
             self._poller.recheck(link.monitor.socket)
+        return link
+
+    def replace_if_blocked(self, address: str, now: float) -> OnDemandConnection | None:
+        """Replace a connected link that is silent, if lookups may be blocking it. Returns the link that was closed."""
+        link = self._links.get(address)
+        if link is None or not link.connected or not (ip_address := self._take_shortcut(link, now)):
+            return None
+
+        try:
+            replacement = self._open(address, ip_address)
+        except zmq.ZMQError:  # such as too many open files; the link may still respond
+            return None
+        self.drop([address])
+        self.missing_since[address] = now
+        self._links[address] = replacement
         return link
 
     def check_at(self, address: str) -> float:
@@ -142,12 +160,21 @@ class Links:
                 "This call began before a fork, so only the parent process gets its result. Start it after the fork."
             )
 
+    def _take_shortcut(self, link: OnDemandConnection, now: float) -> str:
+        """Return the "IP:port" for a link that replaces this one; "" to keep waiting for it."""
+        if now < self._shortcut_at.get(link.address, -math.inf) + SHORTCUT_PAUSE_S:
+            return ""
+        if ip_address := link.shortcut(now):
+            self._shortcut_at[link.address] = now
+        return ip_address
+
     def _retry_spare(self, race: Race, now: float) -> float:
         """Retry the spare if it has failed to connect. Returns when to call this again."""
         if race.spare is None:
             return math.inf
         race.spare.retry(now)
         self._poller.recheck(race.spare.socket)
+        self._poller.recheck(race.spare.monitor.socket)
         return race.spare.retry_at
 
     def _read_changes(self, link: OnDemandConnection, now: float) -> list[Changed]:
@@ -165,6 +192,7 @@ class Links:
     def _update_missing(self, link: OnDemandConnection, now: float) -> None:
         if link.connected:
             self.missing_since.pop(link.address, None)
+            self._shortcut_at.pop(link.address, None)
         else:
             self.missing_since.setdefault(link.address, now)
 
@@ -182,9 +210,9 @@ class Links:
         self._close(link)
         return [(link, Change.LOST)]
 
-    def _open(self, address: str) -> OnDemandConnection:
+    def _open(self, address: str, ip_address: str = "") -> OnDemandConnection:
         config, host = self._config, self._host
-        link = OnDemandConnection(address, config.keys, config.cluster_id, host.context(), host.now_s)
+        link = OnDemandConnection(address, config.keys, config.cluster_id, host.context(), host.now_s, ip_address)
         self._process_id = os.getpid()
         for socket in (link.socket, link.monitor.socket):
             self._by_socket[socket] = link

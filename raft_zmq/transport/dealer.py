@@ -2,7 +2,6 @@
 
 import math
 import os
-import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
@@ -42,7 +41,7 @@ class Connection:
         self.address = address
         self._keys = keys
         self._key_in_turn = 0
-        self._search: threading.Thread | None = None
+        self.search: families.Search | None = None  # the latest one that `uses_wrong_address` has joined
         # When to call `uses_wrong_address` next.
         self.check_address_at = clock() + _CHECK_ADDRESS_S if families.is_name(address) else math.inf
         self.socket = sockets.new_socket(context, zmq.DEALER, sockets.io_thread_for(context, address))
@@ -63,6 +62,11 @@ class Connection:
     def connected(self) -> bool:
         """Whether there is a connection, as of the last call of `changes`."""
         return self.monitor.connected
+
+    @property
+    def target(self) -> str:
+        """The "host:port" that libzmq connects to."""
+        return self.address
 
     def send_frames(self, frames: Sequence[bytes]) -> bool:
         """Send one ZeroMQ message without blocking; returns False if it was dropped."""
@@ -94,10 +98,9 @@ class Connection:
             return False
         if sockets.is_readable(self.monitor.socket):
             return False
-        if families.prefers_ipv6(self.address) != bool(self.socket.get(zmq.IPV6)):
+        if families.prefers_ipv6(self.target) != bool(self.socket.get(zmq.IPV6)):
             return True
-        if self._search is None or not self._search.is_alive():
-            self._search = families.search(self.address)
+        self.search = families.search(self.address)
         return False
 
     def close(self) -> None:
@@ -123,7 +126,7 @@ class Connection:
         if self._keys:
             servers = self._keys.servers
             sockets.use_curve(self.socket, self._keys.own, servers[self._key_in_turn % len(servers)])
-        sockets.connect(self.socket, self.address)
+        sockets.connect(self.socket, self.target)
 
 
 class ClientConnection(Connection):

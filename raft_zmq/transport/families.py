@@ -2,7 +2,7 @@
 
 libzmq resolves the name on every connection attempt, but prefers one address family and never tries the other. If no
 connection opens, search() finds out which family the node accepts, and the next connection to this address uses it.
-It also records why a name does not resolve, which libzmq does not report.
+It also records why a name does not resolve, which libzmq does not report, and the IP address that it resolves to.
 """
 
 import contextlib
@@ -14,6 +14,7 @@ _CONNECT_TIMEOUT_S = 2.0  # per address
 
 _ipv6_by_address: dict[str, bool] = {}  # results of the searches in this process
 _lookup_errors: dict[str, str] = {}  # by address, if its latest lookup failed
+_searches: dict[str, "Search"] = {}  # the latest one, by address
 
 
 def is_name(address: str) -> bool:
@@ -30,12 +31,32 @@ def prefers_ipv6(address: str) -> bool:
     return _ipv6_by_address.get(address, _host(address) != "localhost")  # forwarded ports often listen on IPv4 only
 
 
-def search(address: str) -> threading.Thread:
-    """Try all addresses of the host in a thread, because a DNS lookup can take seconds."""
-    thread = threading.Thread(target=_search, args=(address,), name="address", daemon=True)
-    with contextlib.suppress(RuntimeError):  # no more threads, for example while the program exits
-        thread.start()
-    return thread
+class Search:
+    """Tries all addresses of a host in a thread, because a DNS lookup can take seconds."""
+
+    def __init__(self, address: str) -> None:
+        self.ip_address = ""  # "IP:port", once the name has resolved to exactly one
+        self.thread = threading.Thread(target=self._run, args=(address,), name="address", daemon=True)
+
+    def _run(self, address: str) -> None:
+        with contextlib.suppress(OSError, ValueError):  # the host accepts no connection
+            port = int(address.rpartition(":")[2])
+            found = _look_up(address)
+            if len(found) == 1:
+                self.ip_address = f"[{found[0]}]:{port}" if ":" in found[0] else f"{found[0]}:{port}"
+            if any(":" in ip for ip in found):  # otherwise, libzmq uses IPv4 anyway
+                with socket.create_connection((_host(address), port), _CONNECT_TIMEOUT_S) as connection:
+                    _ipv6_by_address[address] = connection.family == socket.AF_INET6
+
+
+def search(address: str) -> Search:
+    """Start a search for "host:port", or return the running one, which all connections of this process share."""
+    latest = _searches.get(address)
+    if latest is None or not latest.thread.is_alive():
+        latest = _searches[address] = Search(address)
+        with contextlib.suppress(RuntimeError):  # no more threads, for example while the program exits
+            latest.thread.start()
+    return latest
 
 
 def lookup_problem(address: str) -> str:
@@ -49,17 +70,8 @@ def note_resolved(address: str) -> None:
     _lookup_errors.pop(address, None)
 
 
-def _search(address: str) -> None:
-    host, port = _host(address), int(address.rpartition(":")[2])
-    with contextlib.suppress(OSError, ValueError):  # the host accepts no connection
-        if all(family == socket.AF_INET for family in _look_up(address)):
-            return  # libzmq uses IPv4 anyway
-        with socket.create_connection((host, port), _CONNECT_TIMEOUT_S) as connection:
-            _ipv6_by_address[address] = connection.family == socket.AF_INET6
-
-
-def _look_up(address: str) -> list[socket.AddressFamily]:
-    """Return the families of the host's addresses; none if its name does not resolve."""
+def _look_up(address: str) -> list[str]:
+    """Return the host's IP addresses; none if its name does not resolve."""
     try:
         found = socket.getaddrinfo(_host(address), None)
     except socket.gaierror as error:
@@ -70,7 +82,7 @@ def _look_up(address: str) -> list[socket.AddressFamily]:
         return []
 
     note_resolved(address)
-    return [family for family, *_ in found]
+    return list({str(place[0]) for *_, place in found})
 
 
 def _host(address: str) -> str:

@@ -1,7 +1,10 @@
-"""A client's connection that makes a new attempt only when its owner asks for one.
+"""A client's connection that retries quickly when its owner asks for it, and otherwise about once a minute.
 
-libzmq would retry forever in its own thread, with a DNS lookup each time, and an idle client runs no code that could
-stop it. So libzmq gets an interval that practically never ends, and the monitor reports when that interval begins.
+libzmq retries forever in its own thread, with a DNS lookup each time, and an idle client runs no code that could slow
+it down. So libzmq gets a long interval, and the monitor reports when that interval begins.
+
+libzmq also makes the lookups of a name one after another, and serves no connection to that name meanwhile. When many
+connections start together, the owner can take a shortcut: a new connection to the IP address from one shared lookup.
 """
 
 import math
@@ -17,7 +20,12 @@ from raft_zmq.transport.monitor import Change
 RETRY_S = 0.02  # between the starts of two attempts; it doubles …
 RETRY_S_MAX = 0.08  # … up to this limit
 OUTDATED_S = 0.5  # an attempt that began this long ago says nothing about the next one
-_NEVER_MS = 1 << 29  # six days; with -1, libzmq would not report a failed lookup
+QUEUED_S = 0.25  # an attempt without an outcome after this long may be waiting for the lookups of others
+BACKGROUND_RETRY_S = 30  # libzmq adds a random delay of up to the same length, which spreads a crowd's lookups
+SHORTCUT_VALID_S = 10.0  # about as long as a DNS answer is cached
+_NEVER_S = 6 * 24 * 3600  # with an interval of -1, libzmq would not report a failed attempt
+
+_working_shortcuts: dict[str, tuple[str, float]] = {}  # by address: "IP:port", and when it last connected
 
 
 class OnDemandConnection(ClientConnection):
@@ -32,7 +40,11 @@ class OnDemandConnection(ClientConnection):
         cluster_id: str,
         context: sockets.Context,
         clock: Callable[[], float],
+        ip_address: str = "",
     ) -> None:
+        """Connect in the background. The `ip_address` ("IP:port") replaces the name until the connection stops."""
+        self._ip_address = ip_address
+        self._clock = clock
         super().__init__(address, keys, cluster_id, context=context, clock=clock)
         self.retry_at = math.inf  # infinity during an attempt, and while connected
         self._attempted_at = clock()
@@ -42,31 +54,65 @@ class OnDemandConnection(ClientConnection):
     def first_attempt_at(self) -> float:
         """When the current attempt began, unless it or one just before it has failed; then minus infinity."""
         is_repeated = self._retry_s > RETRY_S
-        has_failed = self.retry_at < math.inf or self.monitor.given_up_at < math.inf
-        return -math.inf if is_repeated or has_failed else self._attempted_at
+        return -math.inf if is_repeated or self._has_failed else self._attempted_at
+
+    @property
+    def target(self) -> str:
+        return self._ip_address or self.address
+
+    def shortcut(self, now_s: float) -> str:
+        """Return an "IP:port" that may respond sooner than this connection, which is silent; "" if there is none."""
+        if self._ip_address or self._has_failed or now_s < self._attempted_at + QUEUED_S:
+            return ""
+        if self.monitor.accepted:  # the node may just be slow, unless another connection has needed a shortcut
+            ip_address, connected_at = _working_shortcuts.get(self.address, ("", -math.inf))
+            return ip_address if now_s < connected_at + SHORTCUT_VALID_S else ""
+        if self.search is None or sockets.is_readable(self.monitor.socket):
+            return ""
+        return self.search.ip_address
 
     def changes(self) -> list[Change]:
         changes = self.monitor.changes()
+        has_stopped = Change.STOPPED in changes
         if self.turn_to_next_key():
             changes.append(Change.STOPPED)
         if Change.STOPPED in changes:
             self.retry_at = self._attempted_at + self._retry_s
-        if self.connected:
+        if self._ip_address and self.connected:
+            _working_shortcuts[self.address] = (self._ip_address, self._clock())
+        if self.monitor.accepted:  # perhaps after an attempt in the background
             self.retry_at = math.inf
+
+        if has_stopped and self._ip_address:  # only a connection by name can return in the background
+            self._ip_address = ""
+            self.retry_at = self._clock()
+            self.retry(self.retry_at)
         return changes
 
     def retry(self, now_s: float) -> None:
-        """Start the next attempt, if it is due. That drops unread responses, so it waits until there are none."""
-        if now_s < self.retry_at or sockets.is_readable(self.socket):
+        """Start the next attempt, if it is due.
+
+        That drops unread responses, and a connection that libzmq has just made. So it waits until nothing is unread.
+        """
+        if now_s < self.retry_at or sockets.is_readable(self.socket) or sockets.is_readable(self.monitor.socket):
             return
 
         is_first = now_s > self._attempted_at + OUTDATED_S
         self._retry_s = RETRY_S if is_first else min(2 * self._retry_s, RETRY_S_MAX)
+        if is_first:
+            self.search = None  # the name may have another address by now
         self._attempted_at = now_s
         self.retry_at = self.monitor.given_up_at = math.inf
         self.reconnect()
 
     def connect(self) -> None:
-        self.socket.set(zmq.RECONNECT_IVL, _NEVER_MS)
-        self.socket.set(zmq.RECONNECT_IVL_MAX, _NEVER_MS)
+        # When a node restarts, its IP address can pass to another node.
+        interval_s = _NEVER_S if self._ip_address else BACKGROUND_RETRY_S
+        self.socket.set(zmq.RECONNECT_IVL, interval_s * 1000)
+        self.socket.set(zmq.RECONNECT_IVL_MAX, 0)  # a backoff would replace the random delay
+        sockets.use_io_thread(self.socket, sockets.io_thread_for(self.socket.context, self.target))
         super().connect()
+
+    @property
+    def _has_failed(self) -> bool:
+        return self.retry_at < math.inf or self.monitor.given_up_at < math.inf

@@ -128,9 +128,14 @@ def new_socket(context: Context, kind: int, io_thread: int = 0) -> Socket:
     socket = context.socket(kind)
     for option, value in _OPTIONS.items():
         socket.set(option, value)
-    socket.set(zmq.AFFINITY, 1 << io_thread)
+    use_io_thread(socket, io_thread)
     watch_by_kernel(socket)
     return socket
+
+
+def use_io_thread(socket: Socket, io_thread: int) -> None:
+    """Choose the I/O thread of the socket's later connections."""
+    socket.set(zmq.AFFINITY, 1 << io_thread)
 
 
 def watch_by_kernel(socket: Socket) -> None:

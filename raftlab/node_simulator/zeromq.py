@@ -295,7 +295,7 @@ class Dealer(Socket):
     def _plan_retry(self) -> None:
         self._report(zmq.EVENT_CONNECT_RETRIED)
         interval_s = self.get(zmq.RECONNECT_IVL) / 1000
-        self._connect_after(RECONNECT_S if interval_s <= max(RECONNECT_S) else (interval_s, interval_s))
+        self._connect_after(RECONNECT_S if interval_s <= max(RECONNECT_S) else (interval_s, 2 * interval_s))
 
     def _connect_after(self, delay_s: tuple[float, float]) -> None:
         network = self.context.network

@@ -1,4 +1,4 @@
-"""A client tries to connect only while somebody waits, and is no slower for it. Each attempt costs a DNS lookup."""
+"""A client retries quickly only while somebody waits, and is no slower for it. Each attempt costs a DNS lookup."""
 
 import pytest
 

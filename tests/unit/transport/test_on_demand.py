@@ -1,4 +1,4 @@
-"""What the simulator assumes about libzmq: it reports each failed attempt, and then waits for `retry`."""
+"""What the simulator assumes about libzmq: it reports each failed attempt, and then waits a long time for `retry`."""
 
 import math
 import time
@@ -7,6 +7,7 @@ import pytest
 import zmq
 
 from raft_zmq.keys.pairs import ClientKeys, KeyPair
+from raft_zmq.transport import on_demand
 from raft_zmq.transport.on_demand import RETRY_S_MAX, OnDemandConnection
 from tests.ports import free_port
 from tests.waiting import TIMEOUT_S
@@ -23,8 +24,8 @@ def context():
 def connect(context):
     links = []
 
-    def connect(address, keys=None):
-        links.append(OnDemandConnection(address, keys, "raft", context, time.monotonic))
+    def connect(address, keys=None, ip_address=""):
+        links.append(OnDemandConnection(address, keys, "raft", context, time.monotonic, ip_address))
         return links[-1]
 
     yield connect
@@ -57,6 +58,33 @@ def test_refused_and_lost_connections_wait_for_a_retry(context, connect):
         retry_and_connect(link)
 
     wait_until_stopped(link)
+
+
+def test_libzmq_retries_in_the_background(context, connect, monkeypatch):
+    monkeypatch.setattr(on_demand, "BACKGROUND_RETRY_S", 1)
+    link = connect(f"127.0.0.1:{free_port()}")
+    wait_until_stopped(link)
+
+    with context.socket(zmq.ROUTER) as node:
+        node.bind(f"tcp://{link.address}")
+        wait_until(link, lambda: link.connected)
+
+        assert link.retry_at == math.inf
+
+
+def test_ip_address_replaces_the_name_until_the_connection_is_lost(context, connect):
+    with context.socket(zmq.ROUTER) as old, context.socket(zmq.ROUTER) as new:
+        old_port, new_port = (node.bind_to_random_port("tcp://127.0.0.1") for node in (old, new))
+        link = connect(f"localhost:{new_port}", ip_address=f"127.0.0.1:{old_port}")
+        wait_until(link, lambda: link.connected)
+        link.send_frames([b"first"])
+        assert old.poll(TIMEOUT_S * 1000)
+
+        old.close()
+        wait_until(link, lambda: link.target == link.address and link.connected)
+        link.send_frames([b"second"])
+
+        assert new.poll(TIMEOUT_S * 1000)
 
 
 def test_failed_lookup_is_reported(connect):

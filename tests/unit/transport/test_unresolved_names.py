@@ -37,7 +37,7 @@ def fail_lookup(address: str, monkeypatch: pytest.MonkeyPatch) -> None:
 
     with monkeypatch.context() as patch:
         patch.setattr(socket, "getaddrinfo", not_found)
-        families.search(address).join()
+        families.search(address).thread.join()
 
 
 def test_name_is_reported_every_30_s_until_it_resolves(monkeypatch):
@@ -48,8 +48,10 @@ def test_name_is_reported_every_30_s_until_it_resolves(monkeypatch):
     fail_lookup(address, monkeypatch)
     assert [names.due(address, now_s) for now_s in (1, 2, 30.9, 31)] == [problem, "", "", problem]
 
-    monkeypatch.setattr(socket, "getaddrinfo", lambda *_: [(socket.AF_INET,)])
-    families.search(address).join()
+    monkeypatch.setattr(
+        socket, "getaddrinfo", lambda *_: [(socket.AF_INET, socket.SOCK_STREAM, 0, "", ("127.0.0.1", 0))]
+    )
+    families.search(address).thread.join()
     assert names.due(address, 100) == ""
 
 

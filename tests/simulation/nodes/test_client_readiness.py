@@ -1,0 +1,180 @@
+"""A client is ready when the call comes, keeps its locks without DNS, and is quiet while idle.
+
+The three are tested together, because a change for one of them can undo another.
+"""
+
+from collections import defaultdict
+
+import msgspec
+import pytest
+
+from raft_zmq.client import DEFAULT_TIMEOUT_S
+from raft_zmq.client.config import Endpoint
+from raft_zmq.client.lock import DEFAULT_TTL_S
+from raft_zmq.transport import families, on_demand
+from raftlab.node_simulator.cluster import CLIENTS
+from raftlab.node_simulator.zeromq import Dealer
+from tests.simulation.nodes.programs import Activity, Blocking
+
+pytestmark = pytest.mark.client
+
+THREADS = 40  # the size of FastAPI's thread pool
+LOOKUP_S = 0.15  # six queries of 25 ms, as with a pod's search list
+MINUTE_S = 60
+SUFFIX = ".test"
+
+
+class NameServer:
+    """Resolves IP.test to IP. As in libzmq, one thread makes a name's lookups and receives its connections' data."""
+
+    def __init__(self, scheduler):
+        self.lookups = 0
+        self.is_silent = False
+        self._scheduler = scheduler
+        self._busy_until_s = defaultdict(float)
+
+    def look_up(self, address, then):
+        self.lookups += 1
+        now_s = self._scheduler.now_s
+        self._busy_until_s[address] = max(now_s, self._busy_until_s[address]) + LOOKUP_S
+        if not self.is_silent:
+            self._scheduler.at(self._busy_until_s[address] - now_s, then)
+
+    def after_lookups(self, address, then):
+        self._scheduler.at(max(0.0, self._busy_until_s[address] - self._scheduler.now_s), then)
+
+    def search(self, address):
+        search = families.Search(address)
+        if not self.is_silent:
+            self._scheduler.at(LOOKUP_S, setattr, search, "ip_address", address.replace(SUFFIX, ""))
+        return search
+
+
+@pytest.fixture
+def cluster(simulate):
+    return simulate()
+
+
+@pytest.fixture
+def dns(cluster, monkeypatch):
+    dns = NameServer(cluster.network.scheduler)
+    try_to_connect, receive, connect = Dealer._try_to_connect, Dealer._receive, cluster.network.connect
+
+    def look_up_first(dealer, disconnects):
+        if SUFFIX not in dealer._address:
+            try_to_connect(dealer, disconnects)
+        elif disconnects == dealer._disconnects:
+            dns.look_up(dealer._address, lambda: try_to_connect(dealer, disconnects))
+
+    def receive_after_lookups(dealer, prefix, message):
+        if SUFFIX in dealer._address:
+            dns.after_lookups(dealer._address, lambda: receive(dealer, prefix, message))
+        else:
+            receive(dealer, prefix, message)
+
+    monkeypatch.setattr(on_demand, "_working_shortcuts", {})
+    monkeypatch.setattr(Dealer, "_receive", receive_after_lookups)
+    monkeypatch.setattr(Dealer, "_try_to_connect", look_up_first)
+    monkeypatch.setattr(families, "search", dns.search)
+    cluster.network.connect = lambda machine, address: connect(machine, address.replace(SUFFIX, ""))
+    return dns
+
+
+@pytest.fixture
+def program(cluster, dns):
+    """A program that knows the nodes by their names, and has a connection for each of its threads."""
+    config = cluster.client_config()
+    named = tuple(Endpoint(node.node_id, node.address.replace(":", f"{SUFFIX}:")) for node in config.endpoints)
+    cluster.client_config = lambda: msgspec.structs.replace(config, endpoints=named)
+    program = Blocking(cluster)
+
+    call_together(program, timeout_s=MINUTE_S)
+    cluster.run_for(on_demand.SHORTCUT_VALID_S)
+    return program
+
+
+def start_together(program, timeout_s=DEFAULT_TIMEOUT_S):
+    calls = [Activity(program.cluster) for _ in range(THREADS)]
+    for call in calls:
+        program.spawn(call, lambda: program.client.incr(b"hits", timeout_s=timeout_s))
+    return calls
+
+
+def call_together(program, timeout_s=DEFAULT_TIMEOUT_S):
+    """Return how many of the threads' calls succeed."""
+    return sum(isinstance(call.wait(2 * timeout_s), int) for call in start_together(program, timeout_s))
+
+
+def restart(cluster, nodes):
+    for node in nodes:
+        cluster.kill(node)
+        cluster.run_for(1)
+        cluster.start(node)
+        cluster.wait_for_voters()
+
+
+@pytest.mark.parametrize("idle_s", [1, MINUTE_S])
+def test_threads_are_served_after_a_rolling_restart(cluster, program, idle_s):
+    restart(cluster, cluster.nodes)
+    cluster.run_for(idle_s)
+
+    assert call_together(program) == THREADS
+
+
+@pytest.mark.slow
+def test_threads_are_served_after_two_restarts_in_a_row(cluster, program):
+    for _ in range(2):
+        cluster.network.reset_connections(CLIENTS)
+        cluster.run_for(1)
+
+        assert call_together(program) == THREADS
+
+
+@pytest.mark.slow
+def test_connection_by_name_is_served_while_the_lookups_of_others_block_it(cluster, program):
+    cluster.network.reset_connections(CLIENTS)
+    connected = Blocking(cluster)
+    connected.call(connected.client.put, b"color", b"red")
+
+    start_together(program)
+    cluster.run_for(0.1)
+
+    assert connected.call(connected.client.get, b"color") == b"red"
+
+
+def test_lock_survives_the_loss_of_the_leader_and_the_name_server(cluster, program, dns):
+    holder = program.claim()
+    restart(cluster, cluster.followers())
+    cluster.run_for(MINUTE_S + THREADS * LOOKUP_S)
+
+    dns.is_silent = True
+    cluster.kill(cluster.leader())
+    cluster.run_for(2 * DEFAULT_TTL_S)
+
+    assert holder.lock.held
+
+
+def test_idle_threads_look_up_a_missing_node_about_once_a_minute(cluster, program, dns):
+    cluster.kill(cluster.followers()[0])
+    before = dns.lookups
+
+    cluster.run_for(MINUTE_S)
+
+    assert dns.lookups - before <= 2 * THREADS
+
+
+@pytest.mark.slow
+def test_connection_by_ip_address_does_not_return_to_that_address(cluster, program, dns):
+    """On Kubernetes, another node may have it by then."""
+    restart(cluster, cluster.nodes)
+    call_together(program)
+    attempted = []
+    connect = cluster.network.connect
+    cluster.network.connect = lambda machine, address: (
+        attempted.append((machine.name, address)) or connect(machine, address)
+    )
+
+    cluster.network.reset_connections(CLIENTS)
+    cluster.run_for(MINUTE_S)
+
+    assert [address for name, address in attempted if name == CLIENTS and SUFFIX not in address] == []
