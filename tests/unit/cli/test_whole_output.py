@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+from contextlib import suppress
 
 import pytest
 
@@ -53,3 +54,35 @@ def test_closed_output_fails_only_a_command_that_prints(code, exit_code):
     command = ["sh", "-c", '"$@" >&-', "sh", sys.executable, "-B", "-c", PROGRAM, code]
 
     assert subprocess.run(command, capture_output=True, timeout=TIMEOUT_S).returncode == exit_code
+
+
+def full_pipe():
+    """Return both ends of a full, non-blocking pipe, and how many bytes it holds."""
+    reading, writing = os.pipe()
+    os.set_blocking(writing, False)
+    held = 0
+    with suppress(BlockingIOError):
+        while True:
+            held += os.write(writing, bytes(4096))
+    return reading, writing, held
+
+
+@pytest.mark.parametrize(
+    ("stream", "code", "unbuffered"),
+    [
+        ("stdout", "click.echo(b'x' * SIZE, nl=False)", ""),
+        ("stdout", "print(end='x' * SIZE)", "1"),
+        ("stderr", "click.echo('x' * SIZE, nl=False, err=True)", ""),
+    ],
+)
+def test_full_non_blocking_pipe_is_waited_for(stream, code, unbuffered):
+    size = 1 << 20  # many times the pipe's capacity
+    reading, writing, held = full_pipe()
+    command = [sys.executable, "-B", "-c", PROGRAM, code.replace("SIZE", str(size))]
+
+    with subprocess.Popen(command, env=os.environ | {"PYTHONUNBUFFERED": unbuffered}, **{stream: writing}) as process:
+        os.close(writing)
+        output = b"".join(iter(lambda: os.read(reading, 512), b""))  # slower than the writer
+        os.close(reading)
+
+    assert (process.returncode, len(output) - held) == (0, size)
