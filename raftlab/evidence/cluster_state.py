@@ -8,6 +8,7 @@ from typing import Any
 import yaml
 
 from raft_zmq.errors import RaftLabError
+from raftlab import portable_yaml
 from raftlab.evidence.allowed import allowed_event, allowed_fields, allowed_values
 from raftlab.remote import programs
 from raftlab.remote.kubernetes import helm
@@ -45,7 +46,7 @@ def _output(command: list[str], select: Callable[[str], str] = str) -> str:
 
 
 def _own_objects(listed: str) -> str:
-    return yaml.safe_dump_all(map(allowed_fields, json.loads(listed)["items"]), sort_keys=False)
+    return portable_yaml.dump_all(map(allowed_fields, json.loads(listed)["items"]))
 
 
 def _own_events(objects: list[Object], listed: str) -> str:
@@ -68,7 +69,7 @@ def _own_events(objects: list[Object], listed: str) -> str:
 
 
 def _own_values(written: str) -> str:
-    return yaml.safe_dump(allowed_values(_find_chart(yaml.safe_load(written))))
+    return portable_yaml.dump(allowed_values(_find_chart(yaml.safe_load(written))))
 
 
 def _find_chart(values: Any) -> Object:

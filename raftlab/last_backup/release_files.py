@@ -16,6 +16,7 @@ from raft_zmq.cli.backup_files import MODE
 from raft_zmq.client import command_line
 from raft_zmq.errors import RaftLabError, SettingsError
 from raft_zmq.own_files import replacing
+from raftlab import portable_yaml
 from raftlab.remote import programs
 from raftlab.remote.kubernetes.pods import find_nodes
 from raftlab.remote.kubernetes.release import Release, release_name_option, release_options
@@ -138,7 +139,7 @@ def _replace(file: Path, content: Document | None, release: Release) -> list[str
 
     header = _HEADER.format(name=release.name, namespace=release.namespace)
     with replacing(file, MODE) as new:
-        new.write_text(header + yaml.safe_dump(content), encoding="utf-8")
+        new.write_text(header + portable_yaml.dump(content), encoding="utf-8")
 
     return [f"Saved {file}, which only you can read.{_git_warning(file)}"]
 

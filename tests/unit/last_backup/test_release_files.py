@@ -78,6 +78,14 @@ def test_values_are_those_in_force(backup):
     assert saved == {"backup": {"schedule": "0 3 * * *"}, "replicas": 5}
 
 
+def test_tag_that_helm_would_read_as_a_number_is_quoted(cluster, tmp_path):
+    cluster.outputs["get values --revision=2"] = '{"image": {"tag": "1234e56"}}'
+
+    save(RELEASE, tmp_path / "a")
+
+    assert "tag: '1234e56'" in (tmp_path / "a.values.yaml").read_text()
+
+
 def test_override_for_one_upgrade_is_not_saved(cluster, tmp_path):
     cluster.outputs["get values --revision=2"] = '{"upgradeWithout": "raft-1"}'
 
