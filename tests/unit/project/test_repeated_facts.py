@@ -34,6 +34,15 @@ def test_package_declares_each_library_that_it_imports():
     assert needed - declared == set(), "add them to pyproject.toml"
 
 
+def test_docker_ignores_each_file_that_git_ignores():
+    """A pattern without a slash applies in any folder for Git, but Docker needs `**/` for that."""
+    git, docker = ((ROOT / name).read_text(encoding="utf-8").splitlines() for name in (".gitignore", ".dockerignore"))
+    in_any_folder = [pattern for pattern in git if pattern and pattern[0] != "#" and "/" not in pattern]
+
+    assert "*.backup" in in_any_folder
+    assert [pattern for pattern in in_any_folder if f"**/{pattern}" not in docker] == [], "add them to .dockerignore"
+
+
 def test_drills_show_the_alerts_of_the_chart():
     groups = yaml.safe_load((ROOT / "chart/files/alerts.yaml").read_text(encoding="utf-8"))["groups"]
     rules = {rule["alert"]: rule for group in groups for rule in group["rules"] if "alert" in rule}
