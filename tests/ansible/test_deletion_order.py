@@ -6,6 +6,7 @@ import pytest
 
 from tests.ansible.conftest import FITTING, ROOT
 from tests.chart.conftest import helm  # noqa: F401  (a fixture)
+from tests.sampling import sweep
 
 # A machine with a stopped lab on kind. The test's own cases come first.
 MACHINE = """#!/bin/sh
@@ -56,13 +57,14 @@ def test_chart_must_accept_the_values(refusal):
     assert "replicaCount" in said
 
 
+@pytest.mark.nightly
 def test_images_must_exist_if_no_step_builds_them(refusal):
     said, _ = refusal("site.yml", "--tags=cluster,deploy", cases='"docker image inspect"*) exit 1 ;;')
 
     assert "Build them with `ansible-playbook playbooks/build.yml`" in said
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_safety_tests_must_pass_if_no_verdict_follows(refusal, tmp_path):
     (tmp_path / "raftlab.py").write_text("raise MemoryError\n")
 
@@ -71,13 +73,14 @@ def test_safety_tests_must_pass_if_no_verdict_follows(refusal, tmp_path):
     assert "The safety tests did not pass." in said
 
 
-@pytest.mark.parametrize("tags", ["cluster,build", "all"])
+@pytest.mark.parametrize("tags", sweep(["cluster,build", "all"], "all"))
 def test_images_must_build(refusal, tags):
     said, _ = refusal("site.yml", f"--tags={tags}", images_platform="linux/s390x")
 
     assert "expected linux/amd64 or linux/arm64" in said
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("tags", "is_left"), [("cluster,build", True), ("cluster", False)])
 def test_failure_names_a_cluster_that_was_left_to_boot(refusal, tmp_path, tags, is_left):
     """The build fails before the run waits for kind. Without the build, the run sees kind fail."""
@@ -90,6 +93,7 @@ def test_failure_names_a_cluster_that_was_left_to_boot(refusal, tmp_path, tags, 
     assert ("raft-lab was started in the background" in said) == is_left
 
 
+@pytest.mark.nightly
 @pytest.mark.servers
 def test_images_of_a_server_must_build(refusal, tmp_path):
     (tmp_path / "mine").mkdir()
@@ -112,6 +116,7 @@ def test_volumes_of_a_stopped_cluster_must_be_copied(refusal):
     assert "docker start" not in calls
 
 
+@pytest.mark.nightly
 def test_kept_cluster_must_start(refusal):
     cases = '"docker start"*) echo port is in use >&2; exit 1 ;;'
 
@@ -120,6 +125,7 @@ def test_kept_cluster_must_start(refusal):
     assert "does not start: port is in use. A run without lab_converge saves its volumes" in said
 
 
+@pytest.mark.nightly
 def test_users_kind_variables_select_no_other_cluster(refusal):
     theirs = {"KIND_EXPERIMENTAL_PROVIDER": "podman", "KIND_EXPERIMENTAL_DOCKER_NETWORK": "work"}
     cases = """"docker ps"*"--filter=label"*) ;;
@@ -131,7 +137,7 @@ def test_users_kind_variables_select_no_other_cluster(refusal):
     assert "kind create cluster --name=raft-lab" in calls
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_cluster_is_created_after_a_removal_in_the_same_run(refusal):
     cases = '"docker ps"*"--filter=label"*) ;; "kind create"*) exit 1 ;;'
 

@@ -44,6 +44,7 @@ def test_default_tag_never_names_a_raft_of_the_user(play: Run, sources: Path, tm
     assert own_tag.startswith(f"{default_tag}-")
 
 
+@pytest.mark.nightly
 def test_first_failed_build_is_the_last(play: Run, tmp_path: Path) -> None:
     """With the user's Raft, four builds are planned."""
     docker = fake_docker(tmp_path, 'echo "$1" >> "$0.calls"; exit 1')
@@ -56,6 +57,7 @@ def test_first_failed_build_is_the_last(play: Run, tmp_path: Path) -> None:
     assert (tmp_path / "docker.calls").read_text().split().count("build") == 1
 
 
+@pytest.mark.nightly
 def test_incomplete_raft_is_rejected_before_the_build(play: Run) -> None:
     own = {"lab_raft": "raftlab/learning/template.py", "images_registry": "any", "images_architecture": "amd64"}
     done = play("playbooks/build.yml", lab_platform_used="kind", lab_platform_context="kind-lab", **own)

@@ -37,7 +37,7 @@ def restore(play: Run, lab: dict[str, str]) -> None:
 
 
 @pytest.mark.verdicts
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     started = play("playbooks/deploy.yml", lab_nodes="3", **lab)
     assert started.returncode == 0, started.output
@@ -114,6 +114,7 @@ def test_restore_does_not_delete_its_own_backup(play: Run, lab: dict[str, str], 
             raftctl(folder, "local", "down", f"--dir={folder}")
 
 
+@pytest.mark.nightly
 def test_scenario_without_nodes_is_rejected(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     log = tmp_path / "build" / "local" / "client.log"
     log.parent.mkdir(parents=True)
@@ -124,6 +125,7 @@ def test_scenario_without_nodes_is_rejected(play: Run, lab: dict[str, str], tmp_
     assert log.read_text() == "an earlier run"
 
 
+@pytest.mark.nightly
 @pytest.mark.verdicts
 def test_log_collection_without_a_run_is_rejected(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     done = play("playbooks/collect_logs.yml", **lab)
@@ -142,7 +144,7 @@ def test_failed_check_records_no_pass(play: Run, lab: dict[str, str], tmp_path: 
     assert not (tmp_path / "artifacts" / ".passed").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_users_own_ansible_settings_do_not_matter(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     """Their inventory reaches localhost by SSH, and one of their roles has the name of one of ours."""
     (tmp_path / "hosts").write_text("[lab]\nlocalhost ansible_connection=ssh ansible_ssh_executable=/bin/false\n")
@@ -165,7 +167,7 @@ def test_users_own_ansible_settings_do_not_matter(play: Run, lab: dict[str, str]
 
 
 @pytest.mark.backups
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.timeout(900)
 def test_converging_run_keeps_the_data(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     folder = tmp_path / "build" / "local"
@@ -197,7 +199,7 @@ def test_converging_run_keeps_the_data(play: Run, lab: dict[str, str], tmp_path:
         raftctl(folder, "local", "down", f"--dir={folder}")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.timeout(900)
 def test_converging_run_notices_an_edited_module_of_a_raft(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     raft, module = tmp_path / "my_raft.py", tmp_path / "limits.py"
@@ -220,7 +222,7 @@ def test_converging_run_notices_an_edited_module_of_a_raft(play: Run, lab: dict[
         raftctl(folder, "local", "down", f"--dir={folder}")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_converging_run_needs_the_list_of_nodes(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     folder = tmp_path / "build" / "local"
     raftctl(folder, "local", "up", "--nodes=1", f"--dir={folder}")

@@ -13,6 +13,7 @@ import pytest
 
 from playbooks.filter_plugins.lab_commands import corrected_command
 from tests.ansible.conftest import FITTING, ROOT
+from tests.sampling import nightly, sweep
 
 WITHOUT_CLUSTER = {"simulate", "publish"}
 PLAYBOOKS = {"site": "site.yml"} | {file.stem: f"playbooks/{file.name}" for file in ROOT.glob("playbooks/*.yml")}
@@ -104,10 +105,9 @@ def check_refusal(command, machine):
 @pytest.mark.parametrize(
     ("playbook", "way"),
     [
-        *((playbook, "kube_context") for playbook in sorted(set(PLAYBOOKS) - WITHOUT_CLUSTER)),
-        ("backup", "lab_kube_context"),
-        ("drill", "lab_kube_context"),
-        ("validate", "lab_kube_context"),
+        *(nightly(playbook, "kube_context") for playbook in sorted(set(PLAYBOOKS) - WITHOUT_CLUSTER - {"backup"})),
+        *(nightly(playbook, "lab_kube_context") for playbook in ("backup", "drill", "validate")),
+        ("backup", "kube_context"),
         ("destroy", "environment"),
     ],
 )
@@ -130,22 +130,25 @@ def test_playbook_acts_on_the_named_cluster_or_on_none(machine, playbook, way):
     [
         pytest.param("""-e '{"kube_context": "mine"}' -e lab_platform=local""", marks=pytest.mark.smoke),
         "-e kube_context=",
-        "-e kube_context=kind-raft-lab-2",
-        "-e kube_context=mine -e lab_platform=kubernetes",
-        "-e kube_context=mine -e lab_platform=kubernetes -e lab_kube_context=other -e lab_registry=registry.invalid",
+        nightly("-e kube_context=kind-raft-lab-2"),
+        nightly("-e kube_context=mine -e lab_platform=kubernetes"),
+        nightly(
+            "-e kube_context=mine -e lab_platform=kubernetes -e lab_kube_context=other -e lab_registry=registry.invalid"
+        ),
     ],
 )
 def test_doubtful_removal_is_refused(machine, options):
     check_refusal(f"{command_for('destroy')} {options}", machine)
 
 
-@pytest.mark.parametrize("tags", ["deploy", "build,deploy", "simulate,deploy", "cluster,collect_logs"])
+@pytest.mark.parametrize("tags", sweep(["deploy", "build,deploy", "simulate,deploy", "cluster,collect_logs"], "deploy"))
 def test_part_of_the_lab_is_refused(machine, tags):
     run = check_refusal(f"{command_for('site')} --tags {tags} -e kube_context=mine", machine)
 
     assert f"--tags {tags}" in run.printed_command
 
 
+@pytest.mark.nightly
 def test_import_names_a_cluster_too(machine):
     plays = [{"import_playbook": str(ROOT / PLAYBOOKS["destroy"]), "vars": {"kube_context": "mine"}}]
     (machine / "mine.yml").write_text(json.dumps(plays))
@@ -153,6 +156,7 @@ def test_import_names_a_cluster_too(machine):
     assert "give the import" in check_refusal("ansible-playbook mine.yml -e @settings.json", machine).output
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("playbook", ["destroy", "scenario", "scale"])
 def test_printed_command_acts_on_the_named_cluster_alone(machine, playbook):
     command = check_refusal(f"{command_for(playbook)} -e lab_kube_context=mine", machine).printed_command
@@ -165,6 +169,7 @@ def test_printed_command_acts_on_the_named_cluster_alone(machine, playbook):
     assert (machine / "lab" / "local" / "cluster.yaml").exists()
 
 
+@pytest.mark.nightly
 def test_printed_command_overrides_a_standing_name_for_the_whole_run(machine):
     (machine / "standing.yml").write_text("all: {vars: {kube_context: other}}")
     playbooks = shlex.join(str(ROOT / PLAYBOOKS[name]) for name in ("cluster", "scale"))
@@ -177,13 +182,13 @@ def test_printed_command_overrides_a_standing_name_for_the_whole_run(machine):
 @pytest.mark.parametrize(
     ("playbook", "options", "context"),
     [
-        ("scenario", "-e kube_context=kind-raft-lab", "kind-raft-lab"),
-        ("scale", "-e lab_kube_context=kind-raft-lab", "kind-raft-lab"),
-        ("scale", "-e operations_context=mine", "mine"),
-        ("site", "--tags collect_logs,validate -e kube_context=mine", "mine"),
+        nightly("scenario", "-e kube_context=kind-raft-lab", "kind-raft-lab"),
+        nightly("scale", "-e lab_kube_context=kind-raft-lab", "kind-raft-lab"),
+        nightly("scale", "-e operations_context=mine", "mine"),
+        nightly("site", "--tags collect_logs,validate -e kube_context=mine", "mine"),
         ("scenario", "-i standing.yml", "kind-raft-lab"),
-        ("scale", "-i standing.yml", "mine"),
-        ("collect_logs", "-i standing.yml", "mine"),
+        nightly("scale", "-i standing.yml", "mine"),
+        nightly("collect_logs", "-i standing.yml", "mine"),
     ],
 )
 def test_correct_request_is_accepted(machine, playbook, options, context):
@@ -195,6 +200,7 @@ def test_correct_request_is_accepted(machine, playbook, options, context):
     assert f" of context {context}\n" in run.output
 
 
+@pytest.mark.nightly
 def test_logs_that_name_no_cluster_are_validated(machine):
     next(machine.glob("*/earlier/evidence.json")).unlink()
 
@@ -204,6 +210,7 @@ def test_logs_that_name_no_cluster_are_validated(machine):
     assert "not from that cluster" not in run.output
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("named", "context"), [({}, "kind-raft-lab"), ({"kube_context": "third"}, "third")])
 def test_run_that_has_used_the_lab_reads_it_despite_a_standing_name(machine, named, context):
     (machine / "standing.yml").write_text("all: {vars: {kube_context: mine}}")
@@ -216,6 +223,7 @@ def test_run_that_has_used_the_lab_reads_it_despite_a_standing_name(machine, nam
     assert run.contexts == {context}, run.output
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("playbook", "said"),
     [

@@ -45,6 +45,7 @@ def install_stubs(folder, version="v3.19.5", registry="localhost:5001", own_valu
         (folder / name).chmod(0o755)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("playbook", "variables", "problem"),
     [
@@ -75,7 +76,11 @@ def test_unusable_request_is_rejected(play, playbook, variables, problem):
 
 @pytest.mark.upgrades
 @pytest.mark.parametrize(
-    ("version", "options"), [("v3.19.5", set()), ("v4.0.1", {"--force-conflicts", "--server-side=true"})]
+    ("version", "options"),
+    [
+        nightly("v3.19.5", set(), id="Helm 3"),
+        pytest.param("v4.0.1", {"--force-conflicts", "--server-side=true"}, id="Helm 4"),
+    ],
 )
 def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, options):
     """Helm 4 accepts the first option only with the second one, if Helm 3 installed the release."""
@@ -105,9 +110,12 @@ def test_upgrade_says_whether_the_images_changed(before, after, said):
     assert compare_images(after, before).startswith(said)
 
 
+@pytest.mark.nightly
 @pytest.mark.upgrades
 @pytest.mark.parametrize(
-    ("registry", "values"), [("localhost:5001", {}), ("mine", {"image": {"registry": "mine", "tag": "src-1"}})]
+    ("registry", "values"),
+    [("localhost:5001", {}), ("mine", {"image": {"registry": "mine", "tag": "src-1"}})],
+    ids=["pushed to the lab", "pushed to lab_registry"],
 )
 def test_tag_of_a_build_is_used_only_where_it_was_pushed(play, tmp_path, registry, values):
     install_stubs(tmp_path)
@@ -142,6 +150,7 @@ def test_upgrade_changes_the_registry_only_on_request(play, tmp_path, own_values
     assert ("packaged chart" in done.output) != upgrades
 
 
+@pytest.mark.nightly
 @pytest.mark.upgrades
 @pytest.mark.parametrize(
     ("context", "upgrades"),
@@ -163,6 +172,7 @@ def test_packaged_release_may_get_the_images_of_its_lab(play, tmp_path, context,
     assert (tmp_path / "options").exists() == upgrades, done.output
 
 
+@pytest.mark.nightly
 @pytest.mark.upgrades
 def test_registry_may_be_requested_in_the_variable_of_the_role(play, tmp_path):
     """An upgrade that names no registry is refused for this release, because it would reset a packaged chart's.
@@ -178,6 +188,7 @@ def test_registry_may_be_requested_in_the_variable_of_the_role(play, tmp_path):
     assert json.loads((tmp_path / "values").read_text()) == values
 
 
+@pytest.mark.nightly
 @pytest.mark.upgrades
 def test_upgrade_does_not_log_the_installed_values(play, tmp_path):
     install_stubs(tmp_path, own_values={"extraEnv": [{"name": "TOKEN", "value": "confidential"}]})
@@ -189,6 +200,7 @@ def test_upgrade_does_not_log_the_installed_values(play, tmp_path):
     assert "confidential" not in done.output
 
 
+@pytest.mark.nightly
 @pytest.mark.upgrades
 def test_upgrade_says_why_helm_cannot_read_the_values(play, tmp_path):
     install_stubs(tmp_path)
@@ -200,15 +212,16 @@ def test_upgrade_says_why_helm_cannot_read_the_values(play, tmp_path):
     assert "release: not found" in done.output
 
 
+@pytest.mark.nightly
 @pytest.mark.backups
 @pytest.mark.parametrize(
     ("settings", "image"),
     [
-        ({}, {"registry": "example.org/team"}),
-        ({"lab_chart_values": {"image": {"registry": "mirror"}}}, {"registry": "mirror"}),
-        ({"operations_chart": f"{ROOT}/chart/"}, {"registry": "example.org/team"}),
-        ({"operations_chart": "raft.tgz"}, None),
-        (ELSEWHERE, None),
+        pytest.param({}, {"registry": "example.org/team"}, id="by default"),
+        pytest.param({"lab_chart_values": {"image": {"registry": "mirror"}}}, {"registry": "mirror"}, id="a mirror"),
+        pytest.param({"operations_chart": f"{ROOT}/chart/"}, {"registry": "example.org/team"}, id="our chart by path"),
+        pytest.param({"operations_chart": "raft.tgz"}, None, id="a packaged chart"),
+        pytest.param(ELSEWHERE, None, id="another cluster"),
     ],
 )
 def test_restored_release_uses_the_registry_of_the_lab(play, tmp_path, settings, image):
@@ -228,12 +241,13 @@ def test_restored_release_uses_the_registry_of_the_lab(play, tmp_path, settings,
 @pytest.mark.parametrize(
     ("settings", "expected"),
     [
-        ({}, {"replicas": 5, "image": {"registry": "a", "tag": "{{ old }}"}}),
-        (
+        pytest.param({}, {"replicas": 5, "image": {"registry": "a", "tag": "{{ old }}"}}, id="as saved"),
+        nightly(
             {"lab_nodes": 3, "lab_chart_values": {"image": {"tag": "new"}}},
             {"replicas": 3, "image": {"registry": "a", "tag": "new"}},
+            id="with settings",
         ),
-        ({"lab_namespace": "another"}, {"replicas": 3}),
+        nightly({"lab_namespace": "another"}, {"replicas": 3}, id="in another namespace"),
     ],
 )
 def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(play, tmp_path, settings, expected):

@@ -37,6 +37,7 @@ def test_step_is_one_line_on_screen(tmp_path: Path) -> None:
     assert "lab_platform : Set the platform]" in (tmp_path / "build" / "ansible.log").read_text()
 
 
+@pytest.mark.nightly
 def test_forced_color_in_a_pipe_has_no_spinner(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("FORCE_COLOR", "1")
     monkeypatch.setenv("TERM", "xterm")
@@ -47,6 +48,7 @@ def test_forced_color_in_a_pipe_has_no_spinner(tmp_path: Path, monkeypatch: pyte
     assert "0:00:00" not in shown, "the spinner's elapsed time"
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("verbose", [[], ["-v"]])
 def test_run_without_a_task_says_so(verbose: list[str]) -> None:
     command = [PLAYBOOK_COMMAND, str(ROOT / "playbooks" / "deploy.yml"), "--tags=build", *verbose]
@@ -54,17 +56,20 @@ def test_run_without_a_task_says_so(verbose: list[str]) -> None:
     assert "No task matched, so nothing was done." in done.stdout + done.stderr
 
 
+@pytest.mark.nightly
 def test_list_of_tasks_shows_the_work_of_the_roles() -> None:
     listed = set(re.findall(r"(\w+) : ", run("--list-tasks", playbook=SITE)))
     assert listed >= {"tools", "registry", "kind_cluster", "images", "raft_release", "scenario", "logs", "validate"}
 
 
+@pytest.mark.nightly
 def test_unknown_tag_is_rejected() -> None:
     shown = run("--tags=deploy,clutser", playbook=SITE)
     assert shown.startswith("✗")
     assert "Unknown tag: clutser. The valid tags are preflight, cluster, build, simulate," in shown
 
 
+@pytest.mark.nightly
 def test_check_mode_describes_the_changes_and_makes_none(tmp_path: Path) -> None:
     folders = (f"-elab_build_dir={tmp_path}/b", f"-elab_artifacts_dir={tmp_path}/a")
     shown = run("--check", "-elab_platform=local", *folders, playbook=SITE)
@@ -74,6 +79,7 @@ def test_check_mode_describes_the_changes_and_makes_none(tmp_path: Path) -> None
     assert [path.name for path in tmp_path.iterdir()] == ["build"], "only the log of Ansible"
 
 
+@pytest.mark.nightly
 def test_long_message_is_wrapped_between_words(tmp_path: Path) -> None:
     command = "`kubectl label namespace raft used-by=raft-zmq-lab`"
     message = f"{'well-known words ' * 7}then run {command}."
@@ -90,6 +96,7 @@ def test_error_explains_the_failed_step() -> None:
     assert shown.endswith("\nThe output of all tasks is in build/ansible.log.\n")
 
 
+@pytest.mark.nightly
 def test_unreachable_machine_fails_the_step(tmp_path: Path) -> None:
     """Ansible calls a machine unreachable, too, if it has no folder for temporary files."""
     show = {"ansible.builtin.debug": {"msg": "The step has begun."}}
@@ -100,6 +107,7 @@ def test_unreachable_machine_fails_the_step(tmp_path: Path) -> None:
     assert "Failed to create temporary" in " ".join(shown.split())
 
 
+@pytest.mark.nightly
 def test_lines_of_a_long_task_appear_at_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The task waits for a file, which exists only after its first line was on the screen."""
     work = f"mkdir -p build; {{ echo begun; until [ -e {tmp_path}/seen ]; do sleep 0.1; done; echo done; }} >{LIVE}"
@@ -126,6 +134,7 @@ def test_deletion_is_announced_before_it_happens(tmp_path: Path) -> None:
     assert (tmp_path / "seen").read_text() == "  Saved.\n  Deleting.\n"
 
 
+@pytest.mark.nightly
 def test_every_form_of_debug_is_shown(tmp_path: Path) -> None:
     tasks = [
         {"ansible.builtin.debug": {"var": "color"}, "vars": {"color": "turquoise"}},
@@ -139,6 +148,7 @@ def test_every_form_of_debug_is_shown(tmp_path: Path) -> None:
     assert "password" not in shown
 
 
+@pytest.mark.nightly
 def test_advice_after_an_interrupt_keeps_the_data(tmp_path: Path) -> None:
     task = {"ansible.builtin.shell": {"cmd": "touch begun; sleep 30", "chdir": str(tmp_path)}}
     command = [PLAYBOOK_COMMAND, write_playbook(tmp_path, [task]), "-elab_converge=true"]
@@ -183,12 +193,14 @@ def test_line_of_a_task_and_message_of_ansible_do_not_deadlock(monkeypatch: pyte
     assert done.stdout == "  a line of a long task\n"
 
 
+@pytest.mark.nightly
 def test_a_missing_program_is_named(tmp_path: Path) -> None:
     task = {"name": "Read the version", "ansible.builtin.command": {"argv": ["helm-5", "version"]}}
     shown = run(playbook=write_playbook(tmp_path, [task]))
     assert "Read the version: helm-5 is not on PATH. Install it. `make tools` installs" in " ".join(shown.split())
 
 
+@pytest.mark.nightly
 def test_folder_that_cannot_be_written_is_one_line(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """For example, the folder of another user. A file in place of the folder `build` also stops root."""
     (tmp_path / "build").touch()
@@ -208,6 +220,7 @@ def next_steps(*settings: str) -> str:
     return run(*options, playbook=str(ROOT / "playbooks" / "validate.yml"))
 
 
+@pytest.mark.nightly
 @pytest.mark.verdicts
 def test_checking_only_the_logs_advises_nothing_about_the_nodes() -> None:
     """The logs may come from any platform."""
@@ -220,7 +233,7 @@ def test_checking_only_the_logs_advises_nothing_about_the_nodes() -> None:
 
 
 @pytest.mark.verdicts
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_next_steps_name_the_release_on_another_cluster() -> None:
     """tests/machines/test_readme.py runs the commands on kind."""
     shown = next_steps("lab_platform_used=kubernetes lab_platform_context=prod lab_registry=hub.test lab_release=shop")
@@ -231,6 +244,7 @@ def test_next_steps_name_the_release_on_another_cluster() -> None:
     assert "lab_release=shop" in shown.splitlines()[-2]
 
 
+@pytest.mark.nightly
 def test_modules_read_their_input_with_a_buffer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Without one, each task that runs a module takes a third longer."""
     record = {"ansible.builtin.shell": f'echo "[$PYTHONUNBUFFERED]" >{tmp_path}/found'}
@@ -241,5 +255,6 @@ def test_modules_read_their_input_with_a_buffer(tmp_path: Path, monkeypatch: pyt
     assert (tmp_path / "found").read_text() == "[]\n"
 
 
+@pytest.mark.nightly
 def test_verbose_run_shows_all_tasks() -> None:
     assert "lab_platform : Set the platform]" in run("-v", "-e", "lab_platform=local")

@@ -13,6 +13,7 @@ import yaml
 from playbooks.filter_plugins.lab_packages import BUILD_TOOLS, LAB, Situation, needed_packages
 from tests.ansible.conftest import FITTING, ROOT
 from tests.machines.conftest import installed_pythons
+from tests.sampling import nightly
 
 HIDE = "import sys; sys.modules.update(dict.fromkeys('raftlab raft_zmq rich click msgspec zmq'.split()))"
 FIX = "`make .venv && source .venv/bin/activate`"
@@ -98,6 +99,7 @@ def check_refusal(ansible, command, machine):
     assert set(machine.rglob("*")) == files
 
 
+@pytest.mark.nightly
 def test_old_ansible_is_refused(old_ansible, machine):
     """Ansible parses all imports before the first task, so one run shows that no playbook fails before the check."""
     imports = [{"import_playbook": str(ROOT / playbook)} for playbook in PLAYBOOKS]
@@ -110,15 +112,15 @@ def test_old_ansible_is_refused(old_ansible, machine):
 @pytest.mark.parametrize(
     "command",
     [
-        "site.yml",
-        "site.yml --tags=cluster,build -e lab_converge=true",
-        "playbooks/build.yml",
-        "playbooks/cluster.yml",
-        "playbooks/collect_logs.yml -e kube_context=mine",
+        nightly("site.yml"),
+        nightly("site.yml --tags=cluster,build -e lab_converge=true"),
+        nightly("playbooks/build.yml"),
+        nightly("playbooks/cluster.yml"),
+        nightly("playbooks/collect_logs.yml -e kube_context=mine"),
         "playbooks/deploy.yml",
-        "playbooks/destroy.yml",
-        "playbooks/preflight.yml",
-        "playbooks/publish.yml",
+        nightly("playbooks/destroy.yml"),
+        nightly("playbooks/preflight.yml"),
+        nightly("playbooks/publish.yml"),
     ],
 )
 def test_missing_packages_are_noticed_before_any_change(bare_ansible, machine, command):
@@ -135,6 +137,7 @@ def test_other_steps_need_packages():
     assert excused == NEED_NO_PACKAGES
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     "command",
     [

@@ -34,6 +34,7 @@ def refusal(play, tmp_path):
     return refusal
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("playbook", "docker"),
     [
@@ -50,6 +51,7 @@ def test_command_for_the_current_context_is_on_one_line(refusal, playbook, docke
     assert re.search(f"ansible-playbook .*/{playbook}.yml.* .*lab_nodes.* {options}\n", said), said
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("context", [None, {**MINIKUBE, "name": "kind-raft-lab"}], ids=["none", "of a deleted lab"])
 def test_unusable_context_is_not_suggested(refusal, context):
     assert "-e kube_context=…" in refusal("playbooks/collect_logs.yml", context)
@@ -59,6 +61,7 @@ def test_empty_context_does_not_select_the_current_one(refusal):
     assert "kube_context: expected a name" in refusal("playbooks/check.yml", MINIKUBE, kube_context="")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("settings", "namespace"), [({}, "team"), ({"lab_namespace": "raft"}, "raft")])
 def test_namespace_is_the_contexts_unless_the_user_has_set_one(refusal, settings, namespace):
     context = {"name": "prod", "context": {"namespace": "team"}}

@@ -16,6 +16,7 @@ Run = Callable[..., Play]
 PREFLIGHT = "playbooks/preflight.yml"
 
 
+@pytest.mark.nightly
 def test_unknown_platform_in_the_environment_is_rejected_first(play: Run, tmp_path: Path) -> None:
     done = play("playbooks/destroy.yml", environment={"LAB_PLATFORM": "moon"}, lab_build_dir=str(tmp_path))
     assert done.returncode == 2
@@ -56,6 +57,7 @@ def test_invalid_sizes_and_names_are_rejected(play: Run, tmp_path: Path) -> None
         assert f"found '{wrong}'" in message
 
 
+@pytest.mark.nightly
 def test_labs_of_moved_folders_are_named(play: Run, tmp_path: Path) -> None:
     """A folder that this user cannot see may be moved, or private: then another user still needs its lab."""
     task = {"ansible.builtin.include_role": {"name": "lab_platform", "tasks_from": "name_abandoned"}}
@@ -70,6 +72,7 @@ def test_labs_of_moved_folders_are_named(play: Run, tmp_path: Path) -> None:
     assert "If you moved or deleted a lab's directory, remove the lab with `kind delete cluster" in done.output
 
 
+@pytest.mark.nightly
 def test_client_with_another_name_is_rejected(play: Run) -> None:
     done = play(PREFLIGHT, lab_platform="local", lab_chart_values='{"client":{"name":"watcher"}}')
     assert done.returncode == 2
@@ -77,6 +80,7 @@ def test_client_with_another_name_is_rejected(play: Run) -> None:
     assert "changed=0" in done.output
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("platform", "exit_code", "consequence"),
     [("auto", 0, "The lab uses local processes instead of kind, because"), ("kind", 2, "LAB_PLATFORM=local")],
@@ -93,6 +97,7 @@ def test_error_of_docker_is_quoted(play: Run, tmp_path: Path, platform: str, exi
     assert consequence in said
 
 
+@pytest.mark.nightly
 @pytest.mark.servers
 def test_manifests_need_docker(play: Run) -> None:
     done = play(PREFLIGHT, lab_platform="local", lab_server=str(ROOT / "examples" / "assignment" / "server.yaml"))
@@ -144,7 +149,7 @@ esac
 """
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_check_mode_on_kind_names_the_releases_that_a_run_deletes(play: Run, tmp_path: Path) -> None:
     for name in ("docker", "kind", "helm", "kubectl"):
         (tmp_path / name).write_text(READ_ONLY)
@@ -159,6 +164,7 @@ def test_check_mode_on_kind_names_the_releases_that_a_run_deletes(play: Run, tmp
     assert sorted(path.name for path in tmp_path.iterdir()) == ["docker", "helm", "kind", "kubectl"]
 
 
+@pytest.mark.nightly
 @pytest.mark.servers
 def test_manifests_do_not_affect_the_choice_of_the_platform(play: Run) -> None:
     """Every playbook selects the platform, including the one that removes the lab."""

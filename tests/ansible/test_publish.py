@@ -13,6 +13,7 @@ from tests.chart.conftest import helm  # noqa: F401  (a fixture)
 pytestmark = pytest.mark.packaging
 
 
+@pytest.mark.nightly
 def test_a_registry_is_needed(play: Callable[..., Play]) -> None:
     done = play("playbooks/publish.yml", lab_platform="local")
     assert "publish: expected the address of a registry, found ''" in " ".join(done.output.split())
@@ -25,6 +26,7 @@ ARM_ENGINE = """case $1 in
 esac"""
 
 
+@pytest.mark.nightly
 def test_images_and_their_chart_are_published(play: Callable[..., Play], tmp_path: Path, helm: str) -> None:  # noqa: F811
     (tmp_path / "helm").symlink_to(helm)
     for name in ("kind", "kubectl"):

@@ -5,6 +5,7 @@ import pytest
 from tests.ansible.conftest import fake_docker, write_playbook
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("error", "is_port"),
     [
@@ -12,6 +13,7 @@ from tests.ansible.conftest import fake_docker, write_playbook
         ("failed to bind host port 127.0.0.1:5001/tcp: address already in use", True),
         ("failed to create task for container: no space left on device", False),
     ],
+    ids=["port is allocated", "address in use", "full disk"],
 )
 def test_only_a_used_port_must_be_freed(play, tmp_path, error, is_port):
     docker = fake_docker(tmp_path, f'[ "$1" != start ] || {{ echo "{error}" >&2; exit 1; }}')

@@ -48,6 +48,7 @@ def test_removal_continues_after_each_interruption(scale):
     assert release["changes"][0] == "exec statefulset/raft raftctl members remove raft-3 raft-4"
 
 
+@pytest.mark.nightly
 def test_added_nodes_get_new_volumes(scale):
     """raft-3 was removed by hand, and its volume is still there."""
     claims = [f"persistentvolumeclaim/data-raft-{number}" for number in range(4)]

@@ -12,6 +12,7 @@ import pytest
 import yaml
 
 from tests.ansible.conftest import ROOT
+from tests.sampling import sweep
 
 pytestmark = pytest.mark.smoke
 
@@ -68,7 +69,7 @@ SOURCES = {
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("source", SOURCES)
+@pytest.mark.parametrize("source", sweep(SOURCES, "host_vars"))
 def test_each_setting_comes_from_each_source(play, checkout, source):
     files, arguments = SOURCES[source]
     write(checkout, files)
@@ -77,7 +78,7 @@ def test_each_setting_comes_from_each_source(play, checkout, source):
     assert found(play(*arguments, checkout=checkout)) == [expected]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_own_config_and_inventory_override_only_what_they_set(play, checkout):
     (checkout / "own.cfg").write_text("[defaults]\nrun_vars_plugins = start\n")
     inventory = {"all": {"hosts": {"web": None}, "vars": {"lab_release": "mine"}}}
@@ -90,7 +91,7 @@ def test_own_config_and_inventory_override_only_what_they_set(play, checkout):
     assert set(web.values()) == {"undefined"}
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_environment_overrides_each_setting_of_a_copied_inventory(play, checkout):
     copy = shutil.copytree(checkout / "inventory", checkout / "my")
     mine = {name: MINE[name] for name in DEFAULTS}
@@ -100,7 +101,7 @@ def test_environment_overrides_each_setting_of_a_copied_inventory(play, checkout
     assert lab.items() >= mine.items()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_inventory_can_name_the_connection_of_0_5_0(play, checkout):
     own_play = {"hosts": "lab", "gather_facts": False, "tasks": [{"ansible.builtin.command": "true"}]}
     host = {"ansible_connection": "lab_local", "ansible_python_interpreter": sys.executable}
@@ -110,7 +111,7 @@ def test_inventory_can_name_the_connection_of_0_5_0(play, checkout):
     assert "changed=1" in play("-imy", "mine.yml", checkout=checkout).output
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_copy_of_the_inventory_does_not_move_the_lab(play, checkout):
     copy = shutil.copytree(checkout / "inventory", checkout / "inventories" / "mine")
     write(copy, {"group_vars/lab/lab.yml": DEFAULTS | {"lab_nodes": 5}})
@@ -140,7 +141,7 @@ def test_misspelled_setting_stops_the_run(refusal):
     assert error.startswith("lab_converged is not a setting. Did you mean lab_converge?")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("variables", "error"),
     [({"lab_covnerge": True}, "Did you mean lab_converge?"), ({"lab_converge": "ture"}, "expected true or false")],
@@ -171,7 +172,7 @@ def test_start_at_task_points_to_tags(refusal):
     assert "Select whole steps with --tags" in refusal("playbooks/deploy.yml", f"--start-at-task={task}")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_run_can_start_at_the_users_own_task(play, checkout):
     mine = probe(["lab_nodes"])
     mine["tasks"][0]["name"] = "My task"

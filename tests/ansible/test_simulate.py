@@ -28,6 +28,7 @@ def lab(tmp_path):
     return {"lab_platform": "local", "lab_raft": str(raft), **folders}
 
 
+@pytest.mark.nightly
 def test_failure_is_shown_at_once_and_joins_only_its_own_run(play, lab, tmp_path):
     latest = tmp_path / "artifacts" / "latest"
 
@@ -41,6 +42,7 @@ def test_failure_is_shown_at_once_and_joins_only_its_own_run(play, lab, tmp_path
     assert not (latest / "safety-tests.json").exists()
 
 
+@pytest.mark.nightly
 def test_step_on_its_own_fails_and_changes_nothing(play, lab):
     done = play("playbooks/simulate.yml", **lab)
 

@@ -8,6 +8,7 @@ import pytest
 import testinfra
 
 from tests.ansible.conftest import ROOT
+from tests.sampling import nightly
 
 NODES = ("raft-0", "raft-1", "raft-2")
 RAFTCTL = str(Path(sys.executable).with_name("raftctl"))
@@ -89,12 +90,12 @@ def test_lab_passes_and_is_removed(host, run_playbook, tmp_path):
     ("command", "stays"),
     [
         ("site.yml", False),
-        ("playbooks/deploy.yml", False),
-        ("site.yml --check", True),
-        ("site.yml -t preflight", True),
-        ("site.yml -t collect_logs", True),
-        ("site.yml -t preflight,simulate", True),
-        ("site.yml -t simulate,collect_logs", False),
+        nightly("playbooks/deploy.yml", False),
+        nightly("site.yml --check", True),
+        nightly("site.yml -t preflight", True),
+        nightly("site.yml -t collect_logs", True),
+        nightly("site.yml -t preflight,simulate", True),
+        nightly("site.yml -t simulate,collect_logs", False),
     ],
 )
 def test_failed_run_does_not_show_the_previous_result(play, tmp_path, command, stays):
@@ -108,6 +109,7 @@ def test_failed_run_does_not_show_the_previous_result(play, tmp_path, command, s
     assert (tmp_path / "earlier").exists()
 
 
+@pytest.mark.nightly
 def test_failed_collection_keeps_the_previous_result(play, tmp_path):
     (tmp_path / "earlier").mkdir()
     (tmp_path / "latest").symlink_to("earlier")

@@ -65,7 +65,7 @@ def test_odd_text_reaches_ansible_whole():
     assert json.loads(option) == {"lab_raft": ODD_TEXT}
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_odd_text_reaches_ansible_whole_through_make(tmp_path):
     (tmp_path / "site.yml").write_text("""
         - hosts: localhost

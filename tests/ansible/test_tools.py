@@ -139,7 +139,7 @@ def machine(tmp_path: Path, play: Run, web_server: str) -> Machine:
     return machine
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_unsuitable_tool_ends_the_run(machine: Machine) -> None:
     machine.has("helm", "echo v5.0.1")
     done = machine.preflight()
@@ -149,7 +149,7 @@ def test_unsuitable_tool_ends_the_run(machine: Machine) -> None:
     assert re.search(r"found 5.0.1; the download failed \(.+\), and Go is not available to build it. Put helm", line)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_go_builds_missing_and_unsuitable_tools_without_downloads(machine: Machine) -> None:
     machine.has("kind", "exit 127")
     machine.has("helm", "echo v3.9.4")
@@ -165,6 +165,7 @@ def test_go_builds_missing_and_unsuitable_tools_without_downloads(machine: Machi
     assert f"component-base/version.gitVersion=v{KUBECTL}" in calls
 
 
+@pytest.mark.nightly
 def test_download_must_have_the_pinned_checksum_and_needs_no_gnu_tar(machine: Machine, tmp_path: Path) -> None:
     machine.has("helm", "exit 127")
     machine.has("tar", BSD_TAR)
@@ -181,7 +182,7 @@ def test_download_must_have_the_pinned_checksum_and_needs_no_gnu_tar(machine: Ma
     assert (machine.tools / "helm").read_text() == (machine.path / "kind").read_text()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_curl_downloads_if_python_lacks_certificates(machine: Machine, untrusted_release: dict[str, object]) -> None:
     machine.has("kind", "exit 127")
     machine.has("curl", FAKE_CURL)
@@ -193,7 +194,7 @@ def test_curl_downloads_if_python_lacks_certificates(machine: Machine, untrusted
     assert (kind.name, kind.read_text(), os.access(kind, os.X_OK)) == ("kind", "the release", True)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("curl", "error"),
     [("exit 127", "Install Certificates.command"), (FAKE_CURL + 'echo changed >> "$2"', "did not match")],
@@ -227,7 +228,7 @@ def test_helm_comes_from_conda_forge_if_the_download_fails(machine: Machine) -> 
     assert not machine.go_calls.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_make_helm_explains_a_missing_helm_and_compiles_nothing(machine: Machine) -> None:
     conda_error = "conda-forge is unreachable"
     machine.has("helm", "exit 127")

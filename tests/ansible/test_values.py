@@ -54,10 +54,12 @@ def test_text_values_override_the_labs_values_but_not_its_client(values: Values)
     }
 
 
+@pytest.mark.nightly
 def test_values_can_be_in_a_file(values: Values, tmp_path: Path) -> None:
     (tmp_path / "my values.yaml").write_text("replicas: 5\n")
     assert values(lab_chart_values=str(tmp_path / "my values.yaml"))["replicas"] == 5
 
 
+@pytest.mark.nightly
 def test_copy_of_the_charts_values_changes_nothing(values: Values) -> None:
     assert values(lab_chart_values="chart/values.yaml", lab_nodes="5") == values(lab_nodes="5")
