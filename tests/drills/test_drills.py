@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from raftlab.drills.table import DRILLS
+from tests.sampling import sweep
 from tests.waiting import wait_until
 
 BIN = Path(sys.executable).parent
@@ -16,6 +17,7 @@ SILENT = (
     'node["node_id"] for node in json.load(sys.stdin) if not node["status"]))\')'
 )
 
+LOCAL_DRILLS = [drill.name for drill in DRILLS if "local" in drill.ways]
 SOLUTIONS = {
     "failed-node": f"{START} {SILENT}",
     "hanging-node": f"node={SILENT}; raftctl local stop --dir $D $node; {START} $node",
@@ -39,7 +41,7 @@ def run(*command: str, folder: Path) -> "subprocess.CompletedProcess[str]":
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", [drill.name for drill in DRILLS if "local" in drill.ways])
+@pytest.mark.parametrize("name", sweep(LOCAL_DRILLS, "lost-everything"))
 def test_a_drill_is_solved_by_its_commands_only(name, tmp_path):
     raftlab = str(BIN / "raftlab")
     folder = tmp_path / "drill"

@@ -25,7 +25,7 @@ def watch(tmp_path):
 @pytest.mark.prometheus
 @pytest.mark.mount
 @pytest.mark.cgroup
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_alerts_about_space_come_before_it_ends(tmp_path, small_disk, memory_limits, start_cluster, watch):  # noqa: F811
     disk = small_disk(tmp_path / "cluster0" / "n1", 64 << 20)
     clusters = [start_cluster(1, auth="none", segment_bytes=1 << 20)]

@@ -23,7 +23,7 @@ def python(checkout, *arguments):
     return subprocess.run(command, cwd=checkout, env=environment, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.timeout(300)
 def test_scenario_finds_a_missing_fsync(tmp_path):
     shutil.copytree(ROOT / "raft_zmq", tmp_path / "raft_zmq")

@@ -34,6 +34,7 @@ def fill(ballast: Path) -> None:
                     file.write(os.urandom(size_bytes))
 
 
+@pytest.mark.nightly
 @pytest.mark.btrfs
 def test_allocated_segment_is_usable_on_a_full_disk(btrfs):
     """Nodes need it for elections, and to report the full disk."""

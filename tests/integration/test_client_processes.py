@@ -13,6 +13,7 @@ import pytest
 
 from raft_zmq import LockLostError, RaftClient
 from tests.ports import free_port
+from tests.sampling import sweep
 from tests.waiting import TIMEOUT_S
 
 pytestmark = pytest.mark.client
@@ -155,6 +156,7 @@ def test_signal_handler_closes_the_client(run):
     """)
 
 
+@pytest.mark.nightly
 def test_green_threads_of_a_child_leave_the_connections_to_its_parent(run):
     code = """
         def wait_for_lock():
@@ -182,6 +184,7 @@ def test_green_threads_of_a_child_leave_the_connections_to_its_parent(run):
     run(code, first="import eventlet; eventlet.monkey_patch()")
 
 
+@pytest.mark.nightly
 def test_call_across_a_green_fork_keeps_its_session_out_of_the_child(run):
     code = """
         eventlet.hubs.use_hub("poll")
@@ -376,8 +379,8 @@ def test_dropped_clients_leave_no_sockets(run):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("fate", ["reused", "dropped"])
-@pytest.mark.parametrize("action", ["write", "lock", "watch"])
+@pytest.mark.parametrize("fate", sweep(["reused", "dropped"], "reused"))
+@pytest.mark.parametrize("action", sweep(["write", "lock", "watch"], "lock"))
 def test_interruption_harms_no_other_call(shared_node, name, action, fate):
     """In its own process, because a failure can block all connections of the process."""
     program = [sys.executable, "-m", "tests.integration.interruptions"]

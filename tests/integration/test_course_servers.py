@@ -18,7 +18,7 @@ def in_folder(tmp_path, monkeypatch):
 
 
 @pytest.mark.go
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_mit_solution_keeps_its_data_and_is_rebuilt_after_an_edit():
     repository = mit.write(Path("my labs"), mit.before_2025())
     run("server", "new", "--like", "mit", repository, "lab/server.yaml")
@@ -35,6 +35,7 @@ def test_maelstrom_node_responds_through_any_bridge():
     assert "n1, n2 and n3 returned all values" in run("server", "check")
 
 
+@pytest.mark.nightly
 def test_maelstrom_node_that_logs_to_stdout_is_told_so():
     Path("node.py").write_text("import time\nprint('starting', flush=True)\ntime.sleep(30)", encoding="utf-8")
     run("server", "new", "--like", "maelstrom", "node.py")
@@ -42,6 +43,7 @@ def test_maelstrom_node_that_logs_to_stdout_is_told_so():
         run("server", "check")
 
 
+@pytest.mark.nightly
 def test_error_of_a_maelstrom_node_is_its_last_line():
     Path("node.py").write_text("raise SystemExit('no module named raft')", encoding="utf-8")
     run("server", "new", "--like", "maelstrom", "node.py")

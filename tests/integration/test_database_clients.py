@@ -93,6 +93,7 @@ def test_redis_client_uses_only_the_primary_and_deletes_its_keys(redis):
     assert ask("redis", operations(primary)[1]) == [{"ok": True, "value": None}]
 
 
+@pytest.mark.nightly
 def test_postgres_client_writes_to_its_own_table_and_drops_it(postgres):
     server, nothing = postgres
     assert ask("postgres", *operations(server)) == [{"ok": True, "value": None}, {"ok": True, "value": "v"}]
@@ -101,7 +102,7 @@ def test_postgres_client_writes_to_its_own_table_and_drops_it(postgres):
     assert ask("postgres", operations(server)[1]) == [{"ok": True, "value": None}]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_postgres_client_works_with_the_rights_that_operators_grant(postgres):
     """Crunchy's users may create schemas, but no tables in `public`. Before version 15, the opposite was usual."""
     server, _ = postgres

@@ -12,6 +12,7 @@ from raftlab.checker.reading.gather import gather
 from raftlab.experiments.our_nodes.local import Local
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
+from tests.sampling import sweep
 from tests.verdicts import assert_passes
 from tests.waiting import wait_until
 
@@ -46,12 +47,13 @@ expect: {}
 """
 
 
-@pytest.mark.parametrize("name", EXPERIMENTS)
+@pytest.mark.parametrize("name", sweep(EXPERIMENTS, "leader-killed"))
 def test_experiment_passes_on_real_processes(tmp_path, name):
     folder = assert_passes(name, Local, tmp_path)
     assert {"faults.jsonl", "history.jsonl", "verdict.json", "n1.log"} <= {path.name for path in folder.iterdir()}
 
 
+@pytest.mark.nightly
 def test_other_actions_work_on_real_processes(tmp_path):
     file = tmp_path / "other-actions.yaml"
     file.write_text(OTHER_ACTIONS)
@@ -61,7 +63,7 @@ def test_other_actions_work_on_real_processes(tmp_path):
     assert_passes(str(file), Local, tmp_path)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_real_node_that_votes_twice_is_found(tmp_path):
     experiment = catalog.read(catalog.find("split-votes"))
     with Local(raft=VOTES_TWICE) as platform:

@@ -35,6 +35,7 @@ def assert_passes(folder, experiment):
     return output
 
 
+@pytest.mark.nightly
 def test_check_starts_a_server_and_reads_a_value_back(tmp_path):
     write_server(tmp_path)
     code, output = raftlab(tmp_path, "server", "check")
@@ -48,7 +49,7 @@ def test_check_starts_a_server_and_reads_a_value_back(tmp_path):
     assert "✓ the values survived killing and restarting all nodes" in output
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_server_that_keeps_nothing_on_disk_can_say_so(tmp_path):
     write_server(tmp_path, "forgets")
     code, output = raftlab(tmp_path, "server", "check")
@@ -61,7 +62,7 @@ def test_server_that_keeps_nothing_on_disk_can_say_so(tmp_path):
     assert "The server keeps nothing on disk, so it cannot survive this fault." in output
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_errors_with_status_200_are_named_and_then_tolerated(tmp_path):
     """A correct server must not be accused because server.yaml does not say what its answers mean."""
     write_server(tmp_path, "status-200")
@@ -90,6 +91,7 @@ def test_mistake_is_found_and_explained(tmp_path):
     assert cause in output
 
 
+@pytest.mark.nightly
 def test_partition_that_nodes_go_past_proves_nothing(tmp_path):
     """They tell each other their real addresses, as those of NATS do without a setting."""
     write_server(tmp_path, "tells-address", "network: proxy")
@@ -103,14 +105,14 @@ def test_partition_that_nodes_go_past_proves_nothing(tmp_path):
     assert "INCONCLUSIVE" in output
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.namespaces
 def test_nodes_that_advertise_their_real_addresses_are_partitioned_in_namespaces(tmp_path):
     write_server(tmp_path, "tells-address")
     assert "Network: a namespace for each node" in assert_passes(tmp_path, "leader-isolated")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.namespaces
 def test_server_that_needs_a_service_on_the_host_gets_the_proxy(tmp_path, monkeypatch):
     """Nothing in its files shows that."""
@@ -128,7 +130,7 @@ def write_leaderless(folder, lag_s=0, more=""):
     (folder / "server.yaml").write_text(f"node: {node} {{listen}} {lag_s} {{others}}{HTTP}{more}")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_server_without_a_leader_is_asked_to_say_so(tmp_path, monkeypatch):
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     write_leaderless(tmp_path)
@@ -142,7 +144,7 @@ def test_server_without_a_leader_is_asked_to_say_so(tmp_path, monkeypatch):
     assert "because the server has no leader" in assert_passes(tmp_path, "leader-killed")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_replica_that_lags_for_milliseconds_is_found(tmp_path):
     write_leaderless(tmp_path, lag_s=0.005)
     code, output = run_experiment(tmp_path, "concurrent-writes")
@@ -161,7 +163,7 @@ def test_check_shows_why_a_node_aborted_and_keeps_its_output(tmp_path, monkeypat
     assert len(Path(re.search(r"Full output: (.+\.out)", output)[1]).read_text(encoding="utf-8").splitlines()) == 101
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_workflow_shows_the_cause_on_the_page_of_the_run(tmp_path):
     """Each step that runs a command, except for the set-up, and with one experiment instead of all."""
     repository = tmp_path / "repository"
@@ -184,7 +186,7 @@ def test_workflow_shows_the_cause_on_the_page_of_the_run(tmp_path):
     assert re.search("is lost|without a quorum", page.read_text())  # a loss is more serious, and comes first
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_bug_report_repeats_the_failure_elsewhere(tmp_path):
     """In another folder with another home, and only the zip file."""
     write_server(tmp_path, "acknowledges-alone")
@@ -225,7 +227,7 @@ def test_good_server_passes(tmp_path):
     assert re.search(r"power_failure ended: n\d", output)  # first those that lost unsynced data
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_lab_that_stands_still_is_named_first(tmp_path):
     """Its three processes stop for longer than the fault lasts."""
     write_server(tmp_path)

@@ -106,6 +106,7 @@ def test_full_memory_rejects_writes_until_raised(node, memory_limits):  # noqa: 
         client.put(b"after", b"value")
 
 
+@pytest.mark.nightly
 @pytest.mark.backups
 def test_backup_is_restored_within_the_same_limit(node, tmp_path):
     """60 MB of data: the limit is too small for two copies of it."""

@@ -90,6 +90,7 @@ def test_connections_without_a_valid_key_are_rejected(cluster: RunningCluster) -
     cluster.check()
 
 
+@pytest.mark.nightly
 def test_invalid_messages_do_not_disturb_other_clients(cluster: RunningCluster) -> None:
     leader = cluster.leader()
     pid = cluster.pid(leader)

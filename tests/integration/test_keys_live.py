@@ -101,6 +101,7 @@ def test_unreadable_keys_change_nothing_and_are_logged_once(cluster):
     assert "clients.yaml" in str(complaints("n1")[0]["text"])
 
 
+@pytest.mark.nightly
 def test_rolling_update_can_change_the_encryption(cluster):
     """Kubernetes replaces the next pod when /readyz succeeds, and old and new nodes cannot communicate."""
     with cluster.client() as client:

@@ -62,6 +62,7 @@ def pod(tmp_path, monkeypatch):
     local.down(cluster)
 
 
+@pytest.mark.nightly
 def test_experiment_runs_through_kubectl(pod, tmp_path):
     removed = tmp_path / "removed-pods" / "1"
     removed.mkdir(parents=True)

@@ -185,6 +185,7 @@ def test_local_nodes_ignore_the_proxy(folder):
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.nightly
 def test_cluster_runs_without_the_calls_that_macos_lacks(folder, tmp_path):
     (tmp_path / "like_macos").mkdir()
     (tmp_path / "like_macos" / "sitecustomize.py").write_text(LIKE_MACOS)

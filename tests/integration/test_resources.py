@@ -47,7 +47,7 @@ def test_clients_that_come_and_go_leave_nothing_behind(start_cluster):
     assert memory_kb(pid) - memory_before_kb < MEMORY_GROWTH_MAX_KB
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_restarting_peer_leaks_no_resources(start_cluster):
     """A leader whose follower has been killed and started six times holds the files that it held before."""
     cluster = start_cluster(3)

@@ -50,6 +50,7 @@ def lab(wheel: Path, tmp_path: Path) -> Path:
     return tmp_path / "lab"
 
 
+@pytest.mark.nightly
 @pytest.mark.playbooks
 def test_lab_from_a_wheel_passes_with_the_code_in_its_directory_and_converges(lab: Path) -> None:
     run("echo '# edited' >> raft_zmq/core/raft.py", lab)

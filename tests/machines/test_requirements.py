@@ -8,6 +8,7 @@ import uv
 
 from tests.infra.named_tests import ROOT
 from tests.machines.conftest import PYTHONS
+from tests.sampling import sweep
 
 PLATFORMS = ("x86_64-apple-darwin", "aarch64-apple-darwin", "x86_64-manylinux_2_28", "aarch64-manylinux_2_28")
 
@@ -22,8 +23,8 @@ def resolve(requirements, platform, python):
     return subprocess.run(command, input="\n".join(requirements), capture_output=True, text=True)
 
 
-@pytest.mark.parametrize("python", [PYTHONS[0], PYTHONS[-1]])
-@pytest.mark.parametrize("platform", PLATFORMS)
+@pytest.mark.parametrize("python", sweep([PYTHONS[0], PYTHONS[-1]], PYTHONS[-1]))
+@pytest.mark.parametrize("platform", sweep(PLATFORMS, "aarch64-apple-darwin"))
 def test_every_requirement_has_a_wheel(platform, python):
     done = resolve(pins("requirements.txt") + pins("requirements-dev.txt"), platform, python)
     assert done.returncode == 0, done.stderr
