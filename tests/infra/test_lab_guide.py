@@ -6,7 +6,7 @@ import pytest
 
 from tests.infra.lab_guide import GUIDE, RESTART, SPANISH_GUIDE, blocks, check, to_run
 from tests.infra.named_tests import ROOT
-from tests.sampling import slow
+from tests.sampling import nightly
 
 pytestmark = pytest.mark.docs
 
@@ -17,7 +17,7 @@ def test_spanish_guide_has_the_same_commands():
 
 @pytest.mark.parametrize(
     "lines",
-    [slow(lines) if "experiment run" in lines[0] else lines for lines in to_run(needs_kubernetes=False)],
+    [nightly(lines) if "experiment run" in lines[0] else lines for lines in to_run(needs_kubernetes=False)],
     ids=lambda lines: lines[0],
 )
 def test_exercise_commands(lines, tmp_path):
@@ -33,7 +33,7 @@ def without_docker(line: str) -> str:
     return line
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.timeout(300)
 def test_six_tests_without_docker(tmp_path):
     lines = [without_docker(line) for block in blocks(GUIDE) for line in block]

@@ -77,6 +77,7 @@ def offline_terminal(home: Path, odd_checkout: Path) -> Iterator[Terminal]:
     terminal.stop_cluster()
 
 
+@pytest.mark.nightly
 @pytest.mark.timeout(1200)
 def test_readme_and_tutorial_without_docker(home: Path, odd_checkout: Path, offline_terminal: Terminal) -> None:
     """With the system's Python. Only the installation needs the network."""

@@ -18,7 +18,6 @@ client:
 # By mistake of small_raft.py: the experiment that finds it, and a pattern for what the output says.
 MISTAKES = {
     "acknowledges-alone": ("leader-isolated", "without a quorum"),
-    "forgets": ("power-failure", "lost-write"),
     "never-syncs": ("power-failure", "lost-write"),
     "ignores-failed-syncs": ("failing-disk", "lost-write"),
     "stale-reads": ("follower-isolated", "stale-read"),

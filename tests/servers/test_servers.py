@@ -12,8 +12,8 @@ from tests.servers.foreign import MISTAKES, SERVERS, quoted, raftlab, run_experi
 pytestmark = pytest.mark.nightly
 
 LIMIT_S = 600  # all experiments take about seven minutes
-# Redis and the server of a course make the first two below. tests/integration/test_foreign_server.py finds the third.
-FOUND_ELSEWHERE = {"acknowledges-alone", "forgets", "never-syncs"}
+# Redis makes the first one below, and tests/integration/test_foreign_server.py finds the second.
+FOUND_ELSEWHERE = {"acknowledges-alone", "never-syncs"}
 
 
 def assert_passes(folder, experiment):
