@@ -32,15 +32,28 @@ def _unwritable() -> io.TextIOWrapper:
     return io.TextIOWrapper(io.FileIO(os.open(os.devnull, os.O_RDONLY), "w"), "utf-8")
 
 
-class _WaitingFile(io.FileIO):
-    """Waits while a non-blocking pipe is full. Making it blocking would affect the other processes that share it."""
+class _WaitingWriter(io.BufferedWriter):
+    """Waits while a non-blocking pipe is full. Making it blocking would affect the other processes that share it.
+
+    Waiting in a subclass of FileIO would be shorter, but Ctrl-C in its `write` makes the buffer repeat the data.
+    """
 
     def write(self, data: "ReadableBuffer", /) -> int:
+        written = 0
         while True:
-            written: int | None = super().write(data)
-            if written is not None:
-                return written
-            select.select([], [self], [])
+            try:
+                return written + super().write(data)
+            except BlockingIOError as error:
+                written += error.characters_written
+                data = memoryview(data).cast("B")[error.characters_written :]
+                select.select([], [self], [])
+
+    def flush(self) -> None:
+        while True:
+            try:
+                return super().flush()
+            except BlockingIOError:
+                select.select([], [self], [])
 
 
 def _writing_everything(stream: TextIO) -> TextIO:
@@ -55,7 +68,7 @@ def _writing_everything(stream: TextIO) -> TextIO:
         return stream
 
     stream.flush()
-    buffer = io.BufferedWriter(_WaitingFile(stream.fileno(), "w", closefd=False))
+    buffer = _WaitingWriter(io.FileIO(stream.fileno(), "w", closefd=False))
     by_line = stream.line_buffering or stream.write_through
     return io.TextIOWrapper(buffer, stream.encoding, stream.errors, line_buffering=by_line, write_through=True)
 

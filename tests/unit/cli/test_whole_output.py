@@ -1,13 +1,15 @@
 """A command exits with 0 only if all its output was written, whether or not Python buffers it."""
 
 import os
+import select
+import signal
 import subprocess
 import sys
 from contextlib import suppress
 
 import pytest
 
-from tests.waiting import TIMEOUT_S
+from tests.waiting import TIMEOUT_S, wait_until
 
 ROOM_BYTES = 100
 # A limit on the file size causes a short write, like a full disk.
@@ -86,3 +88,20 @@ def test_full_non_blocking_pipe_is_waited_for(stream, code, unbuffered):
         os.close(reading)
 
     assert (process.returncode, len(output) - held) == (0, size)
+
+
+def test_interrupted_write_is_not_repeated():
+    size = 6000  # fits into Python's buffer, but not into the page that the pipe has free
+    reading, writing, _ = full_pipe()
+    os.set_blocking(writing, True)
+    os.read(reading, 4096)
+    code = f"import signal; signal.signal(signal.SIGINT, signal.default_int_handler); click.echo('x' * {size})"
+
+    with subprocess.Popen([sys.executable, "-B", "-c", PROGRAM, code], stdout=writing) as process:
+        wait_until(lambda: not select.select([], [writing], [], 0)[1], "the pipe to be full")
+        process.send_signal(signal.SIGINT)
+        os.close(writing)
+        with os.fdopen(reading, "rb") as pipe:
+            output = pipe.read()
+
+    assert output.count(b"x") == size
