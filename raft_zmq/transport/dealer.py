@@ -41,7 +41,7 @@ class Connection:
         self.address = address
         self._keys = keys
         self._key_in_turn = 0
-        self.search: families.Search | None = None  # the latest one that `uses_wrong_address` has joined
+        self.search: families.Search | None = None  # the latest one that this connection has joined
         # When to call `uses_wrong_address` next.
         self.check_address_at = clock() + _CHECK_ADDRESS_S if families.is_name(address) else math.inf
         self.socket = sockets.new_socket(context, zmq.DEALER, sockets.io_thread_for(context, address))

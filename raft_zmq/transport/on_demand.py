@@ -13,7 +13,7 @@ from collections.abc import Callable
 import zmq
 
 from raft_zmq.keys.pairs import ClientKeys
-from raft_zmq.transport import sockets
+from raft_zmq.transport import families, sockets
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import Change
 
@@ -22,10 +22,11 @@ RETRY_S_MAX = 0.08  # … up to this limit
 OUTDATED_S = 0.5  # an attempt that began this long ago says nothing about the next one
 QUEUED_S = 0.25  # an attempt without an outcome after this long may be waiting for the lookups of others
 BACKGROUND_RETRY_S = 30  # libzmq adds a random delay of up to the same length, which spreads a crowd's lookups
-SHORTCUT_VALID_S = 10.0  # about as long as a DNS answer is cached
+CROWDED_S = 10.0  # how long after a shortcut the lookups of a name may still be queued
+SEARCH_VALID_S = 1.0  # after a longer pause in waiting, the name may have another IP address
 _NEVER_S = 6 * 24 * 3600  # with an interval of -1, libzmq would not report a failed attempt
 
-_working_shortcuts: dict[str, tuple[str, float]] = {}  # by address: "IP:port", and when it last connected
+_shortcut_worked_at: dict[str, float] = {}  # when a shortcut last connected, by address
 
 
 class OnDemandConnection(ClientConnection):
@@ -49,6 +50,7 @@ class OnDemandConnection(ClientConnection):
         self.retry_at = math.inf  # infinity during an attempt, and while connected
         self._attempted_at = clock()
         self._retry_s = RETRY_S
+        self._waited_at = -math.inf  # when the owner last asked for a shortcut
 
     @property
     def first_attempt_at(self) -> float:
@@ -64,9 +66,15 @@ class OnDemandConnection(ClientConnection):
         """Return an "IP:port" that may respond sooner than this connection, which is silent; "" if there is none."""
         if self._ip_address or self._has_failed or now_s < self._attempted_at + QUEUED_S:
             return ""
+        if now_s > self._waited_at + SEARCH_VALID_S:
+            self.search = None
+        self._waited_at = now_s
+
         if self.monitor.accepted:  # the node may just be slow, unless another connection has needed a shortcut
-            ip_address, connected_at = _working_shortcuts.get(self.address, ("", -math.inf))
-            return ip_address if now_s < connected_at + SHORTCUT_VALID_S else ""
+            if now_s > _shortcut_worked_at.get(self.address, -math.inf) + CROWDED_S:
+                return ""
+            self.search = self.search or families.search(self.address)  # another node may have that shortcut's IP now
+            return self.search.ip_address
         if self.search is None or sockets.is_readable(self.monitor.socket):
             return ""
         return self.search.ip_address
@@ -79,7 +87,7 @@ class OnDemandConnection(ClientConnection):
         if Change.STOPPED in changes:
             self.retry_at = self._attempted_at + self._retry_s
         if self._ip_address and self.connected:
-            _working_shortcuts[self.address] = (self._ip_address, self._clock())
+            _shortcut_worked_at[self.address] = self._clock()
         if self.monitor.accepted:  # perhaps after an attempt in the background
             self.retry_at = math.inf
 

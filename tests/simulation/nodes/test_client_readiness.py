@@ -30,8 +30,12 @@ class NameServer:
     def __init__(self, scheduler):
         self.lookups = 0
         self.is_silent = False
+        self.moved = {}  # the current "IP:port" of a name, if it has changed
         self._scheduler = scheduler
         self._busy_until_s = defaultdict(float)
+
+    def resolve(self, address):
+        return self.moved.get(address, address.replace(SUFFIX, ""))
 
     def look_up(self, address, then):
         self.lookups += 1
@@ -46,7 +50,7 @@ class NameServer:
     def search(self, address):
         search = families.Search(address)
         if not self.is_silent:
-            self._scheduler.at(LOOKUP_S, setattr, search, "ip_address", address.replace(SUFFIX, ""))
+            self._scheduler.at(LOOKUP_S, setattr, search, "ip_address", self.resolve(address))
         return search
 
 
@@ -72,24 +76,29 @@ def dns(cluster, monkeypatch):
         else:
             receive(dealer, prefix, message)
 
-    monkeypatch.setattr(on_demand, "_working_shortcuts", {})
+    monkeypatch.setattr(on_demand, "_shortcut_worked_at", {})
     monkeypatch.setattr(Dealer, "_receive", receive_after_lookups)
     monkeypatch.setattr(Dealer, "_try_to_connect", look_up_first)
     monkeypatch.setattr(families, "search", dns.search)
-    cluster.network.connect = lambda machine, address: connect(machine, address.replace(SUFFIX, ""))
+    cluster.network.connect = lambda machine, address: connect(machine, dns.resolve(address))
     return dns
 
 
 @pytest.fixture
-def program(cluster, dns):
-    """A program that knows the nodes by their names, and has a connection for each of its threads."""
+def names(cluster, dns):
+    """Clients know the nodes by their names."""
     config = cluster.client_config()
     named = tuple(Endpoint(node.node_id, node.address.replace(":", f"{SUFFIX}:")) for node in config.endpoints)
     cluster.client_config = lambda: msgspec.structs.replace(config, endpoints=named)
+
+
+@pytest.fixture
+def program(cluster, names):
+    """A program that has a connection for each of its threads."""
     program = Blocking(cluster)
 
     call_together(program, timeout_s=MINUTE_S)
-    cluster.run_for(on_demand.SHORTCUT_VALID_S)
+    cluster.run_for(on_demand.CROWDED_S)
     return program
 
 
@@ -178,3 +187,34 @@ def test_connection_by_ip_address_does_not_return_to_that_address(cluster, progr
     cluster.run_for(MINUTE_S)
 
     assert [address for name, address in attempted if name == CLIENTS and SUFFIX not in address] == []
+
+
+def delay_connections(dns, address):
+    for _ in range(10):
+        dns.look_up(address, lambda: None)
+
+
+def take_a_shortcut(cluster, dns, node):
+    """Make a connection wait behind the lookups of others. Returns the node's address by name."""
+    address = cluster[node].address.replace(":", f"{SUFFIX}:")
+    delay_connections(dns, address)
+    hurried = Blocking(cluster)
+    hurried.call(hurried.client.status, address)
+    cluster.run_for(10 * LOOKUP_S)
+    return address
+
+
+def test_slow_node_is_not_replaced_by_the_one_at_its_former_ip_address(cluster, names, dns):
+    node, other = cluster.followers()
+    address = take_a_shortcut(cluster, dns, node)
+    former_ip = cluster[node].ip
+    cluster.move(node)
+    cluster.network.routes[former_ip] = cluster.network.routes[cluster[other].ip]
+    dns.moved[address] = cluster[node].address
+    program = Blocking(cluster)
+    program.call(program.client.status, address)
+
+    cluster[node].pause()
+    cluster.network.scheduler.at(0.6, cluster[node].resume)
+
+    assert program.call(program.client.status, address).node_id == node
