@@ -17,7 +17,7 @@ A request for the leader goes through these steps:
 
 import math
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import assert_never
 
 import msgspec
@@ -441,8 +441,7 @@ class Engine:
         if self.view.may_be_service(call.address) and self._carries_only_probes(call.address):
             self._links.race(call.address, now)  # the call is due again soon
         is_link_silent = self._links.heard_at.get(call.sent_to, 0.0) < now - SUSPECT_S
-        if is_link_silent and call.retry and (blocked := self._links.replace_if_blocked(call.sent_to, now)):
-            self._handle_change(blocked, Change.LOST)
+        if is_link_silent and self._replace_if_blocked(call.sent_to, now):
             return
         silent = is_link_silent and not call.address
         if silent and self.view.leader in (None, call.leader):
@@ -453,10 +452,20 @@ class Engine:
         else:
             call.due_at = max(self._probe_at, now + PROBE_PAUSE_S) if silent else now + SUSPECT_S
 
+    def _replace_if_blocked(self, address: str, now: float) -> bool:
+        """Replace a silent link that lookups may be blocking, and resend its requests, if all of them allow that."""
+        if not (self._links.may_be_blocked(address, now) and all(call.retry for call in self._sent_to(address))):
+            return False
+        if blocked := self._links.replace_blocked(address, now):
+            self._handle_change(blocked, Change.LOST)
+        return blocked is not None
+
     def _carries_only_probes(self, address: str) -> bool:
         """Whether the link may be replaced. Any other request may be large or slow, and would start over."""
-        in_flight = (call for call in self._calls.values() if call.state is CallState.SENT)
-        return all(call.is_probe for call in in_flight if call.sent_to == address)
+        return all(call.is_probe for call in self._sent_to(address))
+
+    def _sent_to(self, address: str) -> Iterator[Call]:
+        return (call for call in self._calls.values() if call.state is CallState.SENT and call.sent_to == address)
 
     # Searching
 

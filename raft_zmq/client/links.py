@@ -64,10 +64,14 @@ class Links:
             self._poller.recheck(link.monitor.socket)
         return link
 
-    def replace_if_blocked(self, address: str, now: float) -> OnDemandConnection | None:
-        """Replace a connected link that is silent, if lookups may be blocking it. Returns the link that was closed."""
-        link = self._links.get(address)
-        if link is None or not link.connected or not (ip_address := self._take_shortcut(link, now)):
+    def may_be_blocked(self, address: str, now: float) -> bool:
+        """Whether the link to that address, which is silent, is connected and may be waiting behind lookups."""
+        return self.connected(address) and bool(self._links[address].shortcut(now))
+
+    def replace_blocked(self, address: str, now: float) -> OnDemandConnection | None:
+        """Try to replace a link that `may_be_blocked`. Returns the link that was closed."""
+        link = self._links[address]
+        if not (ip_address := self._take_shortcut(link, now)):
             return None
 
         try:

@@ -218,3 +218,14 @@ def test_slow_node_is_not_replaced_by_the_one_at_its_former_ip_address(cluster, 
     cluster.network.scheduler.at(0.6, cluster[node].resume)
 
     assert program.call(program.client.status, address).node_id == node
+
+
+def test_connection_is_kept_for_a_request_that_cannot_be_repeated(cluster, names, dns):
+    leader, target = cluster.leader(), cluster.followers()[0]
+    program = Blocking(cluster)
+    program.call(program.client.put, b"color", b"red")
+    address = take_a_shortcut(cluster, dns, leader)
+
+    delay_connections(dns, address)
+
+    assert program.call(program.client.transfer, target) == target
