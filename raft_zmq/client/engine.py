@@ -1,7 +1,7 @@
 """Multiplex many concurrent requests over a few connections, in the caller's thread.
 
 The caller submits calls and repeats `turn()`. A turn sends the queued requests as one batch per node, receives
-responses, and invokes `on_end` for each completed call. Between turns, only libzmq runs, which slowly reconnects.
+responses, and invokes `on_end` for each completed call. Between turns, no DNS lookup is repeated.
 
 A request for the leader goes through these steps:
 - It waits until the client knows a leader and is connected to it. To find the leader, the client asks all nodes for
@@ -186,6 +186,10 @@ class Engine:
         while call.state is not CallState.ENDED and (left_s := until_s - self._now_s()) > 0:
             self.turn(left_s)
         return call.state is CallState.ENDED
+
+    def restore_links(self) -> None:
+        """Slowly retry the lost connections that no call needs, so that a later failover does not depend on DNS."""
+        self._links.restore(self.view.addresses(), self._now_s())
 
     def close(self) -> None:
         """Close all connections without completing the pending calls."""

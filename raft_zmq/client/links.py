@@ -11,8 +11,9 @@ from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.race import Race
 from raft_zmq.errors import OutcomeUnknownError
 from raft_zmq.host import REAL_HOST, Host
+from raft_zmq.transport import families, sockets
 from raft_zmq.transport.monitor import Change
-from raft_zmq.transport.on_demand import OnDemandConnection
+from raft_zmq.transport.on_demand import BACKGROUND_RETRY_S, OnDemandConnection
 from raft_zmq.transport.poller import Polled, Poller
 from raft_zmq.wire.client_messages import Response, Status
 
@@ -37,6 +38,7 @@ class Links:
         self.heard_at: dict[str, float] = {}  # time of the last response, by address
         self.missing_since: dict[str, float] = {}  # when the connection went missing, by address
         self._shortcut_at: dict[str, float] = {}  # by address, until a link connects
+        self._restore_at = -math.inf
         self._by_socket: dict[Polled, OnDemandConnection] = {}  # each has two sockets
         self._poller = poller or host.new_poller()
         self._process_id = 0  # of the process that has opened links
@@ -63,6 +65,21 @@ class Links:
         if not link.monitor.accepted:  # then the link may have queried its monitor
             self._poller.recheck(link.monitor.socket)
         return link
+
+    def restore(self, addresses: Sequence[str], now: float) -> None:
+        """Retry the lost links to these addresses that libzmq does not retry, at most every BACKGROUND_RETRY_S.
+
+        This skips a name that shares its I/O thread, because in a DNS outage the lookup could block the leader's link.
+        """
+        if now < self._restore_at:
+            return
+        self._restore_at = now + BACKGROUND_RETRY_S
+
+        for address in filter(families.is_name, addresses):
+            is_lost = address in self._links and not self._links[address].monitor.accepted
+            if is_lost and not sockets.shares_lookup_thread(address):
+                with contextlib.suppress(zmq.ZMQError):  # such as too many open files
+                    self.get(address, now)
 
     def may_be_blocked(self, address: str, now: float) -> bool:
         """Whether the link to that address, which is silent, is connected and may be waiting behind lookups."""

@@ -111,6 +111,7 @@ def renew(lock: Lock, store: Store) -> Steps[None]:
     if not lock.held:
         return
     try:
+        store.engine.restore_links()
         token = yield from _claim(lock, store, lock.left_s)
     except RaftLabError:
         yield min(lock.left_s, 0.1 * lock.ttl_s)

@@ -1,10 +1,12 @@
-"""A client's connection that retries quickly when its owner asks for it, and otherwise about once a minute.
+"""A client's connection that retries when its owner asks for it, or about once a minute if it needs no DNS.
 
-libzmq retries forever in its own thread, with a DNS lookup each time, and an idle client runs no code that could slow
-it down. So libzmq gets a long interval, and the monitor reports when that interval begins.
+libzmq retries forever in its own thread, and an idle client runs no code that could slow it down. So libzmq gets a long
+interval, and the monitor reports when that interval begins.
 
-libzmq also makes the lookups of a name one after another, and serves no connection to that name meanwhile. When many
-connections start together, the owner can take a shortcut: a new connection to the IP address from one shared lookup.
+libzmq looks up a name for each attempt, one lookup after another, and serves no connection to that name meanwhile. In a
+DNS outage, the retries of idle connections would block the healthy ones, so for a name the interval practically never
+ends. When many connections start together, the owner can take a shortcut: a new connection to the IP address from one
+shared lookup.
 """
 
 import math
@@ -21,7 +23,7 @@ RETRY_S = 0.02  # between the starts of two attempts; it doubles …
 RETRY_S_MAX = 0.08  # … up to this limit
 OUTDATED_S = 0.5  # an attempt that began this long ago says nothing about the next one
 QUEUED_S = 0.25  # an attempt without an outcome after this long may be waiting for the lookups of others
-BACKGROUND_RETRY_S = 30  # libzmq adds a random delay of up to the same length, which spreads a crowd's lookups
+BACKGROUND_RETRY_S = 30  # libzmq adds a random delay of up to the same length, which spreads a crowd's attempts
 CROWDED_S = 10.0  # how long after a shortcut the lookups of a name may still be queued
 SEARCH_VALID_S = 1.0  # after a longer pause in waiting, the name may have another IP address
 _NEVER_S = 6 * 24 * 3600  # with an interval of -1, libzmq would not report a failed attempt
@@ -91,7 +93,7 @@ class OnDemandConnection(ClientConnection):
         if self.monitor.accepted:  # perhaps after an attempt in the background
             self.retry_at = math.inf
 
-        if has_stopped and self._ip_address:  # only a connection by name can return in the background
+        if has_stopped and self._ip_address:  # when a node restarts, its IP address can pass to another node
             self._ip_address = ""
             self.retry_at = self._clock()
             self.retry(self.retry_at)
@@ -114,8 +116,7 @@ class OnDemandConnection(ClientConnection):
         self.reconnect()
 
     def connect(self) -> None:
-        # When a node restarts, its IP address can pass to another node.
-        interval_s = _NEVER_S if self._ip_address else BACKGROUND_RETRY_S
+        interval_s = _NEVER_S if families.is_name(self.address) else BACKGROUND_RETRY_S
         self.socket.set(zmq.RECONNECT_IVL, interval_s * 1000)
         self.socket.set(zmq.RECONNECT_IVL_MAX, 0)  # a backoff would replace the random delay
         sockets.use_io_thread(self.socket, sockets.io_thread_for(self.socket.context, self.target))

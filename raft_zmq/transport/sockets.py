@@ -119,6 +119,12 @@ def io_thread_for(context: Context, address: str) -> int:
     return 1 + _lookup_threads.setdefault(address, len(_lookup_threads)) % lookup_threads
 
 
+def shares_lookup_thread(address: str) -> bool:
+    """Whether a lookup for "host:port" would block this process's connections to another name."""
+    number = _lookup_threads.get(address)
+    return number is not None and number % LOOKUP_THREADS + LOOKUP_THREADS < len(_lookup_threads)
+
+
 def io_thread_for_clients(context: Context) -> int:
     """Give the client port its own I/O thread, so that a burst of client handshakes cannot delay heartbeats."""
     return int(context.get(zmq.IO_THREADS)) - 1

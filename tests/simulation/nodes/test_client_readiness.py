@@ -11,15 +11,16 @@ import pytest
 from raft_zmq.client import DEFAULT_TIMEOUT_S
 from raft_zmq.client.config import Endpoint
 from raft_zmq.client.lock import DEFAULT_TTL_S
-from raft_zmq.transport import families, on_demand
+from raft_zmq.transport import families, on_demand, sockets
 from raftlab.node_simulator.cluster import CLIENTS
 from raftlab.node_simulator.zeromq import Dealer
-from tests.simulation.nodes.programs import Activity, Blocking
+from tests.simulation.nodes.programs import Activity, Async, Blocking
 
 pytestmark = pytest.mark.client
 
 THREADS = 40  # the size of FastAPI's thread pool
 LOOKUP_S = 0.15  # six queries of 25 ms, as with a pod's search list
+FAILED_LOOKUP_S = 10  # the resolver's two attempts of 5 s
 MINUTE_S = 60
 SUFFIX = ".test"
 
@@ -29,6 +30,7 @@ class NameServer:
 
     def __init__(self, scheduler):
         self.lookups = 0
+        self.lookup_s = LOOKUP_S
         self.is_silent = False
         self.moved = {}  # the current "IP:port" of a name, if it has changed
         self._scheduler = scheduler
@@ -40,7 +42,8 @@ class NameServer:
     def look_up(self, address, then):
         self.lookups += 1
         now_s = self._scheduler.now_s
-        self._busy_until_s[address] = max(now_s, self._busy_until_s[address]) + LOOKUP_S
+        duration_s = FAILED_LOOKUP_S if self.is_silent else self.lookup_s
+        self._busy_until_s[address] = max(now_s, self._busy_until_s[address]) + duration_s
         if not self.is_silent:
             self._scheduler.at(self._busy_until_s[address] - now_s, then)
 
@@ -50,7 +53,7 @@ class NameServer:
     def search(self, address):
         search = families.Search(address)
         if not self.is_silent:
-            self._scheduler.at(LOOKUP_S, setattr, search, "ip_address", self.resolve(address))
+            self._scheduler.at(self.lookup_s, setattr, search, "ip_address", self.resolve(address))
         return search
 
 
@@ -151,10 +154,12 @@ def test_connection_by_name_is_served_while_the_lookups_of_others_block_it(clust
     assert connected.call(connected.client.get, b"color") == b"red"
 
 
-def test_lock_survives_the_loss_of_the_leader_and_the_name_server(cluster, program, dns):
-    holder = program.claim()
+@pytest.mark.parametrize("kind", [Blocking, Async])
+def test_lock_survives_the_loss_of_the_leader_and_the_name_server(cluster, names, dns, kind):
+    holder = kind(cluster).claim()
+    cluster.run_until(lambda: holder.lock)
     restart(cluster, cluster.followers())
-    cluster.run_for(MINUTE_S + THREADS * LOOKUP_S)
+    cluster.run_for(MINUTE_S)
 
     dns.is_silent = True
     cluster.kill(cluster.leader())
@@ -163,13 +168,44 @@ def test_lock_survives_the_loss_of_the_leader_and_the_name_server(cluster, progr
     assert holder.lock.held
 
 
-def test_idle_threads_look_up_a_missing_node_about_once_a_minute(cluster, program, dns):
+@pytest.mark.parametrize("kind", [Blocking, Async])
+def test_idle_connections_do_not_block_a_lock_while_the_name_server_is_silent(cluster, names, dns, kind):
+    dns.lookup_s = 0.001  # so that no connection takes a shortcut
+    idle = Blocking(cluster)
+    call_together(idle)
+    holder = kind(cluster).claim()
+    restart(cluster, cluster.nodes)
+    cluster.run_for(DEFAULT_TTL_S)
+    assert holder.lock.held
+
+    dns.is_silent = True
+    cluster.run_for(MINUTE_S + DEFAULT_TTL_S)
+
+    assert holder.lock.held
+
+
+@pytest.mark.parametrize(("shares_thread", "lookups"), [(False, 2), (True, 0)])
+def test_lock_holder_looks_up_a_missing_node_twice_a_minute_unless_that_blocks_another_name(
+    cluster, names, dns, monkeypatch, shares_thread, lookups
+):
+    monkeypatch.setattr(sockets, "shares_lookup_thread", lambda _: shares_thread)
+    Blocking(cluster).claim()
+    cluster.run_for(DEFAULT_TTL_S)
+    cluster.kill(cluster.followers()[0])
+    before = dns.lookups
+
+    cluster.run_for(MINUTE_S + DEFAULT_TTL_S)
+
+    assert dns.lookups - before == lookups
+
+
+def test_idle_threads_do_not_look_up_a_missing_node(cluster, program, dns):
     cluster.kill(cluster.followers()[0])
     before = dns.lookups
 
     cluster.run_for(MINUTE_S)
 
-    assert dns.lookups - before <= 2 * THREADS
+    assert dns.lookups == before
 
 
 @pytest.mark.slow

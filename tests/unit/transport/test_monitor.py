@@ -113,6 +113,17 @@ def test_name_lookups_do_not_block_other_connections() -> None:
     context.term()
 
 
+def test_names_share_a_lookup_thread_only_when_there_are_too_many(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sockets, "_lookup_threads", {})
+    names = [f"raft-{number}.lookups:6001" for number in range(sockets.LOOKUP_THREADS + 1)]
+    with sockets.new_context() as context:
+        for name in names:
+            sockets.io_thread_for(context, name)
+
+    assert [name for name in names if sockets.shares_lookup_thread(name)] == [names[0], names[-1]]
+    assert not sockets.shares_lookup_thread("10.0.0.1:6001")
+
+
 def test_context_with_one_thread_uses_it_for_all() -> None:
     context = zmq.Context()
     assert sockets.io_thread_for(context, "raft-0.raft-headless:6001") == 0
