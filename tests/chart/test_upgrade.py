@@ -122,7 +122,10 @@ def failed_with(state):
 )
 def test_upgrade_replaces_only_a_client_that_never_ran(live, upgrade, status, replaced):
     one(live, "Pod")["status"] = status
-    assert (("Pod", "client") in upgrade(live)) == replaced
+
+    client = upgrade(live).get(("Pod", "client"))
+
+    assert (client is not None and "post-upgrade" in client["metadata"]["annotations"]["helm.sh/hook"]) == replaced
 
 
 @pytest.mark.slow

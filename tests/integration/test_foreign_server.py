@@ -15,7 +15,7 @@ import pytest
 import yaml
 
 from raftlab.remote.linux import namespaces
-from tests.servers.foreign import HTTP, MISTAKES, SERVERS, quoted, raftlab, run_experiment, write_server
+from tests.servers.foreign import HTTP, MISTAKES, SERVERS, WITHOUT_QUORUM, quoted, raftlab, run_experiment, write_server
 from tests.verdicts import stall_in_output
 from tests.waiting import wait_until
 
@@ -218,7 +218,7 @@ def test_bug_report_repeats_the_failure_elsewhere(tmp_path):
         text=True,
     )
     assert done.returncode == 1, done.stderr
-    assert "without a quorum" in " ".join(done.stdout.split())
+    assert re.search(WITHOUT_QUORUM, " ".join(done.stdout.split()))
 
 
 def test_good_server_passes(tmp_path):

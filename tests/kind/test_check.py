@@ -57,11 +57,15 @@ def start_a_rollout(demo):
     demo.upgrade("--set=podAnnotations.upgraded=yes", name="demo")
 
 
+def roll_back(demo):
+    demo.helm("rollback", "demo", "1", "--wait")
+
+
 def test_check_passes_after_each_change(demo):
     data = demo.raftctl("scan", "", pod=PODS[0])
     client_uid = demo.get("pod", CLIENT)["metadata"]["uid"]
 
-    for change in (delete_one_and_crash_another, start_a_rollout):
+    for change in (delete_one_and_crash_another, start_a_rollout, roll_back):
         change(demo)
         verdict = check(demo)
         assert verdict.ok, change.__name__

@@ -23,15 +23,20 @@ def deploy(home, values=None, **settings):
     return home.play("playbooks/deploy.yml", images_tag="", lab_chart_values=SMALL | (values or {}), **settings)
 
 
-def last_screen(done):
-    """Return the failure's text, after checking that it is short and that its command works."""
+def failure(done):
+    """Return the text from the failed step on, after checking that its command works."""
     assert done.returncode != 0
     lines = done.output[done.output.rindex("✗") :].splitlines()
-    assert len(lines) <= LINES_MAX
 
     (command,) = [line.split("Look with")[1] for line in lines if "Look with" in line]
     run(*shlex.split(command))
     return " ".join(" ".join(lines).split())
+
+
+def last_screen(done):
+    """The same for a deployment, which prints no verdict afterward."""
+    assert len(done.output.rpartition("✗")[2].splitlines()) <= LINES_MAX
+    return failure(done)
 
 
 @pytest.mark.parametrize(
@@ -72,11 +77,11 @@ def test_check_names_a_service_without_endpoints_and_a_full_quota(new_home):
     assert deploy(new_home, lab_nodes=1).returncode == 0
 
     new_home.kubectl("create", "quota", "full", "--hard=pods=1")
-    assert "quota does not allow" in last_screen(new_home.play("playbooks/check.yml"))
+    assert "quota does not allow" in failure(new_home.play("playbooks/check.yml"))
 
     new_home.kubectl("delete", "quota", "full")
     new_home.kubectl("patch", "service", "service-raft", '--patch={"spec": {"selector": {"app": "raft"}}}')
-    assert "no endpoints" in last_screen(new_home.play("playbooks/check.yml"))
+    assert "no endpoints" in failure(new_home.play("playbooks/check.yml"))
 
 
 def test_lab_waits_for_an_init_container_and_ignores_other_objects(lab, new_home):

@@ -15,7 +15,7 @@ from tests.commands import run
 from tests.conftest import LAB_CONTEXT
 from tests.kind.release import CLUSTER
 from tests.ports import free_port
-from tests.servers.foreign import HTTP, SERVERS, raftlab
+from tests.servers.foreign import HTTP, SERVERS, WITHOUT_QUORUM, raftlab
 from tests.waiting import wait_until
 
 pytestmark = [pytest.mark.servers, pytest.mark.nightly, pytest.mark.timeout(600)]
@@ -87,7 +87,7 @@ def test_dockerfile_and_manifest_stay_in_use(tmp_path, run_in_cluster):
     (tmp_path / "server.yaml").write_text(f"node: {command}\nmanifest: kv.yaml{HTTP}")
     code, output = run_in_cluster("leader-isolated")
     assert code == 1, output
-    assert "without a quorum" in output
+    assert re.search(WITHOUT_QUORUM, output), output
 
 
 def test_power_failure_in_pods_loses_unsynced_data(tmp_path, run_in_cluster):
@@ -109,7 +109,7 @@ def test_pods_use_several_ports_between_them(tmp_path, run_in_cluster):
     description.write_text(description.read_text().replace("node: sh ", f"node: {variables} sh "))
     code, output = run_in_cluster("leader-isolated")
     assert code == 1, output
-    assert "without a quorum" in output
+    assert re.search(WITHOUT_QUORUM, output), output
     assert "#quorum 2/2" in "".join(path.read_text() for path in tmp_path.glob("artifacts/experiments/*/*.out"))
 
 

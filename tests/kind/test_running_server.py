@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -12,7 +13,7 @@ import pytest
 from raftlab.foreign.pods.lab_pods import SELECTOR
 from tests.conftest import LAB_CONTEXT
 from tests.kind.release import QUOTA, Release
-from tests.servers.foreign import HTTP, SERVERS, raftlab
+from tests.servers.foreign import HTTP, SERVERS, WITHOUT_QUORUM, raftlab
 from tests.waiting import wait_until
 
 # The results depend on the servers' response times, which other tests would distort.
@@ -114,7 +115,7 @@ def test_tenant_cuts_with_a_policy_or_learns_why_not(tmp_path, tenant):
     assert "Unavailable (kill, pause)" in before
     assert "Partitions use a NetworkPolicy" in before
     is_cut = "was not isolated: this cluster's network plugin" not in after
-    assert ("without a quorum" if is_cut else "inconclusive faults") in after
+    assert re.search(WITHOUT_QUORUM if is_cut else "inconclusive faults", after), output
     assert not guests()
 
 
@@ -143,7 +144,8 @@ def test_isolated_leader_that_acknowledges_writes_fails(tmp_path):
     """In test_running_databases.py, correct servers pass."""
     describe(tmp_path, "loses")
     code, output = raftlab(tmp_path, "experiment", "run", "leader-isolated", *PLACE, "--yes")
-    assert (code, "without a quorum" in output) == (1, True), output
+    assert code == 1, output
+    assert re.search(WITHOUT_QUORUM, output), output
     assert not guests()
 
 

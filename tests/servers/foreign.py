@@ -15,9 +15,12 @@ client:
   not_done: [421]
 """
 
+# A passing check also says "without a quorum".
+WITHOUT_QUORUM = r"acknowledged [\d,]+ writes without a quorum"
+
 # By mistake of small_raft.py: the experiment that finds it, and a pattern for what the output says.
 MISTAKES = {
-    "acknowledges-alone": ("leader-isolated", "without a quorum"),
+    "acknowledges-alone": ("leader-isolated", WITHOUT_QUORUM),
     "never-syncs": ("power-failure", "lost-write"),
     "ignores-failed-syncs": ("failing-disk", "lost-write"),
     "stale-reads": ("follower-isolated", "stale-read"),

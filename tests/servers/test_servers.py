@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from tests.servers.foreign import MISTAKES, SERVERS, quoted, raftlab, run_experiment, write_server
+from tests.servers.foreign import MISTAKES, SERVERS, WITHOUT_QUORUM, quoted, raftlab, run_experiment, write_server
 
 pytestmark = pytest.mark.nightly
 
@@ -123,7 +123,7 @@ def test_isolated_master_of_redis_acknowledges_writes(tmp_path):
     raftlab(tmp_path, "server", "new", "--like", "redis")
     code, output = run_experiment(tmp_path, "leader-isolated")
     assert code == 1, output
-    assert "without a quorum" in output
+    assert re.search(WITHOUT_QUORUM, output), output
 
 
 @pytest.mark.go
