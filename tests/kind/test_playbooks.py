@@ -38,7 +38,7 @@ def test_lab_keeps_a_namespace_it_did_not_create(new_home, tmp_path):
 
     settings = {"lab_nodes": 1, "lab_build_dir": str(tmp_path)}
     values = {"image": {"pullSecrets": ["theirs"]}}
-    assert new_home.play("playbooks/deploy.yml", lab_chart_values=values, **settings).returncode == 0
+    assert new_home.play("playbooks/deploy.yml", images_tag="", lab_chart_values=values, **settings).returncode == 0
     assert contents()[0] >= objects | {"secret/raft-secret", "persistentvolumeclaim/data-raft-0", "pod/raft-0"}
 
     shared = {"lab_platform": "kubernetes", "lab_kube_context": new_home.context, "lab_registry": "registry.invalid"}
