@@ -157,9 +157,12 @@ class Release:
 
 
 @contextlib.contextmanager
-def temporary(folder: Path) -> Iterator[Release]:
-    """Choose an unused namespace in the lab's cluster, and delete it afterward."""
-    release = Release(LAB_CONTEXT, str(secrets.randbelow(10**8)), folder / "runs")  # a number must remain a string
+def temporary(folder: Path, prefix: str = "") -> Iterator[Release]:
+    """Choose an unused namespace in the lab's cluster, and delete it afterward.
+
+    Without a prefix, the name is a number, which has to remain a string in every template.
+    """
+    release = Release(LAB_CONTEXT, f"{prefix}{secrets.randbelow(10**8)}", folder / "runs")
     try:
         yield release
     finally:

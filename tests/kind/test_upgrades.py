@@ -14,7 +14,7 @@ from raftlab.checker.linearizability import read_history
 from raftlab.foreign.pods.image import find_registry
 from tests.commands import run
 from tests.kind.images import newest_image
-from tests.kind.release import WITHOUT_CLIENT, wait_for
+from tests.kind.release import WITHOUT_CLIENT, temporary, wait_for
 from tests.released import HERE, from_commit
 
 pytestmark = [pytest.mark.upgrades, pytest.mark.nightly, pytest.mark.timeout(900)]
@@ -37,6 +37,12 @@ def push_image(sources, name):
     server = f"--build-arg=SERVER={newest_image('server')}"
     run("docker", "build", server, f"--tag={name}", f"--file={HERE / 'Dockerfile'}", str(context))
     run("docker", "push", name)
+
+
+@pytest.fixture
+def home(tmp_path):
+    with temporary(tmp_path, "upgrade-") as release:  # the oldest chart fails if the name is a number
+        yield release
 
 
 @pytest.fixture(params=[OLDEST, LAST])
