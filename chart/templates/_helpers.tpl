@@ -122,6 +122,16 @@ Whether `lookup` works. Without a connection, as in `helm template` and Argo CD,
 {{- if and (include "raft.ownsSecret" .) (not (include "raft.seesCluster" .)) }}yes{{ end -}}
 {{- end -}}
 
+{{/* The chart's Secret as it is in the cluster, or {}. */}}
+{{- define "raft.liveSecret" -}}
+{{- if include "raft.ownsSecret" . }}{{ lookup "v1" "Secret" .Release.Namespace (include "raft.secret" .) | toJson }}{{ else }}{}{{ end -}}
+{{- end -}}
+
+{{/* Whether a hook creates the Secret, because it is certainly missing. */}}
+{{- define "raft.createsSecret" -}}
+{{- if and (include "raft.ownsSecret" .) (include "raft.seesCluster" .) (not (include "raft.liveSecret" . | fromJson)) }}yes{{ end -}}
+{{- end -}}
+
 {{- define "raft.keygen" -}}{{ include "raft.fullname" . }}-keygen{{- end -}}
 
 {{/* The existing StatefulSet, or {}. Always {} for `helm template`, which does not read the cluster. */}}

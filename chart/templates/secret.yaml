@@ -1,5 +1,6 @@
-{{- if include "raft.ownsSecret" . }}
-# The cluster secret, from which all keys are derived. Upgrades and `helm uninstall` keep it, like the volumes.
+{{- if or (include "raft.needsKeygen" .) (include "raft.createsSecret" .) }}
+# The cluster secret, from which all keys are derived. No revision's manifest has its content, so neither a rollback nor
+# drift correction can bring back a retired one. `helm uninstall` keeps it, like the volumes.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -7,12 +8,15 @@ metadata:
   {{- include "raft.metadata" (list . "server") | nindent 2 }}
   annotations:
     helm.sh/resource-policy: keep
-{{- if not (include "raft.needsKeygen" .) }}
+{{- if include "raft.createsSecret" . }}
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: "1"  # after the check of the images
+    # Without a policy, Helm would first delete a Secret that has appeared since it rendered the chart.
+    helm.sh/hook-delete-policy: hook-failed
+    # With these, a chart before 0.12.0 can adopt it.
+    meta.helm.sh/release-name: {{ .Release.Name | quote }}
+    meta.helm.sh/release-namespace: {{ .Release.Namespace | quote }}
 data:
-  {{- with (lookup "v1" "Secret" .Release.Namespace (include "raft.secret" .)).data }}
-  {{- toYaml . | nindent 2 }}
-  {{- else }}
   cluster.secret: {{ randAlphaNum 64 | b64enc | quote }}
-  {{- end }}
 {{- end }}
 {{- end }}

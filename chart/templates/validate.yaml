@@ -36,6 +36,16 @@
 {{- fail (printf "raft.cluster_id: expected %s, the ID stored in the nodes' data, found %s. To use another ID, install a new release." (default "raft" $before) (default "raft" $after)) -}}
 {{- end -}}
 {{- end -}}
+{{- with include "raft.liveSecret" . | fromJson -}}
+{{- $secret := printf "secret %s -n %s" .metadata.name .metadata.namespace -}}
+{{- if not .data -}}
+{{- fail (printf "The Secret %s is empty, so the nodes would have no keys. To get new ones, run `kubectl delete %s`, and repeat this command." .metadata.name $secret) -}}
+{{- end -}}
+{{- /* Before 0.12.0, the Secret was part of the manifest. Helm deletes what leaves it, unless the live object has this annotation. */ -}}
+{{- if and $.Release.IsUpgrade (ne (dig "metadata" "annotations" "helm.sh/resource-policy" "" .) "keep") -}}
+{{- fail (printf "The Secret %s has no annotation that protects it, so this upgrade could delete it. Run `kubectl annotate %s --overwrite helm.sh/resource-policy=keep`, and repeat this command." .metadata.name $secret) -}}
+{{- end -}}
+{{- end -}}
 {{- $settings := include "raft.settings" . | fromYaml -}}
 {{- range $name, $port := dict "client_port" 6000 "peer_port" 6001 "http_port" 8080 -}}
 {{- $found := toString (default $port (get $settings $name)) -}}

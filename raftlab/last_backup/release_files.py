@@ -27,7 +27,7 @@ _HEADER = "# From the release {name} in namespace {namespace}\n"
 _ANY_HEADER = re.compile(_HEADER.format(name=r"(\S+)", namespace=r"(\S+)"))
 _OUR_CHART = re.compile(r"raft-\d")
 _INSTANCE = "app.kubernetes.io/instance"
-# Helm 4 reports a conflict if it must change a field that kubectl has set, such as the label with the chart's version.
+# Not the chart's version, which no upgrade would update.
 _STABLE_LABELS = (_INSTANCE, "app.kubernetes.io/component", "app.kubernetes.io/managed-by")
 _NOT_IGNORED = 1  # exit code of `git check-ignore`
 
@@ -119,7 +119,7 @@ def _read_secret(release: Release) -> Document | None:
 
 
 def _for_a_new_release(secret: Document, release: Release) -> Document:
-    """Drop what ties a Secret to its old cluster, and let Helm adopt the one that the chart has made."""
+    """Drop what ties a Secret to its old cluster, and give the chart's own one the metadata of secret.yaml."""
     metadata = {"name": secret["metadata"]["name"], "namespace": release.namespace}
     labels = secret["metadata"].get("labels", {})
 

@@ -6,9 +6,14 @@ import pytest
 import yaml
 
 from raft_zmq.keys import key_folder
-from tests.chart.conftest import pod_spec
+from tests.chart.api_server import READING, serving
+from tests.chart.conftest import NAMESPACE, pod_spec, read_manifests, template
 
 pytestmark = pytest.mark.keys
+
+
+KEEP = {"helm.sh/resource-policy": "keep"}
+INSTALL, UPGRADE = READING[1:], READING
 
 
 def config_volume(manifest):
@@ -51,3 +56,38 @@ def test_nodes_read_the_secret_that_auth_names(render):
     for auth, names in (({"existingSecret": "our-keys"}, ["our-keys"]), ({"mode": "none"}, [])):
         sources = config_volume(render({"auth": auth})["StatefulSet", "raft"])["sources"]
         assert [source["secret"]["name"] for source in sources if "secret" in source] == names
+
+
+@pytest.fixture
+def beside_secret(helm):
+    """Render the chart in a namespace that has the Secret."""
+
+    def beside_secret(action, annotations, *options, data=(("cluster.secret", "a2VwdA=="),)):
+        metadata = {"name": "raft-secret", "namespace": NAMESPACE, "annotations": annotations}
+        with serving([{"kind": "Secret", "metadata": metadata, "data": dict(data)}]) as server:
+            return template(helm, *action, f"--kube-apiserver={server}", *options)
+
+    return beside_secret
+
+
+def test_missing_secret_is_created_by_a_hook_that_deletes_nothing_first(render):
+    annotations = render()["Secret", "raft-secret"]["metadata"]["annotations"]
+
+    assert annotations["helm.sh/hook"] == "pre-install,pre-upgrade"
+    assert annotations["helm.sh/hook-delete-policy"] == "hook-failed", "the default is before-hook-creation"
+
+
+@pytest.mark.parametrize(("action", "annotations"), [(UPGRADE, KEEP), (INSTALL, {})], ids=["upgrade", "reinstallation"])
+def test_existing_secret_is_neither_in_the_manifest_nor_a_hook(beside_secret, action, annotations):
+    assert ("Secret", "raft-secret") not in read_manifests(beside_secret(action, annotations))
+
+
+def test_upgrade_is_refused_if_helm_could_delete_the_secret(beside_secret):
+    refused = beside_secret(UPGRADE, {})
+
+    assert "kubectl annotate secret raft-secret -n lab --overwrite helm.sh/resource-policy=keep" in refused.stderr
+    assert beside_secret(UPGRADE, {}, "--set=auth.existingSecret=raft-secret").returncode == 0
+
+
+def test_empty_secret_is_named(beside_secret):
+    assert "The Secret raft-secret is empty" in beside_secret(INSTALL, KEEP, data=()).stderr

@@ -85,3 +85,9 @@ def test_notes_say_how_to_start_stopped_nodes(notes):
         text = notes({}, *READING, f"--kube-apiserver={server}")
     assert "The nodes are stopped. To start them:\n\n  kubectl scale statefulset/raft -n lab --replicas=3\n" in text
     assert "WARNING" not in text
+
+
+def test_notes_say_why_pods_wait_without_hooks(notes):
+    with serving([]) as server:
+        text = notes({}, *READING[1:], f"--kube-apiserver={server}")
+    assert "If you passed --no-hooks, the pods wait" in text

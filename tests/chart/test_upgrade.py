@@ -77,10 +77,8 @@ def test_simulator_probes_readiness_as_the_chart_does(live):
 
 def test_an_upgrade_without_changes_restarts_nothing(live, upgrade):
     after = upgrade(live)
-    for kind in ("StatefulSet", "Secret"):
-        assert after[kind, one(live, kind)["metadata"]["name"]]["metadata"] == one(live, kind)["metadata"]
+    assert after["StatefulSet", "raft"]["metadata"] == one(live, "StatefulSet")["metadata"]
     assert after["StatefulSet", "raft"]["spec"] == one(live, "StatefulSet")["spec"]
-    assert after["Secret", "raft-secret"]["data"] == one(live, "Secret")["data"]
     assert ("Pod", "client") not in after, "Helm leaves an earlier hook alone, but would run a new one"
 
 

@@ -83,7 +83,14 @@ def upgrade_with_the_playbook(release):
     assert release.play("playbooks/upgrade.yml", kube_context=release.context, lab_chart_values=values).returncode == 0
 
 
-def test_upgrade_and_rollback_fail_no_write(release, tmp_path):
+def secret(release):
+    found = release.get("secret", "raft-secret")
+    return found["metadata"]["uid"], found["data"]
+
+
+@pytest.mark.keys
+def test_upgrade_and_rollback_keep_the_secret_and_fail_no_write(release, tmp_path):
+    before = secret(release)
     upgrade_with_helm = partial(release.upgrade, f"--set=image.tag=,image.server.repository={NEW_IMAGE}")
     assert replace_pods(release, upgrade_with_helm) == NEW_IMAGE
 
@@ -97,6 +104,8 @@ def test_upgrade_and_rollback_fail_no_write(release, tmp_path):
     release.kubectl("exec", "raft-0", "--", "sh", "-c", "head -c 3000000 /dev/zero | raftctl put large -")
     release.wait_for_status(NEWEST_FORMAT)
 
+    assert secret(release) == before
+    assert "kind: Secret" not in release.helm("get", "manifest", "raft")
     check_history(release, tmp_path / "history.jsonl")
 
 
