@@ -43,7 +43,7 @@ class Control:
         if self.config is not None:
             config = load(self.config)
         elif node_settings := os.environ.get("RAFT_CONFIG"):  # inside a node's pod
-            from raft_zmq.cli.keys import config_beside_node  # slow import
+            from raft_zmq.cli.node_config import config_beside_node  # slow import
 
             config = config_beside_node(Path(node_settings))
         else:

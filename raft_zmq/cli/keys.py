@@ -9,22 +9,29 @@ from pathlib import Path
 import click
 import msgspec
 
+from raft_zmq.cli.node_config import config_beside_node
+from raft_zmq.cli.rotate import rotate
 from raft_zmq.client import config
 from raft_zmq.client.command_line import CommandGroup, retired_option
-from raft_zmq.client.config import ClientConfig, Endpoint
 from raft_zmq.errors import SettingsError
 from raft_zmq.keys import key_folder
 from raft_zmq.keys.pairs import Role
-from raft_zmq.settings import load, parse_members
+from raft_zmq.settings import load
+
+# raftlab's probe runs in the images of all versions, and imports config_beside_node from here.
+__all__ = ["config_beside_node", "keys"]
 
 
 @click.group(cls=CommandGroup)
 def keys() -> None:
-    """Create the cluster secret and client configurations.
+    """Create or rotate the cluster secret, and configure clients.
 
     Running nodes pick up changes to their keys directory within a second. To revoke a client, set its role to none in
-    clients.yaml. To revoke all keys, replace cluster.secret.
+    clients.yaml.
     """
+
+
+keys.add_command(rotate)
 
 
 def _client(text: str) -> tuple[str, Role]:
@@ -121,16 +128,3 @@ def _hide_output_from_others() -> None:
         mode = os.fstat(sys.stdout.fileno()).st_mode
         if stat.S_ISREG(mode) and mode & stat.S_IROTH:
             os.fchmod(sys.stdout.fileno(), 0o600)
-
-
-def config_beside_node(settings_file: Path | None, name: str = "") -> ClientConfig:
-    """Return the configuration for client `name`, or an admin configuration that uses the nodes' own key."""
-    # Kubernetes updates this file while the node is running. A mistake in another setting must not lock out the
-    # operator.
-    settings = load({}, os.environ, settings_file, only=("cluster_id", "members", "join", "auth", "keys_dir"))
-    endpoints = tuple(Endpoint(m.node_id, m.client_address) for m in parse_members(settings.members))
-    keys = None
-    if settings.auth == "curve":
-        folder = Path(settings.keys_dir)
-        keys = key_folder.load_client_keys(folder, name) if name else key_folder.load_admin_keys(folder)
-    return ClientConfig(cluster_id=settings.cluster_id, endpoints=endpoints, keys=keys)

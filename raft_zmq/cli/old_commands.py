@@ -106,7 +106,3 @@ _CLIENTS = "clients.yaml in the keys directory"
 keys_add = _without_successor(f"To add a client, add a line such as `shop: {{role: read-write}}` to {_CLIENTS}.")
 keys_list = _without_successor(f"The clients are listed in {_CLIENTS}.")
 keys_revoke = _without_successor(f"To revoke a client, set its role to none in {_CLIENTS}.")
-keys_rotate = _without_successor(
-    f"To rotate a client's key, add it to {_CLIENTS} under a new name, and then revoke the old one. To rotate all "
-    "keys, add the line `next NEW` to cluster.secret, where NEW is a new random string."
-)

@@ -14,7 +14,7 @@ import secrets
 import shlex
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 import yaml
@@ -28,6 +28,16 @@ from raft_zmq.yaml_file import parse_yaml, read_yaml
 SECRET_FILE = "cluster.secret"  # noqa: S105  # its name
 CLIENTS_FILE = "clients.yaml"
 SECRET_CHARACTERS_MIN = 32
+
+
+class Secrets(NamedTuple):
+    """The content of cluster.secret."""
+
+    used: str  # by the nodes
+    accepted: list[str]  # the newest last
+
+    def __repr__(self) -> str:
+        return "Secrets(<hidden>)"
 
 
 class ClientRecord(msgspec.Struct, forbid_unknown_fields=True):
@@ -127,17 +137,21 @@ def _with_comments(before: str, records: dict[str, dict[str, str]]) -> str:
 
 def load_node_keys(folder: Path) -> NodeKeys:
     """Read the keys of a node. Raises SettingsError with the name of the invalid file."""
-    used, accepted = read_secrets(folder)
-    own = node_pair(used)
-    others = (node_pair(secret).public for secret in reversed(accepted))
-    nodes = tuple(dict.fromkeys((own.public, *others)))
+    found = read_secrets(folder)
     clients: dict[str, ClientUser] = {}
+    old_keys = set()
     for name, record in read_clients(folder).items():
         if record.role is Role.NONE:
             continue
-        for secret in accepted:
-            clients[client_pair(secret, checked_name(name)).public.decode()] = ClientUser(name, record.role)
-    return NodeKeys(own, nodes, clients)
+        keys = [client_pair(secret, checked_name(name)).public.decode() for secret in found.accepted]
+        clients |= dict.fromkeys(keys, ClientUser(name, record.role))
+        old_keys |= {key for key in keys if key != keys[-1]}
+    return NodeKeys(node_pair(found.used), node_public_keys(found), clients, frozenset(old_keys))
+
+
+def node_public_keys(found: Secrets) -> tuple[bytes, ...]:
+    """Return the public key of the used secret, and then those of the others, the newest first."""
+    return tuple(dict.fromkeys(node_pair(secret).public for secret in (found.used, *reversed(found.accepted))))
 
 
 def load_client_keys(folder: Path, name: str) -> ClientKeys:
@@ -166,14 +180,11 @@ def load_admin_keys(folder: Path) -> ClientKeys:
     return ClientKeys(own, (own.public,))
 
 
-def read_secrets(folder: Path) -> tuple[str, list[str]]:
-    """Return the secret that nodes use, and all accepted ones, the newest last.
-
-    Raises SettingsError without quoting the content of cluster.secret.
-    """
+def read_secrets(folder: Path) -> Secrets:
+    """Read cluster.secret. Raises SettingsError without quoting its content."""
     path = folder / SECRET_FILE
     try:
-        lines = [line.split() for line in _secret_text(path).splitlines() if line.strip()]
+        content = path.read_bytes()
     except FileNotFoundError as error:
         raise SettingsError(
             f"{path} does not exist. Copy the keys directory from another node. If no node has one, create it with "
@@ -181,22 +192,28 @@ def read_secrets(folder: Path) -> tuple[str, list[str]]:
         ) from error
     except OSError as error:
         raise SettingsError(f"Cannot read {path}: {error.strerror}. {fix_access(error)}") from error
+    return parse_secrets(content, str(path))
+
+
+def parse_secrets(content: bytes, source: str) -> Secrets:
+    """Raises SettingsError with the name of the `source`, without quoting the content."""
+    try:
+        lines = [line.split() for line in _secret_text(content).splitlines() if line.strip()]
     except UnicodeDecodeError as error:
-        raise SettingsError(f"{path}: expected text, found binary data. Copy the file from another node.") from error
+        raise SettingsError(f"{source}: expected text, found binary data. Copy the file from another node.") from error
     if not lines or any(words[:-1] not in ([], ["next"]) or len(words[-1]) < SECRET_CHARACTERS_MIN for words in lines):
         raise SettingsError(
-            f"{path}: expected a random string of at least {SECRET_CHARACTERS_MIN} characters on each line, found "
+            f"{source}: expected a random string of at least {SECRET_CHARACTERS_MIN} characters on each line, found "
             f"{'something else' if lines else 'nothing'}. Generate one with `openssl rand -hex 32`."
         )
     used = [words[-1] for words in lines if len(words) == 1]
     if not used:
-        raise SettingsError(f"{path}: expected a line without `next`, found none. Remove the word from one line.")
-    return used[-1], [words[-1] for words in lines]
+        raise SettingsError(f"{source}: expected a line without `next`, found none. Remove the word from one line.")
+    return Secrets(used[-1], [words[-1] for words in lines])
 
 
-def _secret_text(path: Path) -> str:
-    """Read cluster.secret. A UTF-8 byte-order mark is kept, because existing keys were derived with it."""
-    content = path.read_bytes()
+def _secret_text(content: bytes) -> str:
+    """Decode cluster.secret. A UTF-8 byte-order mark is kept, because existing keys were derived with it."""
     return content.decode("utf-16" if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8")
 
 

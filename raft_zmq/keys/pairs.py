@@ -7,7 +7,7 @@ pair, which is derived from its name.
 import enum
 import re
 import struct
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 import msgspec
 import zmq
@@ -16,6 +16,7 @@ from zmq.utils import z85
 from raft_zmq.errors import SettingsError
 
 Z85_KEY_CHARACTERS = 40
+OLD_KEY_SHOWN_S = 30.0  # after its last request; a client that holds a lock or watches sends one more often
 
 
 class KeyPair(msgspec.Struct, frozen=True):
@@ -64,6 +65,7 @@ class NodeKeys(msgspec.Struct, frozen=True):
     own: KeyPair
     nodes: tuple[bytes, ...]  # the most likely one first
     clients: Mapping[str, ClientUser]  # by public key
+    old_client_keys: frozenset[str] = frozenset()  # those that are not derived from the newest secret
 
 
 def node_pair(cluster_secret: str) -> KeyPair:
@@ -73,6 +75,13 @@ def node_pair(cluster_secret: str) -> KeyPair:
 
 def client_pair(cluster_secret: str, name: str) -> KeyPair:
     return _derived(cluster_secret, f"client {name}")
+
+
+def secret_ids(node_public_keys: Sequence[bytes]) -> tuple[str, ...]:
+    """Identify secrets by a short hash of the nodes' public key, from which neither a secret nor a key follows."""
+    import hashlib  # slow import, which most raftctl commands do not need
+
+    return tuple(hashlib.sha256(public).hexdigest()[:8] for public in node_public_keys)
 
 
 def _derived(cluster_secret: str, owner: str) -> KeyPair:

@@ -11,7 +11,7 @@ from raft_zmq.addresses.book import AddressBook
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import PeerMessage
 from raft_zmq.keys.key_folder import KeyRing
-from raft_zmq.keys.pairs import NodeKeys
+from raft_zmq.keys.pairs import NodeKeys, secret_ids
 from raft_zmq.node.faults import Faults
 from raft_zmq.node.forwarding import Forwarding, OtherDelivery
 from raft_zmq.node.host import NodeHost
@@ -60,6 +60,7 @@ class Network:
         self._rejections = Rejections(self._report_rejection, host.now_s)
         self._unresolved = UnresolvedNames()
         self.keys = KeyRing(Path(settings.keys_dir)) if settings.auth == "curve" else None
+        self.secret_ids = secret_ids(self.keys.current.nodes) if self.keys else ()  # of those that the sockets use
         self._initial_members = parse_members(settings.members)
         self.addresses = addresses
         self._poller = host.new_poller()
@@ -138,6 +139,7 @@ class Network:
                 self._poller.recheck(port)
         if current.nodes != before.nodes:
             self.peers.reconnect()
+            self.secret_ids = secret_ids(current.nodes)
 
     def reach(self, membership: Membership, others: Iterable[str]) -> None:
         """Connect to all members and to `others`. Before the node is a member, use the members in the settings."""
@@ -152,6 +154,9 @@ class Network:
         """Whether all other nodes are connected, and have announced support for this protocol version."""
         others = (node_id for node_id in node_ids if node_id != self._node_id)
         return all(self.peers.reaches(other) and self.peers.supports(other, protocol_version) for other in others)
+
+    def clients_with_old_keys(self) -> tuple[str, ...]:
+        return self._clients.clients_with_old_keys()
 
     def has_invalid_keys(self) -> bool:
         """Whether the old keys are still in use because the keys directory is invalid."""

@@ -61,6 +61,8 @@ class OwnRequests:
             snapshot_failed=parts.compaction.has_failed,
             other_keys=parts.network.peers.with_other_keys(),
             invalid_keys=parts.network.has_invalid_keys(),
+            secret_ids=parts.network.secret_ids,
+            clients_with_old_keys=parts.network.clients_with_old_keys(),
             uptime_s=parts.now_s() - parts.started_s,
             core=core,
         )

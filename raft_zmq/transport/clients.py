@@ -7,7 +7,7 @@ import zmq
 
 from raft_zmq.errors import PeerError
 from raft_zmq.keys.key_folder import KeyRing
-from raft_zmq.keys.pairs import ANONYMOUS, ClientUser, Role
+from raft_zmq.keys.pairs import ANONYMOUS, OLD_KEY_SHOWN_S, ClientUser, Role
 from raft_zmq.settings import Settings
 from raft_zmq.transport import sockets
 from raft_zmq.transport.reader import Frame, MessageReader, user_key
@@ -50,6 +50,8 @@ class ClientPort:
         Raises SettingsError if the port cannot be bound. With keys, create the ZapHandler first.
         """
         self._keys = keys
+        self._clock = clock
+        self._heard_at_s: dict[str, float] = {}  # by public key; only an accepted one gets past the handshake
         self._counters = counters
         self._rejections = rejections
         self._cluster_id = settings.cluster_id
@@ -80,6 +82,15 @@ class ClientPort:
         for batch in batches(responses, _size_bytes, CLIENT_BATCH_MAX, _RESPONSES_BYTES_MAX):
             self._send_batch(routing_id, batch)
 
+    def clients_with_old_keys(self) -> tuple[str, ...]:
+        """The clients that have recently used a key which the rotation in progress will retire."""
+        if self._keys is None:
+            return ()
+
+        current, since_s = self._keys.current, self._clock() - OLD_KEY_SHOWN_S
+        recent = (key for key in current.old_client_keys if self._heard_at_s.get(key, since_s) > since_s)
+        return tuple(sorted({current.clients[key].name for key in recent}))
+
     def close(self) -> None:
         """Close immediately and drop unsent responses."""
         self.socket.close(linger=0)
@@ -96,7 +107,7 @@ class ClientPort:
             self._counters.responses_sent += len(responses)
 
     def _accept(self, routing_id: bytes, frames: list[Frame]) -> wire.Batch | None:
-        user = self._keys.client_of(user_key(frames[0])) if self._keys else ANONYMOUS
+        user = self._identify(frames[0])
         if user is None:
             found = "This client's key has been revoked. Ask an administrator for a new one."
             self._reject(routing_id, "", "revoked_key", wire.Rejected(0, "not_allowed", found))
@@ -115,6 +126,15 @@ class ClientPort:
             requests = self._permitted(routing_id, user, requests)
         self._counters.requests_received += len(requests)
         return (routing_id, user.name, requests) if requests else None
+
+    def _identify(self, frame: Frame) -> ClientUser | None:
+        """Return the sender, or None if its key is no longer accepted."""
+        if self._keys is None:
+            return ANONYMOUS
+
+        key = user_key(frame)
+        self._heard_at_s[key] = self._clock()
+        return self._keys.client_of(key)
 
     def _check_frames(self, frames: list[Frame]) -> tuple[str, str] | None:
         """Validate the framing and header. Returns the rejection reason and the message for the client (or "")."""

@@ -364,6 +364,8 @@ class NodeStatus(msgspec.Struct, frozen=True):
     slow_leader: SlowLeader | None = None
     snapshot_failed: bool = False  # the last attempt failed, so the log keeps growing
     awaited_voters: tuple[str, ...] = ()  # not yet connected in both directions, which keeps a starting node unready
+    secret_ids: tuple[str, ...] = ()  # short hashes of the accepted cluster secrets, the used one first
+    clients_with_old_keys: tuple[str, ...] = ()  # during a rotation, those that have used one in the last 30 s
 
     def stuck_voters(self) -> list[str]:
         """The voters that reply to this leader, but could not acknowledge a write if the majority needed them.

@@ -59,7 +59,7 @@ def test_a_revoked_client_loses_its_session_alone(start_cluster):
         assert other.get(b"key") == b"by app"
 
 
-def test_the_cluster_secret_is_rotated_under_load(cluster):
+def test_the_cluster_secret_is_rotated_by_hand_under_load(cluster):
     old = (cluster.directory / "keys" / "cluster.secret").read_text().strip()
     new = secrets.token_hex(32)
     write(cluster, "cluster.secret", f"{old}\nnext {new}")
@@ -73,6 +73,50 @@ def test_the_cluster_secret_is_rotated_under_load(cluster):
     cluster.wait_until_equal()
     wait_until(lambda: [peer["active"] for peer in cluster.status(cluster.leader())["peers"]] == [True, True])
     cluster.check()
+
+
+def rotate(cluster: RunningCluster, step: str, *options: str):
+    return cluster.raftctl("keys", "rotate", step, f"--settings={cluster.directory / 'n1.yaml'}", *options)
+
+
+def secret_of(cluster: RunningCluster) -> str:
+    return (cluster.directory / "keys" / "cluster.secret").read_text()
+
+
+def test_rotation_waits_for_all_nodes_and_stops_at_an_old_client(cluster):
+    assert "The nodes n1, n2, n3 accept the old and the new secret" in rotate(cluster, "add").stdout
+    assert [len(status["secret_ids"]) for status in cluster.statuses().values()] == [2, 2, 2]
+    added = secret_of(cluster)
+
+    with cluster.workload():
+        refused = rotate(cluster, "use", "--wait-s=5")
+    assert (refused.returncode, secret_of(cluster)) == (1, added)
+    assert "These clients still use an old key: admin." in refused.stderr
+
+    with client_named(cluster, "admin") as informed:
+        cluster.config_file.write_text(config.to_yaml(informed.config))
+    with cluster.workload() as load:
+        for step in ("use", "retire"):
+            assert rotate(cluster, step, "--force").returncode == 0  # the old client counts for another 30 s
+            load.wait_for_operations()
+
+    assert secret_of(cluster).split() == added.split()[-1:]
+    cluster.wait_until_equal()
+    cluster.check()
+
+
+def test_only_a_leaked_secret_is_replaced_while_a_node_is_down(cluster):
+    cluster.kill("n3")
+    leaked = secret_of(cluster)
+
+    refused = rotate(cluster, "add", "--wait-s=0")
+    assert (refused.returncode, secret_of(cluster)) == (3, leaked)
+    assert "n3 (down" in refused.stderr
+
+    assert "n3 (down" in rotate(cluster, "replace", "--wait-s=0").stderr
+    assert leaked not in secret_of(cluster)
+    with client_named(cluster, "admin") as after:
+        after.put(b"key", b"value")
 
 
 def test_a_replaced_secret_revokes_all_keys_at_once(cluster):

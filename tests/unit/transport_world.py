@@ -82,7 +82,7 @@ class Node:
             on_connection=lambda peer, connected: self.connections.append((peer, connected)),
             clock=clock,
         )
-        self.port = ClientPort(self.context, self.settings, self.ring, self.counters, self.rejections)
+        self.port = ClientPort(self.context, self.settings, self.ring, self.counters, self.rejections, clock)
         self.poller = zmq.Poller()
         for polled in (self.transport.socket, self.port.socket, *([self.zap.socket] if self.zap else [])):
             self.poller.register(polled, zmq.POLLIN)

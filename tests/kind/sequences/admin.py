@@ -10,7 +10,7 @@ import yaml
 
 from tests.infra.manual import Step
 from tests.kind.release import Release
-from tests.kind.sequences.nodes import KEYS_ARRIVE_S, Nodes
+from tests.kind.sequences.nodes import Nodes
 from tests.kind.sequences.shop import HANDOVER_S, Shop
 from tests.kind.terminal import Terminal
 
@@ -47,8 +47,6 @@ class Admin:
     def _perform(self, step: Step) -> None:
         if step.is_values:
             self.edit_values(yaml.safe_load(step.text))
-        elif step.text == f"sleep {KEYS_ARRIVE_S}":
-            self.nodes.wait_for_keys()
         else:
             if step.text.startswith("until "):  # it waits for a new client to reach the pods
                 self.nodes.wait_for_keys()

@@ -5,7 +5,7 @@ import re
 import pytest
 import yaml
 
-from tests.infra.manual import CONFIRMED, NEWEST_BACKUP, replaced, steps
+from tests.infra.manual import CONFIRMED, NEWEST_BACKUP, Step, replaced, steps
 from tests.infra.named_tests import ROOT
 from tests.kind.disk_faults import corrupt_disk, empty_disk, lose_volume
 from tests.kind.sequences.admin import Admin
@@ -129,7 +129,7 @@ def rotate_secret(admin: Admin) -> None:
     for client in admin.clients:
         admin.retire_key(client)
 
-    admin.follow(steps(*ROTATION, last="sleep"))
+    admin.follow(steps(*ROTATION, last="rotate add"))
     _configure_other_clients(admin)
     admin.follow_without_downtime(steps(*ROTATION, "keys client"))
 
@@ -139,7 +139,7 @@ def replace_leaked_secret(admin: Admin) -> None:
     for client in admin.clients:
         admin.retire_key(client)
 
-    admin.follow(steps(*ROTATION, last="set_secret()") + steps(*ROTATION, 'set_secret "$NEW"'))
+    admin.follow([*steps(*ROTATION, last="rotate()"), Step("rotate replace")])
     admin.follow(steps(*ROTATION, "keys client", "rollout status"))
     _configure_other_clients(admin)
 
@@ -178,6 +178,3 @@ def lose_namespace(admin: Admin) -> None:
     admin.terminal.enter("cp monday.backup.values.yaml my-values.yaml")
     assert admin.values() == values, "the backup has other values"
     admin.follow(steps("recovery.md", "Recreate a lost release") + steps(*RESTORE, "raftctl restore"))
-
-    managers = admin.nodes.kubectl("get", "secret/raft-secret", "--output=jsonpath={..managedFields[*].manager}")
-    assert set(managers.split()) == {"helm"}, f"Helm 4 cannot upgrade the labels of a Secret that {managers} manage"

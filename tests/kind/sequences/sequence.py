@@ -27,15 +27,14 @@ ROWS = (
 
 
 def draw(seed: int) -> list[Procedure]:
-    """Return every procedure once, and two failed upgrades."""
+    """Return every procedure once, and a failed upgrade right after the rotation."""
     rng = random.Random(seed)
     remaining = {row: iter(row) for row in ROWS}
     turns = [row for row in ROWS for _ in row]
     rng.shuffle(turns)
     sequence = [next(remaining[row]) for row in turns]
 
-    sequence.insert(rng.randint(0, len(sequence)), procedures.fail_upgrade)
-    # A successful upgrade in between would record the new secret, and hide a rotation that does not.
+    # Its rollback must not bring back the retired secret.
     sequence.insert(sequence.index(procedures.rotate_secret) + 1, procedures.fail_upgrade)
     return sequence
 

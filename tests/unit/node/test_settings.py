@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_zmq.cli.keys import config_beside_node
+from raft_zmq.cli.node_config import config_beside_node
 from raft_zmq.cli.node import run
 from raft_zmq.core.membership import Member
 from raft_zmq.errors import SettingsError

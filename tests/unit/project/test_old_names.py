@@ -229,7 +229,7 @@ def test_retired_options_are_accepted(command, arguments, run_command, tmp_path)
 
 @pytest.mark.parametrize(
     ("name", "instead"),
-    [("add", "shop: {role: read-write}"), ("list", "clients.yaml"), ("revoke", "none"), ("rotate", "next NEW")],
+    [("add", "shop: {role: read-write}"), ("list", "clients.yaml"), ("revoke", "none")],
 )
 def test_removed_command_names_the_new_way(run_command, name, instead):
     code, out, err = run_command(raftctl, "keys", name, "--dir", "keys", "client.lab", "--step", "prepare")

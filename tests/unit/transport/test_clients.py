@@ -3,6 +3,7 @@
 import resource
 import time
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -111,6 +112,26 @@ def test_a_client_is_known_by_its_key(name: str, secure: Node, keys_dir: Path) -
     assert secure.counters.requests_received == 2
     assert secure.counters.responses_sent == 2
     assert secure.counters.keys_admitted == 1
+
+
+def test_client_with_an_old_key_is_named_until_it_has_been_silent(tmp_path: Path) -> None:
+    key_folder.generate(tmp_path, CLIENTS)
+    keys = [key_folder.load_client_keys(tmp_path, "app")]
+    with (tmp_path / "cluster.secret").open("a") as file:
+        file.write(f"next {'n' * 32}\n")
+    keys.append(key_folder.load_client_keys(tmp_path, "viewer"))
+    now_s = 0.0
+
+    with closing(Node("n1", tmp_path, clock=lambda: now_s)) as node:
+        for own in keys:
+            node.batches.clear()
+            with client_of(node, own) as connection:
+                connection.send([Status(1)])
+                until(lambda: node.batches, node)
+        assert node.port.clients_with_old_keys() == ("app",)
+
+        now_s += pairs.OLD_KEY_SHOWN_S
+        assert node.port.clients_with_old_keys() == ()
 
 
 def test_many_responses_are_split_into_batches(plain: Node) -> None:
