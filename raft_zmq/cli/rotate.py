@@ -20,6 +20,10 @@ from raft_zmq.settings import Settings
 WAIT_S = 180.0  # the kubelet needs up to two minutes to update a pod's files
 _CLIENTS_WAIT_S = OLD_KEY_SHOWN_S + 15  # a client that has just been replaced may still be shutting down
 _POLL_S = 1.0
+_AFTER_REPLACING = (
+    "Writes pause until a majority of the nodes have the new secret, and every client needs a new configuration. "
+    "Do not wait for a node that is down: press Ctrl-C."
+)
 
 
 @click.command()
@@ -52,6 +56,7 @@ def rotate(
 
     The steps are `add`, `use` and `retire`. After `add`, give every client a new configuration. Each step first waits
     until all nodes have the previous one. Repeating a step is harmless, and one that is out of order is refused.
+    The nodes notice an old key only in a client that has sent a request in the last 30 s.
 
     `replace` revokes all keys at once, even if nodes are down. `wait` only waits until all nodes have the secret as it
     is now. To rotate the key of a single client, add it under a new name, and then revoke the old one.
@@ -69,6 +74,8 @@ def rotate(
 
     if step != "wait":
         store.write(after)
+        if step == "replace":
+            click.echo(_AFTER_REPLACING, err=True)
         if isinstance(store, KubernetesSecret):
             return  # the nodes get the change only after kubectl has applied it
         click.echo(f"Copy {store.path} to every other node.", err=True)

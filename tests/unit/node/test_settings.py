@@ -2,8 +2,8 @@
 
 import pytest
 
-from raft_zmq.cli.node_config import config_beside_node
 from raft_zmq.cli.node import run
+from raft_zmq.cli.node_config import config_beside_node
 from raft_zmq.core.membership import Member
 from raft_zmq.errors import SettingsError
 from raft_zmq.settings import load, parse_members
