@@ -122,9 +122,12 @@ Whether `lookup` works. Without a connection, as in `helm template` and Argo CD,
 {{- if and (include "raft.ownsSecret" .) (not (include "raft.seesCluster" .)) }}yes{{ end -}}
 {{- end -}}
 
-{{/* The chart's Secret as it is in the cluster, or {}. */}}
+{{/* The Secret with the chart's own name, if the nodes use it now or after this upgrade; otherwise {}. */}}
 {{- define "raft.liveSecret" -}}
-{{- if include "raft.ownsSecret" . }}{{ lookup "v1" "Secret" .Release.Namespace (include "raft.secret" .) | toJson }}{{ else }}{}{{ end -}}
+{{- $name := printf "%s-secret" (include "raft.fullname" .) -}}
+{{- $volumes := include "raft.live" . | fromJson | dig "spec" "template" "spec" "volumes" list | toJson -}}
+{{- $isUsed := or (include "raft.ownsSecret" .) (contains (quote $name) $volumes) -}}
+{{- if $isUsed }}{{ lookup "v1" "Secret" .Release.Namespace $name | toJson }}{{ else }}{}{{ end -}}
 {{- end -}}
 
 {{/* Whether a hook creates the Secret, because it is certainly missing. */}}

@@ -43,6 +43,7 @@ class SecretFile:
                 os.fsync(stream.fileno())
         except OSError as error:
             raise SettingsError(f"Cannot write {self.path}: {error.strerror}. {fix_access(error)}") from error
+        click.echo(f"Changed {self.path}. Copy it to every other node now.", err=True)
 
 
 class KubernetesSecret:

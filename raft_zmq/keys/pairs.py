@@ -16,7 +16,7 @@ from zmq.utils import z85
 from raft_zmq.errors import SettingsError
 
 Z85_KEY_CHARACTERS = 40
-OLD_KEY_SHOWN_S = 30.0  # after its last request; a client that holds a lock or watches sends one more often
+OLD_KEY_SHOWN_S = 30.0  # how long a node names a client after its last request with an old key
 
 
 class KeyPair(msgspec.Struct, frozen=True):

@@ -59,12 +59,15 @@ def test_nodes_read_the_secret_that_auth_names(render):
 
 
 @pytest.fixture
-def beside_secret(helm):
-    """Render the chart in a namespace that has the Secret."""
+def beside_secret(helm, render):
+    """Render the chart in a namespace that has the Secret, and for an upgrade also the nodes."""
 
-    def beside_secret(action, annotations, *options, data=(("cluster.secret", "a2VwdA=="),)):
-        metadata = {"name": "raft-secret", "namespace": NAMESPACE, "annotations": annotations}
-        with serving([{"kind": "Secret", "metadata": metadata, "data": dict(data)}]) as server:
+    def beside_secret(action, *options, key="cluster.secret", **metadata):
+        metadata |= {"name": "raft-secret", "namespace": NAMESPACE}
+        objects = [{"kind": "Secret", "metadata": metadata, "data": {key: "a2VwdA=="}}]
+        objects += [render()["StatefulSet", "raft"]] if action == UPGRADE else []
+
+        with serving(objects) as server:
             return template(helm, *action, f"--kube-apiserver={server}", *options)
 
     return beside_secret
@@ -79,15 +82,19 @@ def test_missing_secret_is_created_by_a_hook_that_deletes_nothing_first(render):
 
 @pytest.mark.parametrize(("action", "annotations"), [(UPGRADE, KEEP), (INSTALL, {})], ids=["upgrade", "reinstallation"])
 def test_existing_secret_is_neither_in_the_manifest_nor_a_hook(beside_secret, action, annotations):
-    assert ("Secret", "raft-secret") not in read_manifests(beside_secret(action, annotations))
+    assert ("Secret", "raft-secret") not in read_manifests(beside_secret(action, annotations=annotations))
 
 
-def test_upgrade_is_refused_if_helm_could_delete_the_secret(beside_secret):
-    refused = beside_secret(UPGRADE, {})
+@pytest.mark.parametrize("value", ["auth.mode=curve", "auth.mode=none", "auth.existingSecret=raft-secret"])
+def test_upgrade_is_refused_if_helm_could_delete_the_secret(beside_secret, value):
+    refused = beside_secret(UPGRADE, f"--set={value}", labels={"app.kubernetes.io/instance": "raft"})
 
     assert "kubectl annotate secret raft-secret -n lab --overwrite helm.sh/resource-policy=keep" in refused.stderr
-    assert beside_secret(UPGRADE, {}, "--set=auth.existingSecret=raft-secret").returncode == 0
 
 
-def test_empty_secret_is_named(beside_secret):
-    assert "The Secret raft-secret is empty" in beside_secret(INSTALL, KEEP, data=()).stderr
+def test_users_own_secret_of_the_same_name_needs_no_annotation(beside_secret):
+    assert beside_secret(UPGRADE, "--set=auth.existingSecret=raft-secret").returncode == 0
+
+
+def test_unrelated_secret_of_the_same_name_is_refused(beside_secret):
+    assert "has no key cluster.secret" in beside_secret(INSTALL, key="password").stderr

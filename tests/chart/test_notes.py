@@ -78,10 +78,10 @@ def test_notes_name_voters_without_a_pod(notes, replicas, text):
         assert text in notes({"replicas": replicas}, *READING, f"--kube-apiserver={server}")
 
 
-def test_notes_say_how_to_start_stopped_nodes(notes):
+def test_notes_say_how_to_start_stopped_nodes(notes, render):
     metadata = {"name": "raft", "namespace": "lab", "annotations": {"raft-zmq/replicas": "3"}}
     stopped = {"kind": "StatefulSet", "metadata": metadata, "spec": {"replicas": 0}, "status": {}}
-    with serving([stopped]) as server:
+    with serving([stopped, render()["Secret", "raft-secret"]]) as server:
         text = notes({}, *READING, f"--kube-apiserver={server}")
     assert "The nodes are stopped. To start them:\n\n  kubectl scale statefulset/raft -n lab --replicas=3\n" in text
     assert "WARNING" not in text
@@ -91,3 +91,10 @@ def test_notes_say_why_pods_wait_without_hooks(notes):
     with serving([]) as server:
         text = notes({}, *READING[1:], f"--kube-apiserver={server}")
     assert "If you passed --no-hooks, the pods wait" in text
+    assert "WARNING" not in text
+
+
+def test_notes_warn_if_existing_nodes_get_new_keys(notes, render):
+    with serving([render()["StatefulSet", "raft"]]) as server:
+        text = notes({}, *READING, f"--kube-apiserver={server}")
+    assert "Every client needs a new configuration" in text

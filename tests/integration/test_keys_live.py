@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import secrets
+import shutil
 from functools import partial
 
 import msgspec
@@ -84,7 +85,7 @@ def secret_of(cluster: RunningCluster) -> str:
 
 
 def test_rotation_waits_for_all_nodes_and_stops_at_an_old_client(cluster):
-    assert "The nodes n1, n2, n3 accept the old and the new secret" in rotate(cluster, "add").stdout
+    assert "The nodes n1, n2, n3 accept the old and the new secret" in rotate(cluster, "add").stderr
     assert [len(status["secret_ids"]) for status in cluster.statuses().values()] == [2, 2, 2]
     added = secret_of(cluster)
 
@@ -113,10 +114,30 @@ def test_only_a_leaked_secret_is_replaced_while_a_node_is_down(cluster):
     assert (refused.returncode, secret_of(cluster)) == (3, leaked)
     assert "n3 (down" in refused.stderr
 
-    assert "n3 (down" in rotate(cluster, "replace", "--wait-s=0").stderr
+    replaced = rotate(cluster, "replace")
+    assert (replaced.returncode, "Warning: no response from n3." in replaced.stderr) == (0, True), replaced.stderr
     assert leaked not in secret_of(cluster)
     with client_named(cluster, "admin") as after:
         after.put(b"key", b"value")
+        cluster.config_file.write_text(config.to_yaml(after.config))
+
+    assert cluster.raftctl("members", "remove", "n3").returncode == 0
+    assert rotate(cluster, "add").returncode == 0, "only the setting `members` still lists n3"
+
+
+@pytest.mark.nightly
+def test_replacement_waits_for_a_node_that_runs_with_the_leaked_secret(start_cluster, tmp_path):
+    cluster = start_cluster(3)
+    shutil.copytree(cluster.directory / "keys", tmp_path / "copy")
+    local.stop(cluster.directory, "n3")
+    stored = folder.load(cluster.directory)
+    stored.settings_of["n3"] = {"keys_dir": str(tmp_path / "copy")}
+    folder.save(cluster.directory, stored)
+    cluster.start("n3")
+
+    replaced = rotate(cluster, "replace", "--wait-s=15")
+
+    assert (replaced.returncode, "do not have the current secret: n3" in replaced.stderr) == (3, True), replaced.stderr
 
 
 def test_a_replaced_secret_revokes_all_keys_at_once(cluster):

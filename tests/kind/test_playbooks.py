@@ -102,6 +102,11 @@ def test_converging_runs_apply_only_changes_and_keep_the_data(new_home):
     assert changes("--tags=deploy") == 1
     assert new_home.get("service", "service-raft")
 
+    saved = new_home.get("secret", "raft-secret")
+    new_home.kubectl("delete", "secret", "raft-secret")
+    assert changes("--tags=deploy", "--check") == 1
+    new_home.create(saved | {"metadata": {field: saved["metadata"][field] for field in ("name", "annotations")}})
+
     values = {"raft": {"log_level": "warning"}}
     assert changes("--tags=deploy", "--check", lab_chart_values=values) == 1
     assert changes("--tags=deploy", lab_chart_values=values) == 1

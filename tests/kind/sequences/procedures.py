@@ -139,7 +139,7 @@ def replace_leaked_secret(admin: Admin) -> None:
     for client in admin.clients:
         admin.retire_key(client)
 
-    admin.follow([*steps(*ROTATION, last="rotate()"), Step("rotate replace")])
+    admin.follow([*steps(*ROTATION, last="local patch"), Step("rotate replace")])
     admin.follow(steps(*ROTATION, "keys client", "rollout status"))
     _configure_other_clients(admin)
 
