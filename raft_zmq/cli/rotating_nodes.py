@@ -11,7 +11,7 @@ from raft_zmq.client.survey import Surveyed, surveys_until_one_responds
 from raft_zmq.errors import NotDoneError, RaftLabError
 from raft_zmq.keys import key_folder, rotation
 from raft_zmq.keys.key_folder import Secrets
-from raft_zmq.keys.pairs import ClientKeys, node_pair, secret_ids
+from raft_zmq.keys.pairs import OLD_KEY_SHOWN_S, ClientKeys, node_pair, secret_ids
 from raft_zmq.settings import Settings
 
 _POLL_S = 1.0
@@ -56,7 +56,8 @@ class RotatingNodes:
 
     def wait_for_clients(self, timeout_s: float) -> None:
         """Raise RaftLabError with the clients that keep using an old key."""
-        if names := _with_old_keys(self._poll(_with_old_keys, timeout_s, "Waiting for clients with an old key:")):
+        label = f"Waiting until these clients have not used an old key for {OLD_KEY_SHOWN_S:g} s:"
+        if names := _with_old_keys(self._poll(_with_old_keys, timeout_s, label)):
             raise RaftLabError(
                 f"These clients still use an old key: {', '.join(names)}. Nothing was changed. Give them new "
                 "configurations and restart them, or add --force to lock them out."

@@ -31,7 +31,7 @@ def retire(current: Secrets) -> Secrets:
     """Let the nodes reject the old secret."""
     if not _uses_newest(current):
         raise RaftLabError(
-            "The nodes still use the old secret. Give the clients new configurations, and then run the step `use`."
+            "The nodes still use the old secret. Once all clients have new configurations, run the step `use`."
         )
     return Secrets(current.used, [current.used]) if is_rotating(current) else current
 
