@@ -93,6 +93,7 @@ class Bridge:
     def task(self, number: int) -> str:
         """Put the cluster into a task's situation. A number that is too high selects the last task."""
         self._make_raft = Raft
+        self._use(Playground(Plan()))  # removes an injected bug, because a task runs its cluster while it is prepared
         number = min(number, len(COURSE) - 1)
         task = self._task = COURSE[number].for_course()
         self._use(task.run.cluster)

@@ -280,6 +280,16 @@ def test_injected_bug_needs_the_built_in_raft(tmp_path, monkeypatch):
     assert not found["own_raft"]
 
 
+def test_task_is_prepared_without_the_injected_bug():
+    """In Figure 8, a server that votes twice would break the task's own elections."""
+    bridge = Bridge()
+    bridge.start('{"bug": "votes_twice"}', 0.0)
+    try:
+        assert msgspec.json.decode(bridge.task(9))["task"]["number"] == 9
+    finally:
+        bridge.start("{}", 0.0)  # the bug is injected into the modules, and other tests use them
+
+
 def test_own_raft_runs_among_built_in_servers(tmp_path, monkeypatch):
     monkeypatch.setattr(own_raft, "FILE", tmp_path / "my_raft.py")
     does_nothing = TEMPLATE.read_text(encoding="utf-8")
