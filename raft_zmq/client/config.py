@@ -31,6 +31,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True):
     cluster_id: str
     endpoints: tuple[Endpoint, ...]
     keys: ClientKeys | None  # None with `auth: none`
+    forwarding: bool = True  # whether a request may go through another node; not in client.yaml
 
 
 ConfigSource: TypeAlias = ClientConfig | Mapping[str, object] | str | os.PathLike[str]

@@ -75,6 +75,7 @@ class Engine:
         self.view = ClusterView(config.endpoints)
         self.was_interrupted = False  # by an exception in `wait`, so its state may be inconsistent
         self._links = Links(config, host, poller)
+        self._may_forward = config.forwarding
         self._calls: dict[int, Call] = {}
         self._waiting: list[Call] = []
         self._request_id = 0
@@ -282,7 +283,7 @@ class Engine:
         if now < forward_at:
             self._wake_by(forward_at)
             return None
-        contact = self._contact(now) if node_id else None
+        contact = self._contact(now) if node_id and self._may_forward else None
         return (contact, node_id) if contact else None
 
     def _forward_at(self, link: OnDemandConnection, node_id: str) -> float:

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.config import ClientConfig, load
@@ -58,7 +59,8 @@ class Control:
         self._host = host
         self._now_ns = now_ns
         self._writer = HistoryWriter(history, now_ns)
-        self._client = RaftClient(config, timeout_s=REQUEST_S, host=host)
+        # A partition that was sent through another node would cut off the request that ends it.
+        self._client = RaftClient(replace(config, forwarding=False), timeout_s=REQUEST_S, host=host)
         self._addresses: dict[str, str] = {}  # by node ID, including nodes that are currently unresponsive
         self._stop = threading.Event()
         self._clients = Background(host)

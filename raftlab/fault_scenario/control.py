@@ -46,7 +46,8 @@ class ScriptedControl(Control):
         super().__init__(config, history, host, now_ns)
         self._name = f"faults-{host.random_bytes(3).hex()}"
         self._keys: list[str] = []
-        self._direct = Engine(config, host)  # for requests that must not follow the leader, and for concurrent ones
+        # For requests that must not follow the leader, and for concurrent ones
+        self._direct = Engine(self._client.config, host)
         self._sending = Background(host)
 
     def close(self) -> None:

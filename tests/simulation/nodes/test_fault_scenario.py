@@ -1,5 +1,6 @@
 """The lab's fault scenario passes every legal design. mistakes.py has what it must catch."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -9,6 +10,7 @@ from raftlab import rules
 from raftlab.fault_scenario import run
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.learning.runtime.load import load
+from raftlab.node_simulator.cluster import CLIENTS
 from tests.sampling import nightly, slow
 from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
@@ -24,6 +26,23 @@ def test_deleting_the_pods_shows_that_they_have_no_volumes(monkeypatch, tmp_path
     _, verdict = SimulatedLab(tmp_path, 3, MyRaft, has_volumes=False).verdict()
 
     assert rules.STATE_SURVIVES_RESTARTS.id in {found.rule_id for found in verdict.violations}
+
+
+@pytest.mark.slow
+def test_scenario_waits_for_its_own_connection_to_a_node_before_it_isolates_it(monkeypatch, tmp_path):
+    """DNS can give the lab a deleted pod's address. A partition sent through a peer would cut off its own end."""
+
+    def lose_the_connection_to_the_leader(lab):
+        nodes, leader = lab.cluster.cluster, lab.leader().node_id
+        nodes.partition([CLIENTS], [leader])
+        nodes.network.reset_connections(CLIENTS, leader)
+        nodes.scheduler.at(8, nodes.heal)
+
+    monkeypatch.setattr(run, "PHASES", [PHASES[0]._replace(run=lose_the_connection_to_the_leader), PHASES[1]])
+    lab = SimulatedLab(tmp_path, 3)
+    lab.verdict()
+
+    assert json.loads((lab.evidence_folder / "situations.json").read_text())["missed"] == []
 
 
 def test_lost_write_follows_the_restart_that_lost_it(monkeypatch, tmp_path):
