@@ -104,12 +104,11 @@ test-on-kind:
 	$(PYTEST) -n 2 -m "$(EVERY_COMMIT) and not creates_lab and not alone" tests/kind
 	$(PYTEST) -m "$(EVERY_COMMIT) and alone" tests/kind
 
-# The tests of the web page share one page, and its nightly cases hang without the others.
 test-sweeps: $(DEV) helm
 	status=0; \
 	$(PYTEST) -n 4 --dist worksteal -m "nightly and $(PROCESSES) and not servers" || status=1; \
 	$(PYTEST) -n 2 --dist worksteal -m "nightly and simulated" || status=1; \
-	$(PYTEST) tests/site && exit $$status
+	$(PYTEST) -m nightly tests/site && exit $$status
 
 # An experiment has a fixed duration, so two at a time take about half as long.
 test-servers: $(DEV) ## run the nightly experiments with other servers

@@ -36,3 +36,13 @@ def page(network: None) -> Iterator[Page]:
         page.evaluate(f"localStorage.setItem('raftlab.my_raft', {solution})")  # as earlier versions stored it
         page.evaluate(f"{MAIN}.then(({{own}}) => {{ window.graded = own.open().then(() => own.grade()); }})")
         yield page
+
+
+@pytest.fixture(autouse=True)
+def starts_in_english(request: pytest.FixtureRequest) -> None:
+    """Reset the shared page's language, because tests wait for English strings and an earlier test may change it."""
+    if "page" not in request.fixturenames:  # a test with its own browser should not start the shared page
+        return
+    page: Page = request.getfixturevalue("page")
+    if page.evaluate("document.documentElement.lang") != "en":
+        page.use_language("en")
