@@ -1,5 +1,5 @@
 ---
-# The whole lab. Each step is also a playbook, and has its name as a tag. docs/lab/lab.md describes the options.
+# The whole lab. Each step has a playbook and a tag; `cluster` has three playbooks. See docs/lab/lab.md.
 - name: Check this machine
   ansible.builtin.import_playbook: playbooks/preflight.yml
   vars:
@@ -17,7 +17,8 @@
     lab_later_steps: *steps
 
 # The first step that deletes, so all checks that can end the run come before it. In a whole run, the safety tests only
-# decide the verdict, so the new cluster boots during them. If a step is omitted, cluster.yml deletes the old one.
+# decide the verdict, so the new cluster boots during them. If a step is omitted, or with `-e simulate_fail_now=true`,
+# cluster.yml deletes the old one instead.
 - name: Delete the old cluster
   ansible.builtin.import_playbook: playbooks/replace_cluster.yml
   when: lab_steps is subset(lab_selected_steps) and not simulate_fail_now | default(false) | bool

@@ -40,7 +40,7 @@
             tasks_from: find
           when: images_tag is not defined
 
-    - name: Create the kind cluster
+    - name: Create the kind cluster, or replace the previous run's
       ansible.builtin.import_role:
         name: ../../roles/kind_cluster
 

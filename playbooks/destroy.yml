@@ -12,9 +12,12 @@
       ansible.builtin.import_tasks: tasks/target.yml
 
     - name: Check that the lab is not a kind cluster in a stopped Docker
-      ansible.builtin.import_role:
-        name: ../../roles/kind_cluster
-        tasks_from: check_absent
+      ansible.builtin.assert:
+        that: (kind_cluster_build_dir ~ "/kind.yaml") is not exists
+        fail_msg: >-
+          The lab is a kind cluster, which cannot be removed without Docker. Make `docker version` work, then run
+          `make destroy` again.
+        quiet: true
       when: lab_platform_asked == "auto" and lab_platform_used == "local"
 
     # These two come first, because they refuse to remove what is not the lab's.

@@ -6,7 +6,7 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: publish
-  vars: {lab_step: publish}
+  vars: {lab_step: publish, lab_description: "the registry {{ publish_registry }}"}
   tasks:
     - name: Select the target
       ansible.builtin.import_tasks: tasks/target.yml

@@ -5,7 +5,7 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: simulate
-  vars: {lab_step: simulate}
+  vars: {lab_step: simulate, lab_description: the simulators}
   tasks:
     - name: Select the target
       ansible.builtin.import_tasks: tasks/target.yml

@@ -5,7 +5,7 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: validate
-  vars: {lab_step: validate}
+  vars: {lab_step: validate, lab_description: "the logs in {{ validate_dir | relpath }}"}
   tasks:
     - name: Select the target
       ansible.builtin.import_tasks: tasks/target.yml

@@ -28,11 +28,11 @@ _SHORT_NAMES = {"lab_raft": "RAFT", "lab_server": "SERVER"}
 _ONE_SETTING = re.compile(r"(\w+)=(\S*|\{\{[^{}]*\}\})")
 
 
-def describe_target(target: Sequence[str]) -> str:
+def describe_target(target: Sequence[str], platform_asked: str = "") -> str:
     """`target` is [context] or [context, namespace, release]."""
     context, *release = target
     if not context:
-        return "local nodes"
+        return "lab_kube_context, which is empty" if platform_asked == "kubernetes" else "local nodes"
     if not release:
         return f"context {context}"
 
@@ -51,6 +51,15 @@ def collected_context(run_dir: str) -> str:
     """The context from which a run's logs were collected, or ""."""
     file = Path(run_dir, "evidence.json")
     return str(json.loads(file.read_bytes()).get("context", "")) if file.exists() else ""
+
+
+def path_command(activate: str, tools_dir: str, root: str) -> str:
+    """What puts the lab's commands on PATH; "" if they are there. `activate` exists in a virtual environment."""
+    if os.environ.get("VIRTUAL_ENV") == str(Path(activate).parent.parent):
+        return ""
+    if Path(activate).is_file():
+        return f"source {shlex.quote(activate.replace(f'{root}/', ''))}"
+    return f"export PATH={shlex.quote(tools_dir)}:$PATH" if Path(tools_dir).is_dir() else ""
 
 
 def changed_from(settings: Settings, in_file: Settings) -> Settings:
@@ -155,6 +164,7 @@ class FilterModule:
 
     def filters(self) -> dict[str, Callable[..., Any]]:
         return {
+            "lab_path_command": path_command,
             "lab_changed_from": changed_from,
             "lab_repeat_command": repeat_command,
             "lab_start_over_command": start_over_command,

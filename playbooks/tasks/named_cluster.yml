@@ -3,7 +3,7 @@
 - name: Reject an empty context  # kubectl would use its current one
   ansible.builtin.fail:
     msg: "kube_context: expected a name from `kubectl config get-contexts`, found none. Omit it to select the lab."
-  when: (lab_follows_kube_context or "kube_context" in lab_named_contexts) and not kube_context
+  when: lab_target_inputs | lab_has_empty_context
 
 - name: Find the lab, because the name may be that of its kind cluster
   ansible.builtin.import_tasks: platform.yml
@@ -22,7 +22,7 @@
       This step works only on the lab's own cluster.
       {% elif lab_setting not in lab_given_settings %}
       To act on {{ lab_context }}, give the import these vars: {{ lab_selection | to_json }}
-      {% elif lab_step in lab_release_steps %}
+      {% elif 'kube_context' in lab_selection %}
       To act on {{ lab_context }}, run:
         {{ lab_selection | lab_corrected_command(lab_settings) }}
       {% else %}
@@ -38,15 +38,7 @@
     - lab_ignored | length > 0
   vars:
     lab_evidence: "{{ [validate_source_dir, validate_dir, 'evidence.json'] | path_join }}"
-    # For a release, kube_context outranks lab_kube_context, which may say where the lab is.
-    lab_outranked: >-
-      {{ ['lab_kube_context'] if 'kube_context' in lab_named_contexts and lab_step in lab_release_steps + ['validate']
-         else [] }}
-    lab_ignored: >-
-      {{ lab_named_contexts.items() | rejectattr(0, 'in', lab_outranked)
-         | rejectattr(1, 'eq', lab_target[0] | string) }}
-    lab_setting: "{{ lab_ignored[0][0] }}"
-    lab_context: "{{ lab_ignored[0][1] }}"
-    lab_selection: >-
-      {{ {'kube_context': lab_context} if lab_step in lab_release_steps
-         else {'lab_platform': 'kubernetes', 'lab_kube_context': lab_context} }}
+    lab_ignored: "{{ lab_target_inputs | lab_refusals(lab_target[0]) }}"
+    lab_setting: "{{ lab_ignored[0].setting }}"
+    lab_context: "{{ lab_ignored[0].context }}"
+    lab_selection: "{{ lab_ignored[0].selection }}"

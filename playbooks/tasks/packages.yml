@@ -14,10 +14,7 @@
 - name: Look for the images
   ansible.builtin.include_role:
     name: ../../roles/images
-    tasks_from: "{{ lab_tasks }}"
-  loop: [tag, check]
-  loop_control:
-    loop_var: lab_tasks
+    tasks_from: check
   when: "'build' in lab_later_steps and lab_platform_used != 'local' and lab_raft == ''"
 
 - name: Check that this Ansible has the lab's packages

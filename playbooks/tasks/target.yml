@@ -1,31 +1,33 @@
 ---
-# Every playbook starts here. inventory/group_vars/lab/target.yml decides where it acts, and these tasks check that.
-# They run in each play, because each import of a playbook can have its own settings.
+# Every playbook starts here, because each can run alone or be imported with its own settings.
+# filter_plugins/lab_target.py decides where it acts. These tasks check that before anything is changed.
 - name: Skip a step of site.yml that local nodes do not need  # its preflight has checked the same settings
   ansible.builtin.meta: end_host
   when:
     - lab_step in ["cluster", "build"] and lab_step not in ansible_run_tags
     - "'preflight' in lab_later_steps and lab_platform_used == 'local'"
 
-# Even a skipped task takes time, so lab_due lists the files in order, each with the condition under which it runs.
-- name: Check the request, and find the lab
-  ansible.builtin.include_tasks: "{{ lab_file }}"
-  loop: &due "{{ lab_due.items() | selectattr(1) | map('first') }}"
-  loop_control: {loop_var: lab_file}
-  vars:
-    lab_due:
-      packages.yml: "{{ lab_later_steps | lab_missing_packages }}"
-      named_cluster.yml: >-  # these two steps use no cluster
-        {{ (kube_context is defined or lab_kube_context) and lab_step not in ['publish', 'simulate'] }}
-      # The step after `simulate` may still reject the name.
-      ../../roles/logs/tasks/hide_latest.yml: >-
-        {{ (logs_artifacts_dir ~ '/latest') is link and lab_outdates_result
-           and not (lab_step == 'simulate' and lab_named_contexts) }}
-      settings.yml: "{{ query('lab_ignored_settings') }}"
-      platform.yml: "{{ lab_must_be_found }}"
-    lab_outdates_result: >-
-      {{ lab_later_steps | intersect(['deploy', 'scenario'])
-         or ['simulate', 'collect_logs'] is subset(lab_later_steps) }}
+- name: Check whether the run needs a package that this Ansible lacks
+  ansible.builtin.include_tasks: packages.yml
+  when: lab_later_steps | lab_missing_packages | length > 0
+
+- name: Check that a cluster which the run names is its target
+  ansible.builtin.include_tasks: named_cluster.yml
+  when:
+    - kube_context is defined or lab_kube_context is truthy
+    - lab_step not in ["publish", "simulate"]  # they use no cluster
+
+- name: Hide the previous run's result
+  ansible.builtin.include_tasks: ../../roles/logs/tasks/hide_latest.yml
+  when: (logs_artifacts_dir ~ '/latest') is link and lab_target_inputs | lab_outdates_result
+
+- name: Reject settings that would be ignored
+  ansible.builtin.fail:
+    msg: "{{ query('lab_ignored_settings') | join(' ') }}"
+  when: query('lab_ignored_settings') | length > 0
+
+- name: Find the lab
+  ansible.builtin.import_tasks: platform.yml
 
 # Ansible validates the arguments of an imported role even if --tags omits its play, and they depend on the platform.
 - name: Skip a step that --tags omits
@@ -33,20 +35,18 @@
   when: not lab_is_found and lab_is_needed
   tags: always
 
-- name: Check that the target exists, print it, and find its images
-  ansible.builtin.include_tasks: "{{ lab_file }}"
-  loop: *due
-  loop_control: {loop_var: lab_file}
-  vars:
-    lab_due:
-      no_cluster.yml: >-
-        {{ lab_step in lab_release_steps and not ansible_check_mode
-           and (lab_lacks_kind_cluster or lab_lacks_local_nodes) and lab_target[0] == lab_target_context }}
-      announce.yml: >-
-        {{ not lab_announced
-           or lab_step not in ['simulate', 'validate'] and not lab_announced.endswith(lab_description) }}
-      images.yml: "{{ images_tag is not defined and lab_needs_current_build }}"
-    lab_lacks_kind_cluster: "{{ lab_target_platform == 'kind' and not lab_has_kind_cluster }}"
-    lab_lacks_local_nodes: >-  # a restore creates them
-      {{ lab_target_platform == 'local' and lab_platform_asked == 'auto' and not lab_has_local_nodes
-         and lab_step != 'restore' }}
+- name: Stop if the lab has no cluster
+  ansible.builtin.include_tasks: no_cluster.yml
+  when:
+    - not ansible_check_mode and lab_target_inputs | lab_lacks_cluster
+    - lab_target[0] == lab_target_context  # a variable of the role may select another cluster
+
+- name: Print the first target, and each new cluster or release
+  ansible.builtin.include_tasks: announce.yml
+  when: not lab_announced or lab_step not in ["simulate", "validate"] and not lab_announced.endswith(lab_description)
+
+- name: Find the images of the current sources
+  ansible.builtin.include_role:
+    name: ../../roles/images
+    tasks_from: find
+  when: images_tag is not defined and lab_image_inputs | lab_needs_current_build

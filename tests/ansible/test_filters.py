@@ -4,10 +4,14 @@ import pytest
 from ansible.plugins.loader import filter_loader
 from ansible.template import Templar, trust_as_template
 
+from roles.experiment.filter_plugins.experiment_filters import options, selection
 from roles.images.filter_plugins.images_filters import builds, content_hash
 from roles.kind_cluster.filter_plugins.kind_cluster_filters import decide
 from roles.lab_platform.filter_plugins.lab_platform_filters import abandoned_labs, lacks_registry, select_lab
+from roles.lab_platform.filter_plugins.lab_platform_settings import errors
 from roles.operations.filter_plugins.operations_filters import newest_leader, only_nodes, unready_voters
+from roles.operations.filter_plugins.operations_restore import advice_on_images, restored_values
+from roles.simulate.filter_plugins.simulate_filters import result
 from tests.ansible.conftest import ROOT
 
 pytestmark = pytest.mark.smoke
@@ -110,3 +114,100 @@ def test_cluster_whose_registry_was_deleted_is_noticed():
     node, registry = "lab-control-plane|lab||", "lab-registry||5001|/checkout"
 
     assert [lacks_registry(lines, "lab") for lines in ([], [node], [node, registry])] == [False, True, False]
+
+
+USUAL_SETTINGS = {"platform": "auto", "nodes": 3, "workers": 0, "converge": False, "run_id": "run", "chart_values": {}}
+USUAL_SETTINGS |= dict.fromkeys(("kube_context", "registry", "raft", "server"), "")
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        {"platform": "local", "nodes": 99, "converge": True, "raft": __file__, "server": __file__},
+        {"platform": "kind", "workers": "9", "chart_values": {"client": {"name": ""}}},
+        {"platform": "kubernetes", "kube_context": "mine", "registry": "example.test"},
+    ],
+)
+def test_valid_settings_are_accepted(settings):
+    assert errors(USUAL_SETTINGS | settings) == []
+
+
+@pytest.mark.parametrize(
+    ("settings", "name"),
+    [
+        ({"platform": "moon"}, "lab_platform"),
+        ({"nodes": 0}, "lab_nodes"),
+        ({"workers": 10}, "lab_cluster_workers"),
+        ({"converge": "ture"}, "lab_converge"),
+        ({"run_id": "latest"}, "lab_run_id"),
+        ({"chart_values": "missing.yaml"}, "lab_chart_values"),
+        ({"chart_values": {"client": {"name": "watcher"}}}, "lab_chart_values"),
+        ({"platform": "kubernetes", "kube_context": "mine"}, "lab_platform kubernetes"),
+        ({"platform": "kubernetes", "registry": "example.test"}, "lab_platform kubernetes"),
+        ({"raft": str(ROOT)}, "RAFT"),
+        ({"server": str(ROOT)}, "SERVER"),
+    ],
+)
+def test_invalid_setting_is_named(settings, name):
+    (error,) = errors(USUAL_SETTINGS | settings)
+
+    assert error.startswith(f"{name}: expected ")
+
+
+SAVED = {"replicas": 5, "startCluster": True, "backup": {"schedule": "@daily"}, "image": {"registry": "a", "tag": "1"}}
+RESTORE = {"saved_values": SAVED, "written_values": {}, "changed_values": {}}
+RESTORE |= {"registry": "", "nodes": 3, "has_named_size": False}
+
+
+@pytest.mark.parametrize(
+    ("request_", "differences"),
+    [
+        pytest.param({}, {}, id="as saved"),
+        pytest.param({"has_named_size": True}, {"replicas": 3}, id="the default size on purpose"),
+        pytest.param({"nodes": 7}, {"replicas": 7}, id="a standing size"),
+        pytest.param(
+            {"written_values": {"backup": {"schedule": ""}, "image": {"tag": ""}}},
+            {"backup": {"schedule": ""}},
+            id="a default undoes any saved value but the image",
+        ),
+        pytest.param({"registry": "a"}, {}, id="the saved tag in its registry"),
+        pytest.param({"registry": "b"}, {"image": {"registry": "b", "tag": ""}}, id="not in another registry"),
+    ],
+)
+def test_recreated_release_has_its_saved_values_and_waits_for_the_backup(request_, differences):
+    assert restored_values(RESTORE | request_) == SAVED | {"startCluster": False} | differences
+
+
+@pytest.mark.parametrize(
+    ("request_", "advice"),
+    [
+        ({"registry": "a"}, "The new release uses the saved images"),
+        ({"saved_values": {}}, "The new release uses the chart's default images"),
+        ({"registry": "b"}, ""),
+        ({"registry": "b", "saved_values": {}}, ""),
+        ({"changed_values": {"image": {"registry": "mirror"}}}, ""),
+    ],
+)
+def test_restore_warns_of_images_that_nobody_has_chosen(request_, advice):
+    assert advice_on_images(RESTORE | request_, "helm uninstall").partition(".")[0] == advice
+
+
+@pytest.mark.parametrize("stdout", ["", "printed by the student"])
+def test_safety_tests_without_a_result_fail_and_show_the_whole_error(stdout):
+    error = "Traceback:\n  one\n  two\n  three\nMemoryError"
+
+    found = result(stdout, error)
+
+    assert found["missing"] == [f"`raftlab safety` ended without a result: {error}"]
+    assert found["summary"] == f"Inconclusive: {found['missing'][0]}"
+
+
+def test_experiment_is_repeated_on_the_same_cluster():
+    request = {"platform": "kubernetes", "context": "prod", "namespace": 2027, "release": "raft"}
+    request |= {"server": "/my server.yaml", "registry": "hub", "time_limit": "20m"}
+
+    assert options(request).endswith("--context=prod --namespace=2027 --release=")
+    assert (
+        selection(request)
+        == "--server '/my server.yaml' --on kubernetes --context prod --namespace 2027 --registry hub"
+    )

@@ -42,6 +42,16 @@ def test_role_defaults_are_prefixed_and_specified(role: str) -> None:
     assert set(defaults) == set(specification)
 
 
+def test_every_entry_point_is_specified() -> None:
+    files = [*ROOT.glob("playbooks/**/*.yml"), *ROOT.glob("roles/*/tasks/*.yml")]
+    text = "".join(file.read_text() for file in files)
+    used = re.findall(r"roles/(\w+)\n +tasks_from: (\w+)", text) + re.findall(r"/(\w+)/tasks/(\w+)\.yml\n", text)
+
+    specified = {role: load(ROOT / "roles" / role / "meta" / "argument_specs.yml")["argument_specs"] for role in ROLES}
+    assert used
+    assert [(role, entry) for role, entry in used if entry not in specified[role]] == []
+
+
 def test_inventory_sets_only_variables_of_roles() -> None:
     taken = {name for role in ROLES for name in load(ROOT / "roles" / role / "defaults" / "main.yml")}
     assert {name for name in load(WIRING) if not re.match("ansible_|lab_(?!platform_)", name)} <= taken

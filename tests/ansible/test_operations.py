@@ -278,6 +278,21 @@ def test_failed_backup_keeps_the_previous_one(play, tmp_path):
     assert [file.read_text() for file in tmp_path.glob("backup*")] == ["previous"]
 
 
+@pytest.mark.upgrades
+def test_own_play_with_its_own_configuration_can_use_the_role(play, tmp_path):
+    """Ansible then loads only the role's plugins, not those of the playbooks."""
+    install_stubs(tmp_path)
+    (tmp_path / "ansible.cfg").touch()
+    role = {"name": f"{ROOT}/roles/operations", "tasks_from": "upgrade"}
+    playbook = write_playbook(tmp_path, [{"ansible.builtin.import_role": role}])
+    options = {"checkout": tmp_path, "environment": fake_docker(tmp_path, "exit 1")}
+
+    done = play(playbook, f"--inventory={ROOT}/inventory", **options, **ELSEWHERE)
+
+    assert done.returncode == 0, done.output
+    assert "--kube-context=none" in (tmp_path / "options").read_text()
+
+
 @pytest.mark.backups
 @pytest.mark.slow
 def test_backup_is_restored(play, tmp_path):

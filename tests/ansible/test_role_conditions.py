@@ -1,12 +1,10 @@
 """The conditions of tasks that could hide a failure or delete data. Only slow tests run these cases with Ansible."""
 
-import json
 import os
 
 import jinja2
 import pytest
 import yaml
-from jinja2.nativetypes import NativeEnvironment
 
 from tests.ansible.conftest import ROOT
 
@@ -41,31 +39,6 @@ def test_only_a_namespace_that_the_lab_created_is_deleted(is_given, deletes):
     (removal,) = (step for step in steps if step["name"] == "Remove the lab's namespace")
 
     assert holds(removal.get("when", "true"), raft_release_given=is_given) == deletes
-
-
-def evaluated(template, variables):
-    if isinstance(template, dict):
-        return {name: evaluated(value, variables) for name, value in template.items()}
-    if isinstance(template, list):
-        return [evaluated(value, variables) for value in template]
-
-    environment = NativeEnvironment(undefined=jinja2.StrictUndefined)
-    environment.filters["from_json"] = json.loads
-    return environment.from_string(template).render(variables)
-
-
-@pytest.mark.parametrize("lines", [[], ["printed by the student"]])
-def test_safety_tests_without_a_result_fail_and_show_the_whole_error(lines):
-    store = task("simulate/tasks/main.yml", "Store the result")
-    error = "Traceback:\n  one\n  two\n  three\nMemoryError"
-    variables = {"simulate_output": {"stdout_lines": lines, "stdout": "".join(lines), "stderr": error}}
-    for name, template in store["vars"].items():
-        variables[name] = evaluated(template, variables)
-
-    facts = evaluated(store["ansible.builtin.set_fact"], variables)
-
-    assert facts["simulate_has_failed"] is True
-    assert facts["simulate_result"]["summary"] == f"Inconclusive: `raftlab safety` ended without a result: {error}"
 
 
 @pytest.mark.parametrize(("converges", "deletes"), [(False, True), (True, False)])

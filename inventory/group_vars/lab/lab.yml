@@ -1,6 +1,6 @@
 ---
 # Settings of the lab. Edit them here, or set one for a single run: `-e lab_nodes=5` or `make lab LAB_NODES=5`.
-# Your own inventory and the `vars` of import_playbook also override them.
+# Your own inventory and the `vars` of import_playbook override them too (playbooks/vars_plugins/lab_defaults.py).
 
 # Platform: auto, kind, kubernetes or local. auto selects kind if Docker is running, and local otherwise.
 lab_platform: auto

@@ -1,36 +1,40 @@
 ---
-# Decides where a playbook acts, and with which images. You need not edit this file.
-# Each playbook sets lab_step and imports playbooks/tasks/target.yml, which checks this decision and prints it.
+# Where a playbook acts, and with which images. You need not edit this file.
+# Each playbook sets lab_step and imports playbooks/tasks/target.yml, which checks the target and prints it.
 lab_step: roles  # a play of your own that uses the roles
-lab_reading_steps: [check, collect_logs]
-lab_release_steps: [check, collect_logs, backup, restore, scale, upgrade, roles]
 
-# 1. kube_context selects the cluster for lab_release_steps, and for no other step. If it is a standing value (from
-# lab.yml or an inventory), a run that has worked on the lab, such as site.yml, also reads the lab.
-lab_follows_kube_context: >-
-  {{ kube_context is defined and lab_step in lab_release_steps
-     and not (lab_step in lab_reading_steps and lab_is_found and 'kube_context' not in lab_named_contexts) }}
-lab_named_contexts: "{{ dict(query('lab_ignored_settings', 'contexts')) }}"  # for this run, as opposed to standing
-
-# 2. Otherwise, the target is the lab, which the role lab_platform finds: on kind, in lab_kube_context, or local.
-# `auto` prefers kind. If local nodes are the only lab, the steps that cannot change them select them instead.
-lab_is_needed: "{{ not lab_follows_kube_context and lab_step not in ['simulate', 'validate'] }}"
+# 1. The cluster: a release in kube_context, or else the lab. playbooks/filter_plugins/lab_target.py decides.
+#                                    -e kube_context=prod    kube_context: prod in an inventory
+#   backup, restore, scale, upgrade  prod                    prod
+#   check, collect_logs              prod                    prod, or the lab if this run has already used it
+#   other steps with a cluster       refused                 the lab
+lab_target_inputs:
+  step: "{{ lab_step }}"
+  later_steps: "{{ lab_later_steps }}"
+  has_kube_context: "{{ kube_context is defined }}"
+  kube_context: "{{ kube_context }}"
+  named_contexts: "{{ lab_named_contexts }}"
+  given_settings: "{{ lab_given_settings }}"
+  platform_asked: "{{ lab_platform_asked }}"
+  is_found: "{{ lab_is_found }}"
+  settings_have_changed: "{{ lab_platform_checked is defined and lab_platform_checked != lab_platform_inputs }}"
+  platform_found: "{{ lab_platform_used }}"
+  own_context: "{{ lab_own_context }}"
+  has_kind_cluster: "{{ lab_platform_has_cluster or kind_cluster_configured is defined }}"
+  has_local_nodes: "{{ lab_has_local_nodes }}"
+lab_named_contexts: "{{ dict(query('lab_ignored_settings', 'contexts')) }}"
 lab_is_found: "{{ lab_platform_used is defined }}"
-lab_has_kind_cluster: "{{ lab_platform_has_cluster or kind_cluster_configured is defined }}"
-lab_has_local_nodes: "{{ (lab_local_dir ~ '/cluster.yaml') is exists }}"
-lab_is_only_local: >-
-  {{ lab_step in ['check', 'collect_logs', 'validate', 'backup', 'scale', 'upgrade']
-     and lab_platform_asked == 'auto' and 'lab_cluster_name' not in lab_given_settings
-     and lab_has_local_nodes and lab_is_found and lab_platform_used == 'kind' and not lab_has_kind_cluster }}
-
-lab_target_platform: >-
-  {{ 'kubernetes' if lab_follows_kube_context else 'local' if lab_is_only_local else lab_platform_used }}
-lab_target_context: >-  # empty for local nodes
-  {{ kube_context if lab_follows_kube_context else '' if lab_is_only_local else lab_own_context }}
 lab_own_context: "{{ lab_platform_kube_context if lab_platform_asked == 'kubernetes' else lab_platform_context }}"
 lab_kind_context: "{{ lab_build_dir | lab_recorded_kind_context }}"  # known without Docker
+lab_has_local_nodes: "{{ (lab_local_dir ~ '/cluster.yaml') is exists }}"
 
-# 3. wiring.yml passes that context, lab_namespace and lab_release to each role, where a user can override them.
+lab_target_platform: "{{ lab_target_inputs | lab_select_platform }}"
+lab_target_context: "{{ lab_target_inputs | lab_select_context }}"
+lab_is_only_local: "{{ lab_target_inputs | lab_prefers_local_nodes }}"
+lab_is_needed: "{{ lab_target_inputs | lab_needs_lab }}"
+lab_must_be_found: "{{ lab_target_inputs | lab_must_find_lab }}"
+
+# 2. wiring.yml passes that context, lab_namespace and lab_release to each role, where a user can override them.
 # So lab_target, which is [context] or [context, namespace, release], is read back from the step's role.
 lab_target: "{{ lab_targets[lab_step] if lab_step in lab_targets else [lab_own_context] }}"
 lab_targets:
@@ -49,20 +53,24 @@ lab_targets:
   validate: "{{ [[validate_source_dir, validate_dir] | path_join | lab_collected_context] }}"
 lab_own_release: "{{ [raft_release_context, raft_release_namespace, raft_release_name] }}"
 
-# 4. The lab supplies images only where it can push them. deploy.yml always uses the build of the current sources.
-# upgrade.yml and restore.yml do so on kind without kube_context, or if the same run has pushed it to their target's
-# registry or to lab_registry, which the user has named.
-# Otherwise, the images come from the release's and the user's values. A tag in lab_chart_values always wins.
-lab_needs_current_build: >-
-  {{ lab_step == 'deploy' and lab_target_platform != 'local'
-     or lab_step in ['restore', 'upgrade'] and lab_target_platform == 'kind' }}
-lab_target_registry: >-  # as the pods reach it; empty if the lab has none there
-  {{ lab_platform_registry_inside | default('') if not lab_follows_kube_context
-     else lab_default_values.image.registry if kube_context == lab_kind_context else '' }}
-lab_build_registry: "{{ lab_registry if images_built_for == lab_registry else lab_target_registry }}"
-lab_target_image: >-  # `-e images_tag=…` gives a tag without a build
-  {{ {} if images_tag is not defined or lab_applied_values.image.tag | default('')
-     else {'tag': images_tag} if images_built_for is not defined
-     else {'tag': images_tag, 'registry': raft_release_values.image.registry | default(lab_build_registry)}
-       if lab_build_registry
-     else {} }}
+# A playbook that uses no cluster has a description of its own.
+lab_description: "{{ lab_target | lab_describe_target(lab_platform_asked) }}"
+lab_announced: ""  # the last description that was printed
+
+# 3. The images. playbooks/filter_plugins/lab_images.py decides.
+lab_image_inputs:
+  step: "{{ lab_step }}"
+  platform: "{{ lab_target_platform }}"
+  follows_kube_context: "{{ lab_target_inputs | lab_follows_kube_context }}"
+  is_labs_kind_cluster: "{{ kube_context == lab_kind_context }}"
+  uses_own_chart: "{{ lab_operates_with_own_chart }}"
+  default_registry: "{{ lab_default_values.image.registry }}"
+  platform_registry: "{{ lab_platform_registry_inside | default('') }}"
+  named_registry: "{{ lab_registry }}"
+  tag: "{{ images_tag | default(none) }}"
+  built_for: "{{ images_built_for | default(none) }}"
+  applied_image: "{{ lab_applied_values.image | default({}, true) }}"
+  chosen_image: "{{ raft_release_values.image | default({}, true) }}"
+
+lab_target_registry: "{{ lab_image_inputs | lab_select_registry }}"
+lab_target_image: "{{ lab_image_inputs | lab_select_image }}"

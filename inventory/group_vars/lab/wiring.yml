@@ -1,5 +1,5 @@
 ---
-# Connects the settings in lab.yml with the variables of the roles. You need not edit this file.
+# Passes the settings in lab.yml, and the results of earlier roles, to each role. You need not edit this file.
 lab_root: "{{ inventory_dir | dirname }}"  # playbooks/vars_plugins/lab_defaults.py replaces this with the checkout
 lab_roles: ../../roles  # the path to the roles, for your own playbooks
 lab_build_dir: "{{ lab_root }}/build"
@@ -43,22 +43,18 @@ lab_steps: [preflight, cluster, build, simulate, deploy, scenario, collect_logs,
 lab_selected_steps: >-
   {{ (lab_steps if ansible_run_tags | intersect(['all', 'tagged']) else ansible_run_tags)
      | reject('in', ansible_skip_tags) }}
-lab_later_steps: ["{{ lab_step }}"]  # that a playbook prepares for, including its own
+lab_later_steps: ["{{ lab_step }}"]  # that a playbook prepares for; in site.yml, all selected ones
 lab_is_up_to_date: "{{ raft_release_is_current | default(local_cluster_is_current) | default(false) }}"
 lab_deployed: "{{ raft_release_digest | default(local_cluster_digest) | default('') }}"
 lab_pass_file: "{{ lab_artifacts_dir }}/.passed"  # has lab_deployed of the nodes that have passed
 lab_has_passed: >-
-  {{ lab_is_up_to_date and lab_pass_file is exists and lookup('ansible.builtin.file', lab_pass_file) == lab_deployed
-     and not simulate_has_failed | default(false) }}
+  {{ lab_is_up_to_date and not simulate_has_failed | default(false)
+     and lookup('ansible.builtin.file', lab_pass_file, errors='ignore') == lab_deployed }}
 lab_tests_nodes: "{{ lab_server == '' and not lab_has_passed }}"
 lab_stops_nodes: "{{ lab_platform_used == 'local' and not lab_converge | bool }}"  # after the tests
 
 # For the next steps at the end of a run: what puts the commands on PATH, if necessary, and what removes the lab
-lab_path_command: "{{ '' if lab_venv_is_active else lab_source_command or lab_export_command }}"
-lab_venv_is_active: "{{ lookup('ansible.builtin.env', 'VIRTUAL_ENV') == lab_activate | dirname | dirname }}"
-lab_source_command: >-
-  {{ 'source ' ~ lab_activate | replace(lab_root ~ '/', '') | quote if lab_activate is file else '' }}
-lab_export_command: "{{ 'export PATH=' ~ lab_tools_dir | quote ~ ':$PATH' if lab_tools_dir is directory else '' }}"
+lab_path_command: "{{ lab_activate | lab_path_command(lab_tools_dir, lab_root) }}"
 lab_destroy_command: "{{ lab_changed_settings | lab_destroy_command(lab_uses_make) }}"
 
 # A suggested command has the run's own settings. Without them, it could delete the data of this lab or of another one.
@@ -67,15 +63,6 @@ lab_file_settings: "{{ lookup('ansible.builtin.file', lab_root ~ '/inventory/gro
 lab_settings: "{{ dict(lab_file_settings | zip(query('ansible.builtin.vars', *lab_file_settings))) }}"
 lab_changed_settings: "{{ lab_settings | lab_changed_from(lab_file_settings) }}"
 
-# For the line that says where a playbook acts
-lab_announced: ""
-lab_description: >-
-  {{ 'the simulators' if lab_step == 'simulate'
-     else 'the registry ' ~ publish_registry if lab_step == 'publish'
-     else 'the logs in ' ~ validate_dir | relpath if lab_step == 'validate'
-     else 'lab_kube_context, which is empty' if lab_platform_asked == 'kubernetes' and not lab_target[0]
-     else lab_target | lab_describe_target }}
-
 lab_given_values: "{{ lookup('lab_values', lab_chart_values) if lab_chart_values is string else lab_chart_values }}"
 lab_default_values: "{{ lookup('ansible.builtin.file', raft_release_chart ~ '/values.yaml') | from_yaml }}"
 lab_applied_values: "{{ raft_release_values }}"
@@ -83,12 +70,9 @@ lab_written_values: >-  # with their defaults, unless the whole file is a copy o
   {{ lab_given_values if lab_given_values and not lab_given_values | lab_is_copy(lab_default_values) else {} }}
 # For the verdict. Local nodes have no chart, and log the target of a link to the user's Raft.
 lab_requested: >-
-  {{ {} | lab_requested(lab_raft and lab_raft | realpath, lab_nodes) if lab_platform_used == 'local'
-     else raft_release_values | lab_requested(lab_raft and lab_raft | realpath, lab_nodes) }}
+  {{ ({} if lab_platform_used == 'local' else raft_release_values)
+     | lab_requested(lab_raft and lab_raft | realpath, lab_nodes) }}
 
-lab_must_be_found: >-
-  {{ lab_is_needed
-     and (not lab_is_found or lab_platform_checked is defined and lab_platform_checked != lab_platform_inputs) }}
 lab_platform_asked: "{{ lab_platform }}"
 lab_platform_kube_context: "{{ lab_kube_context }}"
 lab_platform_kube_registry: "{{ lab_registry }}"
@@ -132,6 +116,7 @@ kind_cluster_namespace: "{{ lab_namespace }}"
 kind_cluster_build_dir: "{{ lab_build_dir }}"
 kind_cluster_registry: "{{ registry_name }}"
 kind_cluster_converge: "{{ lab_converge | bool }}"
+kind_cluster_must_be_ready: "{{ not lab_deploys_next | default(false) }}"
 kind_cluster_destroy_command: "{{ lab_destroy_command }}"
 
 last_backup_dir: "{{ lab_artifacts_dir }}"

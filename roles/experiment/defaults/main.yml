@@ -3,6 +3,7 @@
 experiment_name: all
 experiment_server: ""
 experiment_registry: ""
+experiment_build_for: ""
 experiment_platform: local
 experiment_context: kind-raft-lab
 experiment_namespace: raft

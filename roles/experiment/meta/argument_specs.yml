@@ -15,6 +15,9 @@ argument_specs:
       experiment_registry:
         type: str
         description: Registry for that server's image. If it is empty, C(raftlab) uses the lab's kind registry.
+      experiment_build_for:
+        type: str
+        description: Registry for which C(check) also builds that server's images. If it is empty, it builds none.
       experiment_time_limit:
         type: str
         description: Time after which a server's test run starts no more experiments, such as C(90s) or C(20m).
@@ -40,3 +43,5 @@ argument_specs:
       experiment_destroy_command:
         type: str
         description: Command that removes the lab, shown in the next steps.
+  check:
+    short_description: Fail if C(experiment_server) could not be tested. Starts nothing.

@@ -7,7 +7,7 @@
       - raftlab.experiments.commands.check_server
       - "{{ experiment_server | realpath }}"
       - --experiment={{ experiment_name }}
-      - --build-for={{ experiment_build_for | default('') }}
+      - --build-for={{ experiment_build_for }}
   register: experiment_server_check
   changed_when: false
   failed_when: false

@@ -9,4 +9,5 @@ images_base_python: "3.13"
 images_architecture: amd64
 images_platform: ""
 images_raft: ""
+images_raft_runs_here: false
 images_wheelhouse_dir: build/wheelhouse

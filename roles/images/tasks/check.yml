@@ -1,4 +1,7 @@
 ---
+- name: Compute the tag
+  ansible.builtin.import_tasks: tag.yml
+
 - name: Check whether the images exist
   ansible.builtin.command:
     argv: "{{ ['docker', 'image', 'inspect', '--format=.'] + images_names | product(images_tags) | map('join', ':') }}"

@@ -5,4 +5,4 @@
   register: images_raft_check
   changed_when: false
   check_mode: false
-  when: images_raft is match('.*[.]py$') or images_raft_runs_here | default(false)
+  when: images_raft is match('.*[.]py$') or images_raft_runs_here

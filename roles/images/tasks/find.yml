@@ -1,8 +1,5 @@
 ---
-- name: Compute the tag
-  ansible.builtin.import_tasks: tag.yml
-
-- name: Check whether the images exist
+- name: Compute the tag, and look for images that have it
   ansible.builtin.import_tasks: check.yml
 
 - name: Check that the images exist

@@ -3,10 +3,7 @@
   ansible.builtin.include_tasks: check_raft.yml
   when: images_raft != "" and images_raft_check.rc is not defined
 
-- name: Compute the tag
-  ansible.builtin.import_tasks: tag.yml
-
-- name: Check whether the images exist
+- name: Compute the tag, and look for images that have it
   ansible.builtin.import_tasks: check.yml
 
 - name: Build the missing images

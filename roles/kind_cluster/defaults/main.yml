@@ -4,6 +4,7 @@ kind_cluster_name: raft-lab
 kind_cluster_owner: raft-zmq-lab
 kind_cluster_workers: 0
 kind_cluster_ready_timeout_s: 180
+kind_cluster_must_be_ready: true
 kind_cluster_node_image: ""
 kind_cluster_namespace: raft
 kind_cluster_network: kind

@@ -1,9 +1,12 @@
 ---
 argument_specs:
   main:
-    short_description: Create a kind cluster that uses the local registry.
+    short_description: Return with a running kind cluster that uses the local registry.
     description:
-      - Replaces or keeps a lab cluster with the same name. The role fails if the cluster has another owner.
+      - Runs C(start) and C(replace), unless this run already has, and waits for the cluster.
+      - The result C(kind_cluster_plan) says what is left to do. It is C(create) for a missing or deleted cluster.
+        For one of the lab, it is C(replace), or C(keep) with C(kind_cluster_converge).
+      - Another owner's cluster fails the role. One in which Kubernetes has never started is always replaced.
     options: &options
       kind_cluster_name:
         type: str
@@ -17,6 +20,9 @@ argument_specs:
       kind_cluster_ready_timeout_s:
         type: int
         description: Timeout in seconds for the nodes to become ready.
+      kind_cluster_must_be_ready:
+        type: bool
+        description: If false, the role does not wait for the readiness of a new cluster without workers.
       kind_cluster_node_image:
         type: str
         description: Image of the nodes. If it is empty, kind selects one.
@@ -31,7 +37,7 @@ argument_specs:
         description: Name of the registry container.
       kind_cluster_registry_port:
         type: int
-        description: Registry port in the image names.
+        description: Registry port in the image names, as the pods see it. It is the same in every lab.
       kind_cluster_build_dir:
         type: path
         description: Directory for kind's configuration.
@@ -41,11 +47,15 @@ argument_specs:
       kind_cluster_converge:
         type: bool
         description: Whether to keep an existing lab cluster.
+  find:
+    short_description: Wait for any running kind, list the nodes, check the owner, and set C(kind_cluster_plan).
   start:
-    short_description: Start creating the cluster, and return. The main tasks wait for it.
+    short_description: Find the cluster, resume it or start creating one, and set C(kind_cluster_configured).
     options: *options
+  replace:
+    short_description: If C(start) has planned it, run C(last_backup), delete the cluster, and start creating another.
   remove:
-    short_description: Remove the cluster if it belongs to the lab.
+    short_description: Delete the cluster without a backup, if it belongs to the lab.
     options: *options
   remove_network:
     short_description: Remove kind's network if no container uses it.

@@ -30,7 +30,7 @@
   failed_when: false
   check_mode: false
 
-- name: Decide what happens to the cluster
+- name: Decide what happens to the cluster  # in filter_plugins/kind_cluster_filters.py
   ansible.builtin.set_fact:
     kind_cluster_plan: "{{ kind_cluster_found | kind_cluster_decide }}"
   vars:

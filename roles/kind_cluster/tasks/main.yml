@@ -1,9 +1,10 @@
 ---
-- name: Decide what happens to the previous run's cluster
+# site.yml calls `start` and `replace` earlier, so that the cluster boots during other steps. This does what is left.
+- name: Find the previous run's cluster, and start creating or resuming one
   ansible.builtin.include_tasks: start.yml
-  when: kind_cluster_configured is not defined  # remove.yml also sets kind_cluster_plan
+  when: kind_cluster_configured is not defined
 
-- name: Replace the previous run's cluster
+- name: Delete the previous run's cluster, and start creating another
   ansible.builtin.include_tasks: replace.yml
   when: kind_cluster_plan == "replace"
 
@@ -36,4 +37,4 @@
   retries: "{{ kind_cluster_ready_timeout_s // 3 }}"
   delay: 2
   changed_when: false
-  when: kind_cluster_plan == "keep" or kind_cluster_workers > 0 or not lab_deploys_next | default(false)
+  when: kind_cluster_plan == "keep" or kind_cluster_workers > 0 or kind_cluster_must_be_ready

@@ -7,7 +7,7 @@
   changed_when: false
   when: kind_cluster_node_image != ""
 
-- name: Back up the data that may be needed
+- name: Back up the data that may be needed  # not the disposable data of a run without lab_converge
   ansible.builtin.include_role:
     name: ../../roles/last_backup
   vars:
@@ -19,9 +19,9 @@
   vars:
     kind_cluster_hint: " To keep a cluster, add `-e lab_converge=true`."
 
-- name: Create the new cluster
+- name: Start creating the new cluster
   ansible.builtin.import_tasks: create.yml
 
-- name: Continue as if there had been no cluster
+- name: Record that only the creation is left
   ansible.builtin.set_fact:
     kind_cluster_plan: create

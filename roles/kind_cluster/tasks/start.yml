@@ -1,5 +1,5 @@
 ---
-# Deletes nothing, so it can run before the images are built. main.yml replaces an old cluster.
+# Deletes nothing, so it can run before the images are built. For `replace`, it only writes the configuration.
 - name: Find the previous run's cluster
   ansible.builtin.import_tasks: find.yml
 
@@ -14,18 +14,24 @@
     quiet: true
   when: kind_cluster_plan != "keep"
 
-- name: Write kind's configuration  # it also tells `raftlab` which cluster is the lab's; `template` starts two modules
-  ansible.builtin.shell:
-    cmd: mkdir -p {{ kind_cluster_build_dir | quote }} && cat > {{ kind_cluster_config_file | quote }}
-    stdin: "{{ kind_cluster_config }}"
-  changed_when: true
-  when: >-
-    kind_cluster_config_file is not exists
-    or lookup('ansible.builtin.file', kind_cluster_config_file | realpath) != kind_cluster_config
-  vars:
-    kind_cluster_config: "{{ lookup('ansible.builtin.template', 'cluster.yaml.j2') | trim }}"
-  register: kind_cluster_configured
+- name: Create the build directory
+  ansible.builtin.file:
+    path: "{{ kind_cluster_build_dir }}"
+    state: directory
+    mode: u+rwx
+  when: kind_cluster_build_dir is not exists
 
-- name: Start creating the cluster, or resume the one that is kept
-  ansible.builtin.include_tasks: "{{ kind_cluster_plan }}.yml"
-  when: kind_cluster_plan in ["create", "keep"]
+- name: Write kind's configuration  # it also tells `raftlab` which cluster is the lab's
+  ansible.builtin.template:
+    src: cluster.yaml.j2
+    dest: "{{ kind_cluster_config_file }}"
+    mode: u+rw
+  register: kind_cluster_configured  # shows later plays that these tasks have run
+
+- name: Start creating the first cluster
+  ansible.builtin.include_tasks: create.yml
+  when: kind_cluster_plan == "create"
+
+- name: Resume the cluster that is kept
+  ansible.builtin.include_tasks: resume.yml
+  when: kind_cluster_plan == "keep"

@@ -1,9 +1,10 @@
 """The labs on this machine, from the lines that `docker ps` prints in tasks/main.yml."""
 
 import os
-from typing import NamedTuple
+from typing import NamedTuple, TypedDict
 
 MAX_LABS = 99
+_CHARTS_REGISTRY = "localhost:5001"  # valid in every lab cluster
 
 
 class Container(NamedTuple):
@@ -13,6 +14,14 @@ class Container(NamedTuple):
     cluster: str = ""
     port: str = ""
     checkout: str = ""
+
+
+class Addresses(TypedDict):
+    """Where the lab's cluster and its registry are."""
+
+    context: str
+    registry: str  # from this machine
+    registry_inside: str  # from the pods
 
 
 def _parse(line: str) -> Container:
@@ -38,6 +47,15 @@ def select_lab(lines: list[str], checkout: str, first_name: str, first_port: int
     }
 
 
+def addresses(platform: str, *, cluster: str, port: str, kube_context: str, kube_registry: str) -> Addresses:
+    """Local nodes have none."""
+    if platform == "kind":
+        return Addresses(context=f"kind-{cluster}", registry=f"localhost:{port}", registry_inside=_CHARTS_REGISTRY)
+    if platform == "kubernetes":
+        return Addresses(context=kube_context, registry=kube_registry, registry_inside=kube_registry)
+    return Addresses(context="", registry="", registry_inside="")
+
+
 def has_cluster(lines: list[str], name: str) -> bool:
     return any(_parse(line).cluster == name for line in lines)
 
@@ -60,6 +78,7 @@ class FilterModule:
     def filters(self) -> dict[str, object]:
         return {
             "lab_platform_select_lab": select_lab,
+            "lab_platform_addresses": addresses,
             "lab_platform_has_cluster": has_cluster,
             "lab_platform_lacks_registry": lacks_registry,
             "lab_platform_abandoned_labs": abandoned_labs,

@@ -3,9 +3,10 @@ argument_specs:
   main:
     short_description: Select the lab's platform.
     description:
-      - Checks the settings and this machine. Sets the facts C(lab_platform_used), C(lab_platform_cluster),
-        C(lab_platform_context), C(lab_platform_port), C(lab_platform_registry), C(lab_platform_registry_inside)
-        and C(lab_platform_architecture).
+      - Checks the settings and this machine, and changes nothing.
+      - Sets the facts C(lab_platform_used), C(lab_platform_cluster), C(lab_platform_has_cluster),
+        C(lab_platform_context), C(lab_platform_port), C(lab_platform_registry), C(lab_platform_registry_inside) and
+        C(lab_platform_architecture).
       - Every playbook starts with this role, so you can run each one on its own.
     options:
       lab_platform_asked:
@@ -52,3 +53,7 @@ argument_specs:
       lab_platform_inputs:
         type: list
         description: Settings that the role saves as C(lab_platform_checked). If they change, it must run again.
+  check_running:
+    short_description: Fail unless the kind cluster that C(main) has selected is running.
+  name_abandoned:
+    short_description: Print the labs that C(main) has seen, and whose checkout is gone.

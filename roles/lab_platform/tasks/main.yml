@@ -1,44 +1,21 @@
 ---
-- name: Check the settings  # in one task, because each playbook pays for every task here
+- name: Check the settings  # filter_plugins/lab_platform_settings.py has the rules
   ansible.builtin.fail:
-    msg: "{{ (lab_platform_rules | rejectattr('holds') | first).error }}"
-  when: lab_platform_rules | rejectattr('holds') | length > 0
+    msg: "{{ lab_platform_errors | first }}"
+  when: lab_platform_errors | length > 0
   vars:
-    lab_platform_rules:
-      - holds: "{{ lab_platform_asked in ['auto', 'kind', 'kubernetes', 'local'] }}"
-        error: >-
-          lab_platform: expected auto, kind, kubernetes or local, found '{{ lab_platform_asked }}'.
-          Set LAB_PLATFORM in the environment or use -e lab_platform=….
-      - holds: "{{ lab_platform_nodes | string is match('^[1-9][0-9]?$') }}"
-        error: "lab_nodes: expected a whole number from 1 to 99, found '{{ lab_platform_nodes }}'."
-      - holds: "{{ lab_platform_workers | string is match('^[0-9]$') }}"
-        error: "lab_cluster_workers: expected a whole number from 0 to 9, found '{{ lab_platform_workers }}'."
-      # A typo must not delete the data.
-      - holds: "{{ lab_platform_converge | string | lower in ['true', 'yes', '1', 'false', 'no', '0'] }}"
-        error: "lab_converge: expected true or false, found '{{ lab_platform_converge }}'."
-      - holds: "{{ lab_platform_run_id is match('^[A-Za-z0-9][A-Za-z0-9._-]*$') and lab_platform_run_id != 'latest' }}"
-        error: >-
-          lab_run_id: expected letters, digits, '.', '_' and '-', and not 'latest', which refers to the most recent run,
-          found '{{ lab_platform_run_id }}'. If you omit lab_run_id, the current time is used.
-      - holds: "{{ lab_platform_chart_values is mapping }}"
-        error: >-
-          lab_chart_values: expected a mapping as in chart/values.yaml or a file with one, found
-          '{{ lab_platform_chart_values }}'. Example: -e '{"lab_chart_values": {"storage": {"size": "4Gi"}}}'.
-      # The lab waits for the pod `client`.
-      - holds: "{{ lab_platform_chart_values.client.name | default('client', true) == 'client' }}"
-        error: >-
-          lab_chart_values: expected client.name to be client, found '{{ lab_platform_chart_values.client.name }}'.
-          Remove client.name, or install the chart with helm.
-      - holds: "{{ lab_platform_asked != 'kubernetes' or lab_platform_kube_context and lab_platform_kube_registry }}"
-        error: >-
-          lab_platform kubernetes: expected lab_kube_context and lab_registry, found '{{ lab_platform_kube_context }}'
-          and '{{ lab_platform_kube_registry }}'. Set them in inventory/group_vars/lab/lab.yml: a context from `kubectl
-          config get-contexts`, and a registry that the cluster can pull from.
-      - holds: "{{ lab_platform_raft == '' or lab_platform_raft is file }}"
-        error: "RAFT: expected a Python file or a program, but there is no file '{{ lab_platform_raft }}'."
-      - holds: "{{ lab_platform_server == '' or lab_platform_server is file }}"
-        error: >-
-          SERVER: expected a file created by `raftlab server new`, but there is no file '{{ lab_platform_server }}'.
+    lab_platform_errors: "{{ lab_platform_settings | lab_platform_errors }}"
+    lab_platform_settings:
+      platform: "{{ lab_platform_asked }}"
+      nodes: "{{ lab_platform_nodes }}"
+      workers: "{{ lab_platform_workers }}"
+      converge: "{{ lab_platform_converge }}"
+      run_id: "{{ lab_platform_run_id }}"
+      chart_values: "{{ lab_platform_chart_values }}"
+      kube_context: "{{ lab_platform_kube_context }}"
+      registry: "{{ lab_platform_kube_registry }}"
+      raft: "{{ lab_platform_raft }}"
+      server: "{{ lab_platform_server }}"
 
 - name: Check whether a container engine is running
   ansible.builtin.command:
@@ -109,21 +86,13 @@
 
 - name: Set the addresses of the cluster and the registry
   ansible.builtin.set_fact:
-    lab_platform_context: "{{ lab_platform_contexts[lab_platform_used] }}"
-    lab_platform_registry: "{{ lab_platform_registries[lab_platform_used] }}"
-    lab_platform_registry_inside: "{{ lab_platform_registries[lab_platform_used ~ '_inside'] }}"
+    lab_platform_context: "{{ lab_platform_addresses.context }}"
+    lab_platform_registry: "{{ lab_platform_addresses.registry }}"
+    lab_platform_registry_inside: "{{ lab_platform_addresses.registry_inside }}"
   vars:
-    lab_platform_contexts:
-      kind: kind-{{ lab_platform_cluster }}
-      kubernetes: "{{ lab_platform_kube_context }}"
-      local: ""
-    lab_platform_registries:
-      kind: localhost:{{ lab_platform_port }}
-      kind_inside: localhost:5001  # the chart's default, valid in every lab cluster
-      kubernetes: "{{ lab_platform_kube_registry }}"
-      kubernetes_inside: "{{ lab_platform_kube_registry }}"
-      local: ""
-      local_inside: ""
+    lab_platform_addresses: >-
+      {{ lab_platform_used | lab_platform_addresses(cluster=lab_platform_cluster, port=lab_platform_port,
+           kube_context=lab_platform_kube_context, kube_registry=lab_platform_kube_registry) }}
 
 - name: Explain the platform
   ansible.builtin.debug:

@@ -2,6 +2,10 @@
 argument_specs:
   main:
     short_description: Start the nodes as local processes.
+    description:
+      - Deletes the previous run's data, after a backup if it may be needed. Sets C(local_cluster_is_new).
+      - With C(local_cluster_converge), it keeps the data, and sets C(local_cluster_digest), which identifies the nodes.
+        It restarts them unless C(local_cluster_is_current).
     options: &options
       local_cluster_dir:
         type: path

@@ -45,3 +45,9 @@ argument_specs:
       logs_run_client:
         type: bool
         description: Whether to run a client without faults first, and limit the verdict to its period.
+  check:
+    short_description: Fail if C(logs_run_id) is already in use.
+  hide_latest:
+    short_description: Hide the link C(latest), because a new run has begun.
+  restore_latest:
+    short_description: Restore that link, because the run had nothing to test.

@@ -25,22 +25,26 @@
     mode: "0600"
   when: logs_chart_values is mapping
 
-# One script, because `copy` takes a second per file. It is on stdin, because an argument has a size limit.
-- name: Record the request and the result of the safety tests, and link the newest run
-  ansible.builtin.command:
-    argv: [sh, -e]
-    stdin: |
-      {% for file, text in logs_records.items() if text %}
-      printf '%s\n' {{ text | quote }} > {{ logs_dir | quote }}/{{ file }}
-      {% endfor %}
-      rm -f {{ logs_artifacts_dir | quote }}/latest
-      ln -s {{ logs_dir | basename | quote }} {{ logs_artifacts_dir | quote }}/latest
-  changed_when: true
+- name: Record the request, and the result of the safety tests
+  ansible.builtin.copy:
+    content: "{{ item.value }}\n"
+    dest: "{{ logs_dir }}/{{ item.key }}"
+    mode: u+rw
+  loop: "{{ logs_records | dict2items | selectattr('value') }}"
+  loop_control: {label: "{{ item.key }}"}
   vars:
     logs_records:
       repeat.txt: "{{ logs_repeat }}"
       request.json: "{{ logs_request | to_json if logs_request else '' }}"
       safety-tests.json: "{{ logs_safety_tests | to_json if logs_safety_tests else '' }}"
+
+- name: Link the newest run
+  ansible.builtin.file:
+    src: "{{ logs_dir | basename }}"
+    dest: "{{ logs_artifacts_dir }}/latest"
+    state: link
+    force: true
+    follow: false
 
 - name: Show the directory
   ansible.builtin.debug:

@@ -6,6 +6,7 @@ operations_release: raft
 operations_chart: chart
 operations_values: {}
 operations_registry: ""
+operations_unreachable_registry: ""
 operations_nodes: 3
 operations_backup: raft.backup
 operations_healthy_timeout_s: 30

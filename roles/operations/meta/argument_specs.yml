@@ -23,6 +23,9 @@ argument_specs:
       operations_registry: &registry
         type: str
         description: Registry of a new release, unless its values name one. Empty for the chart's default.
+      operations_unreachable_registry:
+        type: str
+        description: The chart's default registry, if an upgrade must not fall back to it.
       operations_nodes: &nodes
         type: raw
         description: Number of nodes after scaling, and of a restored cluster. The tasks check it.
@@ -66,3 +69,5 @@ argument_specs:
       <<: *change
       operations_chart: *chart
       operations_values: *values
+  check_backup:
+    short_description: Fail unless C(operations_backup) can be restored. C(operations_restored_file) is the file to use.

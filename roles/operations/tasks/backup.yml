@@ -2,6 +2,7 @@
 - name: Find the release
   ansible.builtin.import_tasks: check_exists.yml
 
+# A script, because only its trap removes a partial file after Ctrl-C, and no module renames a file atomically.
 - name: Take a backup, check that it can be restored, and save the values and the Secret beside it
   ansible.builtin.shell:
     cmd: |

@@ -11,24 +11,14 @@
     operations_saved_values: >-
       {{ operations_saved.values_file
          and lookup('ansible.builtin.file', operations_saved.values_file) | from_yaml or {} }}
-    operations_size: {replicas: "{{ operations_nodes | int }}"}
-    operations_images: "{{ {'image': {'registry': operations_registry}} if operations_registry else {} }}"
-    operations_is_resized: "{{ operations_nodes | int != 3 or 'lab_nodes' in lab_given_settings | default([]) }}"
-    operations_has_moved: >-
-      {{ operations_registry
-         and operations_saved_values.image.registry | default('') not in ['', operations_registry] }}
-    operations_with_defaults: >-  # operations_values omits those that equal the chart's, but they undo a saved value
-      {{ dict((lab_written_values | default({})).items() | rejectattr(0, 'in', ['image', 'replicas'])) }}
-    # The saved values outrank the defaults, but not what this run asks for.
-    operations_layers:
-      - "{{ operations_size | combine(operations_images) }}"
-      - "{{ operations_saved_values }}"
-      - "{{ operations_with_defaults if operations_saved_values else {} }}"
-      - "{{ operations_size if operations_is_resized else {} }}"
-      - "{{ {'image': {'registry': operations_registry, 'tag': ''}} if operations_has_moved else {} }}"
-      - "{{ operations_values }}"
-      - {startCluster: false}
-    operations_new_values: "{{ operations_layers | combine(recursive=true) }}"
+    operations_request:  # filter_plugins/operations_restore.py describes it
+      saved_values: "{{ operations_saved_values }}"
+      written_values: "{{ lab_written_values | default({}) }}"
+      changed_values: "{{ operations_values }}"
+      registry: "{{ operations_registry }}"
+      nodes: "{{ operations_nodes | int }}"
+      has_named_size: "{{ 'lab_nodes' in lab_given_settings | default([]) }}"
+    operations_new_values: "{{ operations_request | operations_restored_values }}"
   block:
     - name: Install nodes that wait for a backup
       ansible.builtin.command:
@@ -38,17 +28,10 @@
       vars:
         operations_options: [--create-namespace, "--values=-"]
 
-    # Unknown images are not an error, because any cluster may have a registry at the default address.
     - name: Say where the values, keys and images come from
       ansible.builtin.debug:
-        msg: "{{ [operations_saved.message, operations_advice if operations_is_unsure else ''] | join(' ') | trim }}"
-      when: operations_saved.message != "" or operations_is_unsure
+        msg: "{{ [operations_saved.message, operations_advice] | join(' ') | trim }}"
+      when: operations_saved.message != "" or operations_advice != ""
       vars:
         lab_show_at_once: true
-        operations_is_unsure: >-
-          {{ operations_values.image.registry is not defined
-             and (not operations_registry or 'image' in operations_saved_values and not operations_has_moved) }}
-        operations_advice: >-
-          The new release uses {{ 'the saved' if 'image' in operations_saved_values else "the chart's default" }}
-          images. If this cluster cannot pull them, run `{{ operations_uninstall }}`, and repeat the restore with your
-          `image` values in lab_chart_values.
+        operations_advice: "{{ operations_request | operations_advice_on_images(operations_uninstall) }}"

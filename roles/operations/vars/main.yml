@@ -11,7 +11,6 @@ operations_release_files:
   - --context={{ operations_context }}
   - --namespace={{ operations_namespace }}
   - --release={{ operations_release }}
-operations_unreachable_registry: ""  # the chart's default, if an upgrade must not fall back to it
 operations_list_images: "{{ operations_kubectl + ['get', 'pods', '--selector=' ~ operations_labels, operations_row] }}"
 operations_row: >-
   --output=jsonpath={range .items[*]}{.spec.containers[?(@.name=="raft")].image}

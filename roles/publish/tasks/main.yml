@@ -1,27 +1,28 @@
 ---
+- name: Delete the previous copy of the chart
+  ansible.builtin.file:
+    path: "{{ publish_build_dir }}/chart"
+    state: absent
+
 - name: Copy the chart
-  ansible.builtin.shell:
-    cmd: >-
-      rm -rf {{ publish_copy | quote }} && mkdir -p {{ publish_copy | quote }} &&
-      cp -R {{ publish_chart | quote }}/. {{ publish_copy | quote }}
-  changed_when: true
-  vars: &copy
-    publish_copy: "{{ publish_build_dir }}/chart"
+  ansible.builtin.copy:
+    src: "{{ publish_chart }}/"
+    dest: "{{ publish_build_dir }}/chart/"
+    remote_src: true  # one module for all files
+    mode: preserve
 
 - name: Set the images in the copy  # the tag identifies the sources, so a changed build is pulled
   ansible.builtin.replace:
-    path: "{{ publish_copy }}/values.yaml"
+    path: "{{ publish_build_dir }}/chart/values.yaml"
     regexp: "(?m)^  {{ item.key }}: .*$"
     replace: "  {{ item.key }}: {{ item.value }}"
   loop: "{{ {'registry': publish_registry, 'tag': publish_tag | to_json, 'pullPolicy': 'IfNotPresent'} | dict2items }}"
-  vars: *copy
 
 - name: Package the chart
   ansible.builtin.command:
-    argv: [helm, package, "{{ publish_copy }}", --destination, "{{ publish_build_dir }}"]
+    argv: [helm, package, "{{ publish_build_dir }}/chart", --destination, "{{ publish_build_dir }}"]
   register: publish_package
   changed_when: true
-  vars: *copy
 
 - name: Show the command that installs the chart
   ansible.builtin.debug:

@@ -11,6 +11,7 @@ raft_release_registry: localhost:5001
 raft_release_tag: ""
 raft_release_values: {}
 raft_release_conflicts: []
+raft_release_gets_client: false
 raft_release_ready_timeout_s: 180
 raft_release_converge: false
 raft_release_new_cluster: false

@@ -4,7 +4,9 @@ argument_specs:
     short_description: Install the chart in an empty namespace and wait until every node is ready.
     description:
       - First removes the previous run's release, pods, volumes and keys, and the namespace if the lab created it.
+      - With C(raft_release_converge), it keeps them, and upgrades the release unless C(raft_release_is_current).
       - Fails if the namespace exists without one of the lab's labels.
+      - Sets C(raft_release_digest), which identifies what is deployed, and C(raft_release_is_new).
     options: &options
       raft_release_context:
         type: str
@@ -40,6 +42,9 @@ argument_specs:
         type: list
         elements: str
         description: One error for each of these values that contradicts a setting of the lab.
+      raft_release_gets_client:
+        type: bool
+        description: Whether a later step enables the client, so that its values are checked too.
       raft_release_ready_timeout_s:
         type: int
         description: Timeout in seconds for the nodes to become ready.
@@ -59,5 +64,9 @@ argument_specs:
         namespace, and C(raft_release_user) with the checkout that uses it.
     options: *options
   clear:
-    short_description: Remove the previous run's release.
+    short_description: Delete the release with its volumes and keys, and the namespace if the lab created it.
     options: *options
+  check_values:
+    short_description: Fail if the release could not be installed. Otherwise, set C(raft_release_checked).
+  namespace:
+    short_description: Create the namespace, or claim an existing one that the lab may use.

@@ -26,7 +26,7 @@
   failed_when: false
   check_mode: false
   vars:
-    raft_release_client: {client: {enabled: "{{ raft_release_gets_client | default(false) }}"}}
+    raft_release_client: {client: {enabled: "{{ raft_release_gets_client }}"}}
 
 - name: Report the problem
   ansible.builtin.assert:

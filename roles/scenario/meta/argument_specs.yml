@@ -1,7 +1,7 @@
 ---
 argument_specs:
   main:
-    short_description: Run the client and the fault scenario, and show their steps.
+    short_description: Run the fault scenario and then the client, and show their steps.
     description:
       - Sets the fact C(scenario_failure) to the error, or to an empty string.
     options:
@@ -39,3 +39,7 @@ argument_specs:
       scenario_new_cluster:
         type: bool
         description: Whether this run has created the nodes. Only then does the role inject faults that could lose data.
+  faults:
+    short_description: The first half. It also sets C(scenario_goes_on), which says whether the client should run.
+  client:
+    short_description: The second half, which adds its error to C(scenario_failure).

@@ -1,9 +1,13 @@
 ---
 - name: Run the client and handle errors
   block:
-    - name: Run the client as a local process or in a pod
-      ansible.builtin.include_tasks:
-        file: "{{ 'local' if scenario_platform == 'local' else 'kubernetes' }}.yml"
+    - name: Run the client as a local process
+      ansible.builtin.include_tasks: local.yml
+      when: scenario_platform == "local"
+
+    - name: Run the client in a pod
+      ansible.builtin.include_tasks: kubernetes.yml
+      when: scenario_platform != "local"
   rescue:
     - name: Store the error
       ansible.builtin.set_fact:

@@ -14,17 +14,7 @@
     simulate_result: "{{ simulate_found }}"
     simulate_has_failed: "{{ (simulate_found.violations + simulate_found.missing) | length > 0 }}"
   vars:
-    simulate_json: "{{ simulate_output.stdout_lines[-1] | default('') }}"  # the tested code may print too
-    simulate_error: >-
-      `raftlab safety` ended without a result: {{ simulate_output.stderr or simulate_output.stdout or 'no output' }}
-    simulate_crash:
-      code: the code
-      passed: []
-      violations: []
-      missing: ["{{ simulate_error }}"]
-      not_tested: []
-      summary: "Inconclusive: {{ simulate_error }}"
-    simulate_found: "{{ simulate_json | from_json if simulate_json.startswith('{\"code\":') else simulate_crash }}"
+    simulate_found: "{{ simulate_output.stdout | simulate_result(simulate_output.stderr) }}"
 
 - name: Show the result  # now, because a broken Raft may end the run before the verdict
   ansible.builtin.debug:

@@ -49,3 +49,5 @@ argument_specs:
       tools_download_timeout_s:
         type: int
         description: Timeout of a download in seconds.
+  helm_options:
+    short_description: Set C(tools_helm_options.stdout) to the options that an upgrade needs with this Helm.

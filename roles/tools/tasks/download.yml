@@ -1,5 +1,5 @@
 ---
-# Downloads `tools_release` to `tools_file` with `tools_file_mode`, if it has the pinned checksum.
+# Downloads `tools_release` to `tools_file`, if it has the pinned checksum. vars/main.yml defines both.
 - name: Download with Python or curl
   block:
     - name: Download {{ tools_tool.name }}
@@ -18,3 +18,15 @@
 
     - name: Try curl, which uses the system's certificates
       ansible.builtin.include_tasks: curl.yml
+
+- name: Unpack helm  # ansible.builtin.unarchive requires GNU tar, which macOS does not have
+  ansible.builtin.command:  # noqa: command-instead-of-module
+    argv:
+      - tar
+      - -xzf
+      - "{{ tools_file }}"
+      - --directory={{ tools_dir }}
+      - --strip-components=1
+      - "{{ tools_platform }}/helm"
+  changed_when: true
+  when: tools_tool.name == "helm"

@@ -15,11 +15,7 @@
   when: not ansible_check_mode
   block:
     - name: Download the release
-      ansible.builtin.include_tasks: "download_{{ tools_tool.name }}.yml"
-      vars:
-        tools_platform: >-
-          {{ ansible_facts.system | lower }}-{{
-          {'x86_64': 'amd64', 'aarch64': 'arm64'}[ansible_facts.architecture] | default(ansible_facts.architecture) }}
+      ansible.builtin.include_tasks: download.yml
   rescue:
     - name: Keep the error of the download
       ansible.builtin.set_fact:

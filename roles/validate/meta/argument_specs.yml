@@ -1,7 +1,7 @@
 ---
 argument_specs:
   main:
-    short_description: Check the collected logs and write the report.
+    short_description: Check the collected logs, write the report, and record a pass. Fails unless all checks pass.
     options:
       validate_dir:
         type: path
@@ -39,3 +39,7 @@ argument_specs:
       validate_tested:
         type: str
         description: Digest of the deployment that this run has tested. If it is empty, no pass is recorded.
+  judge:
+    short_description: Only check the logs and write the report, with the full verdict.
+  forget:
+    short_description: Delete C(validate_pass_file).

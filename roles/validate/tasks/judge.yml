@@ -19,7 +19,7 @@
   ansible.builtin.debug:
     msg: "{{ [validate_verdict.stdout, validate_verdict.stderr] | select | join('\n') }}"
 
-- name: Check that every step passed
+- name: Check that every step passed  # the verdict includes the safety tests, from safety-tests.json
   ansible.builtin.assert:
     that:
       - validate_verdict.rc == 0

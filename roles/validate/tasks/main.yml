@@ -28,9 +28,9 @@
       path_command: "{{ validate_path_command }}"
       destroy_command: "{{ validate_destroy_command }}"
 
-- name: Record the pass  # lets a converging run skip the tests; `copy` would start two modules
-  ansible.builtin.command:
-    argv: [tee, "{{ validate_pass_file }}"]
-    stdin: "{{ validate_tested }}"
-  changed_when: true
+- name: Record the pass  # lets a converging run skip the tests
+  ansible.builtin.copy:
+    content: "{{ validate_tested }}"
+    dest: "{{ validate_pass_file }}"
+    mode: u+rw
   when: validate_tested != ""

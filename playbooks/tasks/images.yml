@@ -1,5 +1,0 @@
----
-- name: Find the images
-  ansible.builtin.include_role:
-    name: ../../roles/images
-    tasks_from: find
