@@ -11,7 +11,6 @@ unexport ANSIBLE_STDOUT_CALLBACK ANSIBLE_INVENTORY ANSIBLE_CACHE_PLUGIN
 # By default, Ansible writes to the home folder, which can be missing or read-only, for example in a container.
 ifeq ($(shell test -w "$${HOME-}" || echo read-only),read-only)
 export ANSIBLE_HOME := $(CURDIR)/.ansible
-export ANSIBLE_REMOTE_TMP := /tmp/ansible-$(shell id -u)
 endif
 # The user's pip settings decide where packages come from, but not where and how they are installed. A value also
 # overrides pip.conf.

@@ -307,7 +307,8 @@ class Follower:
 
 def describe_failure(task: Task, result: dict[str, Any]) -> str:
     """Return the error of a task or of its first failed item. Several steps pull images, so that advice is here."""
-    failed = next((item for item in result.get("results", []) if item.get("failed")), result)
+    items = result.get("results", [])
+    failed = next((item for item in items if item.get("failed") or item.get("unreachable")), result)
     error = _error_of(task, failed)
     is_pull = any(FAILED_PULL.search(str(failed.get(part))) for part in ("msg", "stderr", "stdout"))
     return f"{error}\n\n{PULL_ADVICE}" if is_pull else error

@@ -101,7 +101,7 @@ def test_unreachable_machine_fails_the_step(tmp_path: Path) -> None:
     """Ansible calls a machine unreachable, too, if it has no folder for temporary files."""
     show = {"ansible.builtin.debug": {"msg": "The step has begun."}}
     write = {"name": "Write a file", "ansible.builtin.copy": {"content": "", "dest": f"{tmp_path}/file"}}
-    playbook = write_playbook(tmp_path, [show, {**write, "vars": {"ansible_remote_tmp": "/proc/none"}}])
+    playbook = write_playbook(tmp_path, [show, {**write, "loop": [1], "vars": {"ansible_remote_tmp": "/proc/none"}}])
     shown = run(playbook=playbook)
     assert re.match(r"✗ lab +[0-9.]+ s\n  The step has begun.\n  Write a file: ", shown)
     assert "Failed to create temporary" in " ".join(shown.split())
