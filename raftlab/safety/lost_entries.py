@@ -31,7 +31,8 @@ PREFERENCE = 0.9  # a draw prefers the servers whose logs conflict with the lead
 RIVAL = 0.15  # a second server campaigns at the same time
 READ = 0.3  # a request is a read
 LEAVE = 0.3  # the leader of a healthy cluster removes itself
-RESTART = 0.15  # a server restarts at the end of a term
+RESTART = 0.15  # a server restarts at the end of a term, or before it loses entries
+RESTART_WITH_CONFIGURATION = 0.6  # a server restarts before it loses a configuration
 
 
 class Round(NamedTuple):
@@ -112,9 +113,25 @@ class LostEntries:
             self._commit()
             self._run.compact(self._cluster.names)
 
+        self._restart_before_the_repair()
         members = self._run.recover()
         self._run.demand_known_members(members)
         self._has_had_one_member = len(members) == 1
+
+    def _restart_before_the_repair(self) -> None:
+        """Let servers load from disk what the leader is about to overwrite. The others keep their stale state."""
+        members = set(self._cluster.members())
+        for name in self._diverged():
+            loses_configuration = self._cluster.configuration_of(name) != members
+            if self._happens(RESTART_WITH_CONFIGURATION if loses_configuration else RESTART):
+                self._run.restart([name])
+
+    def _diverged(self) -> list[str]:
+        """The servers whose last entry the latest leader lacks."""
+        seen = self._world.checker.seen
+        term = max(seen.leaders, default=0)
+        logs = {server.node_id: server.core.log for server in self._run.running()}
+        return [name for name, log in logs.items() if seen.leader_lacks(term, log.last_index, log.last_term)]
 
     def _happens(self, probability: float) -> bool:
         return self._rng.random() < probability

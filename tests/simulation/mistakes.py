@@ -39,6 +39,7 @@ SAVES_LATE = generated_designs.source({"LEADER_SAVES": "on its heartbeat", "FOLL
 UP_TO_DATE = "(request.last_log_term, request.last_log_index) >= (self.log[-1].term, self.log[-1].index)"
 COMMIT_QUORUM = "self.is_majority({self.me} | {peer for peer, match in self.match_index.items() if match >= index})"
 READ_QUORUM = "self.is_majority({self.me} | {peer for peer, last in self.last_round.items() if last >= round_})"
+START = "        self.use_latest_configuration()\n        self.restart_election_timer()\n"
 REJECTION = "            self.node.send(leader, AppendReply(self.current_term, False, 0))\n            return\n"
 
 
@@ -1178,6 +1179,15 @@ MISTAKES = (
         "not self.matches(entry.index, entry.term)",
         "not self.matches(entry.index, entry.term) and not entry.index == 1 <= self.log[-1].index",
         InSafetyTests(rules.LOG_MATCHING, prefix="LostEntries"),
+    ),
+    Mistake(
+        "takes the configuration that it loads at a restart for a committed one",
+        "            del self.log[index - self.log[0].index :]\n",
+        "            del self.log[index - self.log[0].index :]\n"
+        "            if self.configuration_index == self.loaded_index:\n"
+        "                return\n",
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LostEntries"),
+        more=[(START, f"{START}        self.loaded_index = self.configuration_index\n")],
     ),
     # -- one for each check that a situation of the fault scenario claims to test
     Mistake(

@@ -26,7 +26,11 @@ TWO = "a commit with two members"
 ONE = "a commit with one member"
 REPLACED = "a snapshot that replaces an uncommitted configuration"
 BEYOND = "a snapshot that replaces a configuration with a higher index"
+LOADED = "entries that replace one that was loaded at a restart"
+LOADED_CHANGE = "entries that replace a configuration that was loaded at a restart"
+LOADED_REPLACED = "a snapshot that replaces a configuration that was loaded at a restart"
 STATES = {REPEATED, OLD_REPLY, OLD_MATCH, IN_FLIGHT, LEAVING, TWO, ONE, REPLACED, BEYOND}
+STATES |= {LOADED, LOADED_CHANGE, LOADED_REPLACED}
 TICK_S = 0.01
 RUNS_MIN = 3
 
@@ -39,7 +43,9 @@ class Watched(Checked):
     def __init__(self, *arguments, **state):
         self.appended_s = -math.inf
         self.acknowledged = {}  # by peer: the term and the index
+        self.loaded = []
         super().__init__(*arguments, **state)
+        self.loaded = self.log[1:]
 
     def on_message(self, sender, message):
         end, committed, was_leader = self.log[-1], self.commit_index, self.role == "leader"
@@ -50,6 +56,7 @@ class Watched(Checked):
 
         if isinstance(message, AppendEntries):
             self.reached.update(self.states_of_request(message, end))
+            self.reached.update(self.states_of_loss())
         elif was_leader and self.commit_index > committed:
             self.reached.update(self.states_of_commit(committed))
 
@@ -58,6 +65,11 @@ class Watched(Checked):
             self.appended_s = self._node.now_s
         elif end in request.entries and self._node.now_s < self.appended_s + TICK_S:
             yield REPEATED
+
+    def states_of_loss(self):
+        for entry in self.loaded:
+            if entry.index > self.log[0].index and entry not in self.log:
+                yield LOADED_CHANGE if isinstance(entry.command, Configuration) else LOADED
 
     def states_of_reply(self, sender, reply):
         term, index = self.acknowledged.get(sender, (0, 0))
@@ -84,6 +96,9 @@ class Watched(Checked):
             self.reached.add(REPLACED)
             if self.configuration_index() > last.index:
                 self.reached.add(BEYOND)
+            if self.log[self.configuration_index() - self.log[0].index] in self.loaded:
+                self.reached.add(LOADED_REPLACED)
+        self.loaded = [] if is_replaced else self.loaded
         super().on_snapshot(last)
 
     def configuration_index(self):
