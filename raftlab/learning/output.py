@@ -2,7 +2,7 @@
 
 import shlex
 import textwrap
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import click
@@ -10,19 +10,28 @@ import msgspec
 
 from raftlab.learning.lessons.explain import Failure, Result
 from raftlab.learning.lessons.grade import SEEDS, SERVICE_LESSON
+from raftlab.learning.lessons.last_events import last_events
 from raftlab.learning.lessons.marks import LessonMarks, total
 from raftlab.learning.lessons.syllabus import Course
 from raftlab.texts import Text
 from raftlab.texts import for_terminal as say
 
 WIDTH = 80
+HEIGHT = 50  # lines from the first failure to the end of the output
+EVENT_LINES_MAX = 24
+SCORE_LINES = 8  # reserved below a failure, plus one for each lesson
 TITLE_WIDTH = 10
 NAMES_MAX = 4
 PASSED, FAILED = Text("passed"), Text("FAILED")
+EVENTS, PRINTED, WHOLE_RUN = Text("Events"), Text("Printed"), Text("Whole run")
 
 
 class TextOutput:
-    """Prints results as they arrive: all up to the first failure, then each further failed rule, then the score."""
+    """Prints results as they arrive, up to the first failure, and then the score.
+
+    That failure must still be on the screen at the end. So the long records are printed above it, and further failures
+    get only the lines that are left.
+    """
 
     def __init__(self, course: Course, hint: bool, secret: str, only: str) -> None:
         self._course = course
@@ -30,75 +39,104 @@ class TextOutput:
         self._hint, self._secret, self._only = hint, secret, only
         self._lesson = 0
         self._random_runs = 0  # passed so far in this lesson
-        self._failed: set[str] = set()  # the rules and exceptions explained so far
+        self._failed: set[str] = set()  # the rules and exceptions seen so far
+        self._further: list[tuple[bool, list[str]]] = []  # after the first: whether it is unsafe, and its summary
+        self._lines_left = HEIGHT
         self._left_out = (0, "")  # the lesson and the reason of the last scenario that was not applicable
 
     def show(self, result: Result, file: Path) -> None:
-        """Print one line, and the explanation of the first failure."""
+        """Print one line, or the explanation of the first failure."""
         if self._failed:
-            failure = result.failure
-            if failure and failure.attempted and (failure.rule or failure.problem) not in self._failed:
-                self._failed.add(failure.rule or failure.problem)
-                click.echo()
-                _print_line(FAILED, result.scenario)
-                _summarize(failure, file)
+            self._keep_further_failure(result, file)
             return
+
         lesson = self._lessons[result.lesson]
         if result.lesson != self._lesson:
             self._lesson, self._random_runs = result.lesson, 0
             click.secho(
                 "\n" + say(Text("Lesson {number}: {title}", number=lesson.number, title=lesson.title)), bold=True
             )
-        if self._only:  # first, so that a long output does not push the result off the screen
-            show_printed(result.printed)
-            result = msgspec.structs.replace(result, printed=[])
         if result.failure:
-            self._failed.add(result.failure.rule or result.failure.problem)
-            _print_line(FAILED, f"{result.scenario}\n")
-            _explain(result.failure, result, file, self._hint, self._secret)
-            if not self._only:
-                click.echo("\n" + say(Text("Computing the score …")))
+            self._show_first_failure(result.failure, result, file)
             return
+
+        if self._only:
+            show_printed(result.printed)
         if result.not_applicable:
             self._show_left_out(result)
         elif self._only or not result.scenario.startswith("Random"):
-            _print_line(PASSED, result.scenario)
+            click.echo(_outcome(PASSED, result.scenario))
         else:
             self._random_runs += 1
             if self._random_runs == SEEDS:
-                _print_line(PASSED, say(Text("{0} runs with random faults", SEEDS)))
+                click.echo(_outcome(PASSED, say(Text("{0} runs with random faults", SEEDS))))
+
+    def _show_first_failure(self, failure: Failure, result: Result, file: Path) -> None:
+        self._failed.add(failure.rule or failure.problem)
+        above = [_outcome(FAILED, result.scenario), "", *_summary(failure, file)]
+        below = list(self._next_steps(failure, result, file))
+        room = min(EVENT_LINES_MAX, HEIGHT - len(above) - len(below) - SCORE_LINES - len(self._lessons))
+        events = last_events(failure.events, lambda shown: len(_events(EVENTS, shown)) <= room)
+
+        records = _paragraph(PRINTED, "\n".join(result.printed))
+        if self._only and events != failure.events:
+            records += _events(Text("All events"), failure.events)
+        if records:
+            _echo(["", *records, ""])
+
+        lines = [*above, *_events(EVENTS, events), *below]
+        if not self._only:
+            lines += ["", say(Text("Computing the score …"))]
+        _echo(lines)
+        self._lines_left -= len(lines)
+
+    def _next_steps(self, failure: Failure, result: Result, file: Path) -> Iterator[str]:
+        yield from _paragraph(WHOLE_RUN, failure.page)
+        if self._hint:
+            yield from _paragraph(Text("Hint"), say(failure.hint))
+        if not self._secret:
+            command = f"raftlab grade {shlex.quote(str(file))} --lesson {result.lesson} --only {result.scenario}"
+            command += " --hint" if failure.hint and not self._hint else ""
+            title = click.style(say(Text("Repeat")).ljust(TITLE_WIDTH), bold=True)
+            yield from f"  {title} {_continued(command)}".split("\n")
+
+    def _keep_further_failure(self, result: Result, file: Path) -> None:
+        failure = result.failure
+        if failure and failure.attempted and (failure.rule or failure.problem) not in self._failed:
+            self._failed.add(failure.rule or failure.problem)
+            summary = ["", _outcome(FAILED, result.scenario), *_summary(failure, file)]
+            self._further.append((failure.unsafe, summary))
 
     def _show_left_out(self, result: Result) -> None:
         """Print a reason only once if it applies to several scenarios."""
         before, self._left_out = self._left_out, (result.lesson, result.not_applicable)
         title = Text("not run") if result.unreadable else Text("N/A")
         if before != self._left_out:
-            _paragraph(title, f"{result.scenario}: {say(result.not_applicable)}", width=7)
+            _echo(_paragraph(title, f"{result.scenario}: {say(result.not_applicable)}", width=7))
         elif not result.scenario.startswith("Random"):
-            _paragraph(title, result.scenario, width=7)
+            _echo(_paragraph(title, result.scenario, width=7))
 
     def end(self, marks: Sequence[LessonMarks], results: Sequence[Result]) -> None:  # noqa: ARG002 - for JSON
-        """Print one line per lesson with its first failed scenarios, and then the total."""
-        if self._only:
-            return
+        """Print the further failures that fit, safety violations first because they cost the most, and the score."""
+        score = [] if self._only else list(self._score(marks))
+        for _, summary in sorted(self._further, key=lambda further: not further[0]):
+            self._lines_left -= len(summary)
+            if self._lines_left >= len(score):
+                _echo(summary)
+        _echo(score)
+
+    def _score(self, marks: Sequence[LessonMarks]) -> Iterator[str]:
         if self._failed:
-            click.echo()
-        for each in marks if self._failed else ():
-            brief, explained = ("", each.remark) if each.unsafe or each.stalls else (each.remark, "")
-            count = say(Text("{0} of {1}", f"{each.points:>3}", f"{each.possible:<2}"))
-            click.echo(f"  {each.lesson}  {say(each.title):<35}{count}  {say(brief)}".rstrip())
-            names = ", ".join(each.failed[:NAMES_MAX])
-            if len(each.failed) > NAMES_MAX:
-                names += ", …"
-            for remark in (explained, Text("failed: {0}", names) if names and each.attempted else ""):
-                for line in _wrap(say(remark), WIDTH - 7):
-                    click.echo(f"       {line}")
+            yield ""
+            for each in marks:
+                yield from _lesson_score(each)
         for warning in filter(None, (each.warning for each in marks)):
-            click.echo("\n".join(["", *_wrap(say(warning), WIDTH)]))
+            yield from ["", *_wrap(say(warning), WIDTH)]
+
         points, possible = total(marks)
-        click.echo("\n" + say(Text("{points} of {possible} points", points=points, possible=possible)))
+        yield from ["", say(Text("{points} of {possible} points", points=points, possible=possible))]
         if self._course.mark(marks) != (points, possible):
-            click.echo(say(Text("Grade: {0} of {1}", *self._course.mark(marks))))
+            yield say(Text("Grade: {0} of {1}", *self._course.mark(marks)))
 
 
 class JsonOutput:
@@ -136,49 +174,57 @@ def _as_released(results: Sequence[Result]) -> list[dict[str, object]]:
     return [{**as_dict(each.failure or rules[each.scenario]), **as_dict(each)} for each in results]
 
 
-def _print_line(outcome: str, scenario: str) -> None:
-    click.echo(f"  {click.style(say(outcome).ljust(6), fg='green' if outcome is PASSED else 'red')}  {scenario}")
+def _outcome(outcome: str, scenario: str) -> str:
+    return f"  {click.style(say(outcome).ljust(6), fg='green' if outcome is PASSED else 'red')}  {scenario}"
 
 
-def _summarize(failure: Failure, file: Path) -> None:
-    if failure.rule:
-        _paragraph(Text("Rule"), say(failure.rule))
-    _paragraph(Text("Problem"), say(failure.problem))
+def _summary(failure: Failure, file: Path) -> Iterator[str]:
+    yield from _paragraph(Text("Rule"), say(failure.rule))
+    yield from _paragraph(Text("Problem"), say(failure.problem))
     if failure.line:
         called = "".join("\n" + say(Text("called from {0}", caller)) for caller in failure.callers)
-        _paragraph(Text("Noticed in"), f"{failure.file or file}:{failure.line}\n  {failure.code}{called}")
+        yield from _paragraph(Text("Noticed in"), f"{failure.file or file}:{failure.line}\n  {failure.code}{called}")
 
 
-def _explain(failure: Failure, result: Result, file: Path, hint: bool, secret: str) -> None:
-    _summarize(failure, file)
-    if failure.events:
-        _paragraph(Text("Events"), "\n".join(map(say, failure.events)))
-    show_printed(result.printed)
-    show_page(failure.page)
-    if hint:
-        _paragraph(Text("Hint"), say(failure.hint))
-    if secret:
-        return
-    command = f"raftlab grade {shlex.quote(str(file))} --lesson {result.lesson} --only {result.scenario}"
-    command += " --hint" if failure.hint and not hint else ""
-    click.echo(f"  {click.style(say(Text('Repeat')).ljust(TITLE_WIDTH), bold=True)} {_continued(command)}")
+def _events(title: str, events: Sequence[str]) -> list[str]:
+    return _paragraph(title, "\n".join(map(say, events)))
+
+
+def _lesson_score(marks: LessonMarks) -> Iterator[str]:
+    """The lesson's points, and its first failed scenarios."""
+    brief, explained = ("", marks.remark) if marks.unsafe or marks.stalls else (marks.remark, "")
+    count = say(Text("{0} of {1}", f"{marks.points:>3}", f"{marks.possible:<2}"))
+    yield f"  {marks.lesson}  {say(marks.title):<35}{count}  {say(brief)}".rstrip()
+
+    names = ", ".join(marks.failed[:NAMES_MAX])
+    if len(marks.failed) > NAMES_MAX:
+        names += ", …"
+    for remark in (explained, Text("failed: {0}", names) if names and marks.attempted else ""):
+        yield from (f"       {line}" for line in _wrap(say(remark), WIDTH - 7))
 
 
 def show_printed(lines: Sequence[str]) -> None:
     """Print the output of the student's class, if there is any."""
-    _paragraph(Text("Printed"), "\n".join(lines))
+    _echo(_paragraph(PRINTED, "\n".join(lines)))
 
 
 def show_page(page: str) -> None:
     """Print the path of a run's report, if there is one."""
-    _paragraph(Text("Whole run"), page)
+    _echo(_paragraph(WHOLE_RUN, page))
 
 
-def _paragraph(title: str, text: str, width: int = TITLE_WIDTH) -> None:
-    """Print a title and its text with a hanging indent."""
+def _echo(lines: Sequence[str]) -> None:
+    for line in lines:
+        click.echo(line)
+
+
+def _paragraph(title: str, text: str, width: int = TITLE_WIDTH) -> list[str]:
+    """The lines of a title and its text, with a hanging indent."""
     lines = [wrapped for line in text.splitlines() for wrapped in _wrap(line, WIDTH - width - 3)]
-    for number, line in enumerate(lines):
-        click.echo(f"  {click.style((say(title) if number == 0 else '').ljust(width), bold=True)} {line}")
+    return [
+        f"  {click.style((say(title) if number == 0 else '').ljust(width), bold=True)} {line}"
+        for number, line in enumerate(lines)
+    ]
 
 
 def _wrap(line: str, width: int) -> list[str]:

@@ -13,7 +13,7 @@ from raft_zmq.core.interface import RaftFactory
 from raft_zmq.wire.commands import Get
 from raftlab import rules
 from raftlab.checker.explaining.usual_causes import COMMITS_WHAT_ALL_HAVE
-from raftlab.learning.lessons.scripted_events import without_repetitions
+from raftlab.learning.lessons.last_events import last_events
 from raftlab.safety.peers import ELECTION_S, HEARTBEAT_S, REACTION_S, Peers, Terms
 from raftlab.safety.scenario import NotReachedError, with_details
 from raftlab.simulator.checker import ViolationError
@@ -71,7 +71,7 @@ class Stage:
         try:
             script(self)
         except ViolationError as error:
-            raise with_details(error, why=tuple(map(str, without_repetitions(self._events)))) from None
+            raise with_details(error, why=tuple(map(str, last_events(self._events)))) from None
 
 
 def _require(condition: object, otherwise: str) -> None:

@@ -16,6 +16,7 @@ from raftlab.learning.lessons import explain, lab
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.features import FEATURES, MEMBERSHIP, SNAPSHOTS, absent_in, with_usual_timeouts
 from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.lessons.last_events import last_events
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.failure import RuleBrokenError, StalledError
 from raftlab.learning.runtime.languages import built
@@ -208,7 +209,7 @@ class OwnRaft:
         if failure is None:
             return found
 
-        events = tuple(str(event).strip() for event in failure.events)
+        events = tuple(str(event).strip() for event in last_events(failure.events))
         return with_details(found, why=events, function=function_at(self._file, failure.line))
 
     def _crashed(self, error: ProgramError | RuleBrokenError, *, is_cluster: bool) -> Exception:

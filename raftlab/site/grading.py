@@ -10,6 +10,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.learning.lessons.explain import Failure, Result
 from raftlab.learning.lessons.grade import LESSONS, Examine, Lesson, examine, run_all
 from raftlab.learning.lessons.lab import Scenario
+from raftlab.learning.lessons.last_events import last_events
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.syllabus import Course, select
 from raftlab.learning.runtime import endless
@@ -42,6 +43,8 @@ class Grader:
         results = []
         limited = partial(_unless_looping, partial(examine, new_raft, runs=RUNS), endless.Limit.stopped_calls)
         for result in run_all(limited, course.lessons):
+            if result.failure:
+                result.failure.events = last_events(result.failure.events)
             results.append(result)
             report(_encode(_progress(course, results)).decode())
         return "null"

@@ -1,14 +1,20 @@
 """Each mistake in mistakes.py is caught in each place that its row names."""
 
 import re
+from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from raftlab.checker import printed_verdict
 from raftlab.fault_scenario import driver, run
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.learning.lessons.explain import attempt, fails
 from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.lessons.marks import marks_of
+from raftlab.learning.lessons.syllabus import Course
+from raftlab.learning.output import TextOutput
+from raftlab.learning.runtime.limits import PRINTED_CHARACTERS_MAX, PRINTED_LINES_MAX
 from raftlab.learning.runtime.load import load
 from tests.simulation.mistakes import (
     DOCUMENT,
@@ -61,7 +67,7 @@ def case(mistake, place):
 def test_mistake_is_caught(mistake, place, tmp_path, monkeypatch, capsys):
     match place:
         case InLesson():
-            check_lesson(place, load(mistake.write(tmp_path)), SCENARIO_OF[mistake.name])
+            check_lesson(place, load(mistake.write(tmp_path)), SCENARIO_OF[mistake.name], capsys)
         case InSafetyTests():
             check_safety_tests(place, mistake.write(tmp_path))
         case InSituation():
@@ -70,16 +76,36 @@ def test_mistake_is_caught(mistake, place, tmp_path, monkeypatch, capsys):
             check_verdict(place, mistake.raft(), tmp_path, capsys)
 
 
-def check_lesson(place, raft, scenario_name):
+def check_lesson(place, raft, scenario_name, capsys):
     lesson = LESSONS[place.number - 1]
     (scenario,) = lesson.scenarios(only=scenario_name)
 
-    failure = attempt(raft, lesson.number, scenario).failure
+    result = attempt(raft, lesson.number, scenario)
+    failure = result.failure
 
     assert place.rule in failure.rule
     assert not fails(raft, lesson.number, lesson.probe()), "the lesson counts as attempted"
     assert failure.unsafe or not place.is_unsafe
     assert place.blames in (None, failure.code.removeprefix("def ").partition("(")[0])
+    check_screen(result, lesson, capsys)
+
+
+def check_screen(result, lesson, capsys):
+    """The failure stays on the screen even if the class prints a lot, and each other scenario breaks another rule."""
+    printed = ["word " * (PRINTED_CHARACTERS_MAX // 5)] * PRINTED_LINES_MAX
+    results = [replace(result, printed=printed)]
+    for other in lesson.scenarios():
+        results.append(replace(result, scenario=other.name, failure=replace(result.failure, rule=other.name)))
+
+    output = TextOutput(Course([lesson]), hint=True, secret="", only="")
+    for each in results:
+        output.show(each, Path("my_raft.py"))
+    output.end(marks_of(results, [lesson]), results)
+
+    screen = capsys.readouterr().out.splitlines()[-50:]
+    explanation = " ".join(" ".join(screen).split()).partition(f"FAILED {result.scenario} Rule")[2]
+    for part in (result.failure.problem, *result.failure.events[-3:], result.failure.hint, "--only"):
+        assert " ".join(part.split()) in explanation
 
 
 def check_safety_tests(place, file):

@@ -12,7 +12,6 @@ from raftlab.checker.verdict import Violation
 from raftlab.learning.lessons import advice, run_page
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab, Scenario
-from raftlab.learning.lessons.scripted_events import without_repetitions
 from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import SAVES, Solo, show
 from raftlab.learning.runtime.adapter import Adapter, NewRaft
@@ -31,7 +30,6 @@ from raftlab.rules import PROMISE_IS_DURABLE
 from raftlab.simulator.checker import ViolationError
 from raftlab.texts import Text, said
 
-EVENTS_MAX = 12  # of a cluster; its report has the whole run
 HIDDEN = Text("Your class violates this rule in a hidden scenario.")
 CALLERS_MAX = 3
 
@@ -46,7 +44,7 @@ class Failure(msgspec.Struct, kw_only=True):
     line: int = 0  # in the student's file; 0 if no single line is responsible
     code: str = ""  # the source of that line
     callers: list[str] = []  # the call stack, innermost first
-    events: list[str] = []  # the events leading up to the failure
+    events: list[str] = []  # all events leading up to the failure; see `last_events`
     page: str = ""  # HTML report of the cluster's run
     alone: bool = False  # whether a single server failed, rather than a cluster
     invariant: str = ""  # ID of the violated rule in raftlab/rules.py, if it is listed there
@@ -172,9 +170,9 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
     failure = Failure(problem=said(error), rule=scenario.rule, hint=scenario.hint)
     lines: Sequence[int] = []
     if isinstance(made, Cluster):
-        failure.events = [*made.events[-EVENTS_MAX:], *made.latest_duplicates()]
+        failure.events = [*made.events, *made.latest_duplicates()]
     elif made is not None:
-        failure.events = without_repetitions(made.events)
+        failure.events = list(made.events)
 
     match error:
         case StalledError():

@@ -11,7 +11,6 @@ from typing import Any, cast
 
 from raftlab.learning.lessons.explain import (
     CALLERS_MAX,
-    EVENTS_MAX,
     HIDDEN,
     Failure,
     Result,
@@ -30,7 +29,6 @@ from raftlab.learning.lessons.mit.request_kinds import RequestKind
 from raftlab.learning.lessons.mit.simulation import ClockStoppedError, CrashError, Lines, Simulation
 from raftlab.learning.lessons.mit.solo import MitSolo
 from raftlab.learning.lessons.scenarios.replication import late_replies
-from raftlab.learning.lessons.scripted_events import without_repetitions
 from raftlab.learning.lessons.solo import SAVES
 from raftlab.learning.runtime.failure import (
     ImpossibleCaseError,
@@ -277,7 +275,7 @@ def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | 
     if scenario.secret:
         failure.problem = HIDDEN if failure.rule else failure.problem
     elif made:
-        failure.events = without_repetitions(made.events) if failure.alone else made.events[-EVENTS_MAX:]
+        failure.events = list(made.events)
     return failure
 
 
