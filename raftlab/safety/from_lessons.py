@@ -84,7 +84,7 @@ def usual_causes(scenario: lab.Scenario, error: RuleBrokenError) -> tuple[str, .
     """The hint of the failed check or of its scenario; none if the broken rule has its own list of causes."""
     if error.rule:
         return error.rule[1:]
-    return () if scenario.seed or scenario.name in ROOT_CAUSES else (scenario.hint,)
+    return () if scenario.seed or scenario.name in ROOT_CAUSES else (error.hint or scenario.hint,)
 
 
 def broken_rule(scenario: lab.Scenario, error: RuleBrokenError) -> Rule:

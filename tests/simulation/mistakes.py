@@ -50,6 +50,7 @@ class InLesson(NamedTuple):
     rule: str
     is_unsafe: bool = False  # a single server must show that it violates safety
     blames: str | None = None  # the method that the lesson must name; "" if it must name none
+    hint: str = ""  # a part of the hint, if the scenario has another one for the opposite mistake
 
 
 class InSafetyTests(NamedTuple):
@@ -131,7 +132,7 @@ MISTAKES = (
         "votes twice in a term",
         "self.voted_for in (None, candidate) and ",
         "",
-        InLesson(1, "§5.2"),
+        InLesson(1, "§5.2", hint="only if voted_for"),
         InSituation(situations.RIVAL_CANDIDATES, [rules.ONE_VOTE_PER_TERM]),
         InVerdict(rules.ONE_VOTE_PER_TERM),
     ),
@@ -139,7 +140,7 @@ MISTAKES = (
         "rejects a repeated request from the candidate it voted for",
         "in (None, candidate)",
         "is None",
-        InLesson(1, "§5.2"),
+        InLesson(1, "§5.2", hint="Grant the vote again"),
     ),
     Mistake(
         "forgets its vote when it hears from the leader",
@@ -171,7 +172,7 @@ MISTAKES = (
         "ignores the term of a reply",
         "if message.term > self.current_term:",
         "if message.term > self.current_term and isinstance(message, RequestVote | AppendEntries):",
-        InLesson(1, "§5.1"),
+        InLesson(1, "§5.1", hint="term of a reply"),
     ),
     Mistake("carries its vote over into a new term", "            self.voted_for = None\n", "", InLesson(1, "§5.1")),
     Mistake(
@@ -219,14 +220,20 @@ MISTAKES = (
         "treats exactly half as a majority",
         "(servers & self.members) >",
         "(servers & self.members) >=",
-        InLesson(1, "§5.2"),
+        InLesson(1, "§5.2", hint="more than half"),
         InSafetyTests(rules.WON_BY_A_MAJORITY, "on_vote_reply"),
+    ),
+    Mistake(
+        "does not count its own vote",
+        "self.votes = {self.me}",
+        "self.votes = set()",
+        InLesson(1, "majority", hint="your own vote"),
     ),
     Mistake(
         "remains a candidate although the term already has a leader",
         "        self.become_follower()\n        self.restart_election_timer()\n",
         "        self.restart_election_timer()\n",
-        InLesson(1, "§5.2"),
+        InLesson(1, "§5.2", hint="has won the election"),
     ),
     Mistake(
         "uses the same election timeout on all servers",
@@ -240,7 +247,12 @@ MISTAKES = (
         "        self.use_latest_configuration()\n",
         InLesson(1, "§5.2"),
     ),
-    Mistake("sends heartbeats too rarely", "HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.45", InLesson(1, "§5.2")),
+    Mistake(
+        "sends heartbeats too rarely",
+        "HEARTBEAT_S = 0.075",
+        "HEARTBEAT_S = 0.45",
+        InLesson(1, "§5.2", hint="much shorter"),
+    ),
     Mistake(
         "does not send periodic heartbeats until the first command",
         "        for peer in self.peers:\n            self.send_entries(peer)\n",
@@ -367,7 +379,7 @@ MISTAKES = (
         "skips the consistency check for heartbeats",
         "if not self.matches(request.",
         "if request.entries and not self.matches(request.",
-        InLesson(2, "§5.3", is_unsafe=True, blames="on_append_entries"),
+        InLesson(2, "§5.3", is_unsafe=True, blames="on_append_entries", hint="even if it has no entries"),
         InSafetyTests(rules.LOG_MATCHING, "on_append_entries"),
     ),
     Mistake(
@@ -413,8 +425,14 @@ MISTAKES = (
         "commits beyond the last new entry",
         ", last_new_index)",
         ", self.log[-1].index)",
-        InLesson(2, "step 5"),
+        InLesson(2, "step 5", hint="may still conflict"),
         InSafetyTests(rules.COMMITS_WHAT_WAS_COMMITTED, "on_append_entries"),
+    ),
+    Mistake(
+        "ignores leader_commit",
+        "min(request.leader_commit, last_new_index)",
+        "0",
+        InLesson(2, "step 5", hint="Advance commit_index"),
     ),
     Mistake(
         "lets the commit index decrease",
@@ -433,7 +451,7 @@ MISTAKES = (
         "acknowledges its entire log",
         ", last_new_index, request.",
         ", self.log[-1].index, request.",
-        InLesson(2, "§5.3"),
+        InLesson(2, "§5.3", hint="not the end of your log"),
         InSafetyTests(rules.LOG_MATCHING, "on_append_entries"),
     ),
     Mistake("lets next_index fall below 1", "[peer] = reply.match_index + 1", "[peer] -= 3", InLesson(2, "§5.3")),
@@ -441,7 +459,7 @@ MISTAKES = (
         "lets match_index decrease",
         "] = max(match_index, reply.match_index)",
         "] = reply.match_index",
-        InLesson(2, "§5.3", blames=""),
+        InLesson(2, "§5.3", blames="", hint="must not lower"),
     ),
     Mistake(
         "becomes leader again when a late vote arrives",
@@ -453,7 +471,7 @@ MISTAKES = (
         "counts replies from an earlier term",
         " or reply.term != self.current_term",
         "",
-        InLesson(2, "§5.3"),
+        InLesson(2, "§5.3", hint="Ignore a reply"),
         InSafetyTests(rules.COMMITTED_IS_DURABLE, "on_append_reply"),
     ),
     Mistake(
@@ -487,7 +505,13 @@ MISTAKES = (
         "does not count its own replica",
         "({self.me} | {peer for peer, match ",
         "({peer for peer, match ",
-        InLesson(2, "§5.3"),
+        InLesson(2, "§5.3", hint="own copy"),
+    ),
+    Mistake(
+        "commits the highest match_index",
+        COMMIT_QUORUM,
+        "any(match >= index for match in self.match_index.values())",
+        InLesson(2, "majority", is_unsafe=True, hint="more than half"),
     ),
     Mistake(
         "sends its entire log with every request",
@@ -531,7 +555,7 @@ MISTAKES = (
         "commits an entry that exactly half of the servers have",
         COMMIT_QUORUM,
         "1 + sum(match >= index for match in self.match_index.values()) >= len(self.members) / 2",
-        InLesson(2, "majority", is_unsafe=True),
+        InLesson(2, "majority", is_unsafe=True, hint="more than half"),
     ),
     Mistake(
         "requires only a majority of the reachable servers",
@@ -552,7 +576,12 @@ MISTAKES = (
             ),
         ),
     ),
-    Mistake("sends heartbeats too often", "HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.0075", InLesson(2, "§5.3")),
+    Mistake(
+        "sends heartbeats too often",
+        "HEARTBEAT_S = 0.075",
+        "HEARTBEAT_S = 0.0075",
+        InLesson(2, "§5.3", hint="too often"),
+    ),
     Mistake("reports success after a failed consistency check", "False, hint", "True, hint", InLesson(2, "§5.3")),
     Mistake(
         "overwrites only if no later entry has a higher term",
@@ -676,7 +705,7 @@ MISTAKES = (
         "treats its whole log as committed after a restart",
         "self.commit_index = self.log[0].index",
         "self.commit_index = self.log[-1].index",
-        InLesson(3, "Figure 2", is_unsafe=True),
+        InLesson(3, "Figure 2", is_unsafe=True, hint="Restore only"),
     ),
     Mistake(
         "does not persist its term and vote when it retries an election",
@@ -689,7 +718,7 @@ MISTAKES = (
         "commits entries from earlier terms by counting replicas",
         "            if self.term_at(index) != self.current_term:\n                return\n",
         "",
-        InLesson(4, "Figure 8"),
+        InLesson(4, "Figure 8", hint="compare its term"),
         InSafetyTests(rules.LEADER_COMMITS_ITS_OWN_TERM, "advance_commit_index"),
     ),
     Mistake(
@@ -767,7 +796,7 @@ MISTAKES = (
         "        if reply.success:\n            self.match_index[peer] = max(match_index, reply.match_index)\n"
         "            self.next_index[peer] = self.match_index[peer] + 1\n            self.advance_commit_index()\n"
         "            if self.commit_index > committed:\n                self.respond_to_reads()\n",
-        InLesson(5, "§8"),
+        InLesson(5, "§8", hint="commits nothing"),
     ),
     Mistake(
         "keeps serving reads for 0.6 s after the last replies",
@@ -941,7 +970,7 @@ MISTAKES = (
         "accepts a change before the previous one is committed",
         "            and self.configuration_index <= self.commit_index\n",
         "",
-        InLesson(7, "§6"),
+        InLesson(7, "§6", hint="return False"),
     ),
     Mistake(
         "accepts a change before committing an entry from its own term",
@@ -971,7 +1000,7 @@ MISTAKES = (
         "        if request.prev_log_index < self.log[0].index:\n"
         "            return self.node.send(leader, AppendReply(self.current_term, True, self.log[-1].index))\n"
         "        if not self.matches(request.",
-        InLesson(6, "§7", is_unsafe=True),
+        InLesson(6, "§7", is_unsafe=True, hint="not the end of your log"),
     ),
     Mistake(
         "campaigns after its removal, and counts its own vote",
@@ -992,13 +1021,19 @@ MISTAKES = (
         "            len(self.members.symmetric_difference",
         "            sum(isinstance(each.command, Configuration) for each in self.log) <= 3\n"
         "            and len(self.members.symmetric_difference",
-        InLesson(7, "§6"),
+        InLesson(7, "§6", hint="Accept a change"),
     ),
     Mistake(
         "counts a removed leader toward the quorum",
         " len(servers & self.members) > len(self",
         " len(servers) > len(self",
-        InLesson(7, "§6"),
+        InLesson(7, "§6", hint="Count only servers"),
+    ),
+    Mistake(
+        "steps down before its removal is committed",
+        " and self.configuration_index <= self.commit_index:\n            self.become_follower()",
+        ":\n            self.become_follower()",
+        InLesson(7, "§6", hint="only once"),
     ),
     Mistake(
         "starts no election while its removal is uncommitted",

@@ -84,6 +84,7 @@ def check_lesson(place, raft, scenario_name, capsys):
     failure = result.failure
 
     assert place.rule in failure.rule
+    assert place.hint in failure.hint
     assert not fails(raft, lesson.number, lesson.probe()), "the lesson counts as attempted"
     assert failure.unsafe or not place.is_unsafe
     assert place.blames in (None, failure.code.removeprefix("def ").partition("(")[0])

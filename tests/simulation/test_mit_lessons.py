@@ -12,6 +12,7 @@ from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
 from raftlab.cli import raftlab
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.grade import LESSONS, run_all
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.mit import examine as examine_module
@@ -318,6 +319,7 @@ def test_reworded_texts_still_exist():
     hints = {each.name: each.hint for lesson in LESSONS for each in lesson.scenarios()}
     assert [name for name in wording.HINTS if not wording.OUR_INTERFACE.search(hints[name])] == []
     assert wording.hint(SAVES[1], "SaveVote") == wording.PERSIST
+    assert wording.hint(advice.SNAPSHOT_REPLY[1], "SendSnapshot") == wording.AFTER_SNAPSHOT
 
 
 @pytest.mark.nightly

@@ -1,4 +1,4 @@
-"""Advice for the checks that test another rule than their scenario does: each is the rule and a hint."""
+"""Advice for the checks that their scenario's rule or hint does not fit."""
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -6,6 +6,7 @@ from contextlib import contextmanager
 from raftlab.learning.runtime.failure import RuleBrokenError
 from raftlab.texts import Text
 
+# For the checks that test another rule than their scenario does: each is the rule and a hint.
 NEWER_TERM = (
     "Rules for Servers, All Servers (§5.1): on a higher term, update current_term and become a follower.",
     "Compare the term of every message with current_term, including the term of a reply.",
@@ -102,6 +103,70 @@ ONE_SERVER = (
     "Return False from on_command if the new members differ from the current ones by more than one server.",
 )
 
+# Most rules can be broken in opposite ways, such as committing too much or too little. A scenario's hint fits one.
+MORE_THAN_HALF = (
+    "A majority is more than half of all servers, including those that do not reply. Count a server only once, and "
+    "only for what it has granted or acknowledged in the current term."
+)
+VOTE_AGAIN = "Grant the vote again if voted_for is already this candidate, because your first reply may have been lost."
+OWN_VOTE = (
+    "Count your own vote too, and become the leader as soon as a majority has voted, without waiting for the rest."
+)
+KEEPS_LEADING = "A leader must not start an election when its timer expires."
+CHECKS_ROLE = (
+    "Update the term and the role first. Then handle a reply only if you still have the role that sent its request."
+)
+FREQUENT_HEARTBEATS = (
+    "The heartbeat interval must be much shorter than the election timeout, and each heartbeat must restart the "
+    "follower's timer."
+)
+ACCEPTS_MATCH = (
+    "Accept a request if your entry at prev_log_index has prev_log_term, even if more entries follow it. "
+    "prev_log_index=0 always matches."
+)
+ACKNOWLEDGES_VERIFIED = (
+    "Acknowledge what the request has verified and you have stored: prev_log_index plus the number of its entries, and "
+    "not the end of your log."
+)
+FOLLOWS_COMMIT = "Advance commit_index whenever you accept a request, after you have appended its entries."
+KEEPS_OWN_LOG = "A new leader keeps its whole log, including the entries that are not committed yet."
+OWN_COPY = (
+    "Commit the highest index that a majority has, without waiting for the rest. Count each member whose match_index "
+    "is at least that index, and the leader's own copy if it is a member."
+)
+ENTRIES_KEEP_TERM = "Send each entry with the term in which it was created, and not with current_term."
+IGNORES_OLD_REPLY = (
+    "Ignore a reply whose term is not your current term, and advance match_index only if it reports success."
+)
+KEEPS_PROGRESS = (
+    "Replies may arrive late or out of order. A late acknowledgment must not lower match_index, and a late vote must "
+    "not reset it."
+)
+VOLATILE_STATE = (
+    "Restore only the term, the vote and the log. A server restarts as a follower, and does not know which entries are "
+    "committed."
+)
+PAST_OLD_ENTRIES = (
+    "Look for a majority from the end of the log, and do not stop at an entry from an earlier term that precedes your "
+    "own."
+)
+SERVES_PENDING_READS = "Keep all pending reads, and check them after every reply, even one that commits nothing."
+SNAPSHOT_IS_COMMITTED = (
+    "Everything in a snapshot is committed, so commit_index is at least its last index, even after a restart."
+)
+KEEPS_MATCHING_LOG = (
+    "If your log contains the snapshot's last entry, keep the entries after it, because you may have acknowledged them."
+)
+ACCEPTS_CHANGE = (
+    "Accept a change of one server as soon as the previous change and an entry from your term are committed."
+)
+LEADS_UNTIL_REMOVED = (
+    "Step down only once the configuration that removes you is committed. Until then, keep replicating it."
+)
+LEAVES_AFTER_REMOVAL = (
+    "Once the configuration that removes you is committed, become a follower and start no more elections."
+)
+
 # For programs in other languages
 UNDECLARED_EVENT = Text(
     'Your program does not list "{0}" in the field "handles". Follow "Extend a template" in json-protocol.md, to which '
@@ -117,6 +182,17 @@ def checking(rule: tuple[str, str]) -> Iterator[None]:
         yield
     except RuleBrokenError as error:
         error.rule = error.rule or rule
+        raise
+
+
+@contextmanager
+def hinting(hint: str) -> Iterator[None]:
+    """Give this hint if a check in the block fails, unless it has its own advice. "" keeps the scenario's hint."""
+    try:
+        yield
+    except RuleBrokenError as error:
+        if not error.rule:
+            error.hint = error.hint or hint
         raise
 
 

@@ -179,6 +179,7 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
             failure.hint = advice.as_hint(error.usual_causes)
         case RuleBrokenError():
             failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
+            failure.hint = error.hint or failure.hint
             failure.unsafe = error.unsafe
             failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
             lines = error.lines or program.record.lines.get(error.decided, [])
@@ -232,7 +233,11 @@ def _blame_busiest_sender(failure: Failure, lab: Lab) -> Sequence[int]:
     else:
         failure.problem = Text("{0} The main cause is that {1} sends {2}.", problem, method, sent)
 
-    if sent == "AppendReply":  # a leader retries immediately only after a rejection
+    if method == "on_timer":
+        failure.hint = Text(
+            "Your timer expires too often. It takes seconds, and about ten heartbeats per second are enough."
+        )
+    elif sent == "AppendReply":  # a leader retries immediately only after a rejection
         failure.hint = Text(
             "If you reject AppendEntries, match_index must be less than prev_log_index; 0 always works."
         )

@@ -20,6 +20,7 @@ class RuleBrokenError(RaftLabError):
         self.decided = decided
         self.rule = rule
         self.unsafe = unsafe
+        self.hint = ""  # replaces the rule's hint, which may be about the opposite mistake
         self.lines: list[int] = []  # the offending lines, captured before later events overwrite them
         self.handler: Sequence[tuple[str, int]] = ()  # the same for an MIT solution, with their files
 

@@ -12,5 +12,5 @@ ONLY_IN_PYTHON = re.compile(r'__init__|\bNone\b|\bself\.|\bb""')
 def test_no_hint_needs_python():
     hints = [scenario.hint for lesson in LESSONS for scenario in lesson.scenarios()]
     hints += [rule.hint for rule in RULES.values()]
-    hints += [str(rule) for rule in vars(advice).values() if isinstance(rule, tuple)]
+    hints += [str(rule) for name, rule in vars(advice).items() if name.isupper()]
     assert [hint for hint in hints if ONLY_IN_PYTHON.search(hint)] == []

@@ -260,6 +260,7 @@ def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | 
         lines = error.lines
     elif isinstance(error, RuleBrokenError):
         failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
+        failure.hint = error.hint or failure.hint
         failure.unsafe = error.unsafe
         failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
         if isinstance(made, MitSolo) and not failure.invariant:  # Make, too, can lose persistent state

@@ -3,6 +3,7 @@
 import contextlib
 from collections.abc import Callable
 
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.mit.solo import SETTLE_S, MitSolo
 from raftlab.learning.lessons.solo import COPY_S
 from raftlab.learning.runtime.failure import ExcusedError, expect
@@ -27,4 +28,5 @@ def commits_only_stored(new_server: Callable[..., MitSolo]) -> None:
 
         if leader.wait(SETTLE_S, lambda: leader.raft.commit_index > compacted):
             problem = "n1 acknowledges entry {0} without storing it, and your leader then commits that entry."
-            expect(follower.end_of_log().index > compacted, problem, compacted + 1, unsafe=True)
+            with advice.hinting(advice.ACKNOWLEDGES_VERIFIED):
+                expect(follower.end_of_log().index > compacted, problem, compacted + 1, unsafe=True)

@@ -2,6 +2,7 @@
 
 import re
 
+from raftlab.learning.lessons import advice
 from raftlab.texts import Text
 
 OUR_INTERFACE = re.compile(r"\bnode\b|\bon_[a-z]+\b|__init__|[Yy]our class")
@@ -29,6 +30,7 @@ RANDOM_TIMEOUT = Text("Choose a new random election timeout for each election, s
 RESEND = Text(
     "If the entry at nextIndex has been compacted, send InstallSnapshot, and retry until the follower replies."
 )
+AFTER_SNAPSHOT = Text("When a follower has installed a snapshot, advance its matchIndex and nextIndex.")
 HINTS = {
     "NewerTerm": Text("Compare the term of every request and reply with currentTerm. A new term resets votedFor."),
     "StartElection": Text("Keep the election timer running while the server is a candidate."),
@@ -39,7 +41,8 @@ HINTS = {
     "ConcurrentStarts": Text("Start must return without waiting for replies."),
     "UseStoredState": Text("Call readPersist in Make, and do not overwrite the restored values afterwards."),
     "Compact": Text(
-        "Snapshot must discard the entries through its index, and save the state and the snapshot together."
+        "Snapshot must discard the entries through its index, keep the rest, and save the state and the snapshot "
+        "together."
     ),
     "SendSnapshot": RESEND,
     "SnapshotInstall": RESEND,
@@ -54,6 +57,8 @@ def problem(text: str) -> str:
 
 
 def hint(text: str, scenario: str) -> str:
+    if text == advice.SNAPSHOT_REPLY[1]:  # the scenario's hint is for a leader that sends too few snapshots
+        return AFTER_SNAPSHOT
     if "node.save" in text and scenario not in HINTS:
         return PERSIST
     return HINTS.get(scenario, "") if OUR_INTERFACE.search(text) else text

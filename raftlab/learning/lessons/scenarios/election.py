@@ -5,6 +5,7 @@ import contextlib
 from msgspec.structs import replace
 
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons import cluster as clusters
 from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
@@ -62,22 +63,27 @@ def _follows(server: Solo, case: Case) -> None:
 
     term = case.message.term
     because = Text("the message has term {0}" if term > TERM else "n2 is the leader in term {0}", term)
-    server.is_now(because, role="follower", current_term=term)
+    with advice.hinting(advice.NEWER_TERM[1] if term > TERM else ""):
+        server.is_now(because, role="follower", current_term=term)
     leads = any(request.term == term for request in server.messages("n2", AppendEntries))
-    expect(not leads, "n1 sends AppendEntries in term {0}, which it has not won.", term, decided="sent", unsafe=True)
+    problem = "n1 sends AppendEntries in term {0}, which it has not won."
+    with advice.hinting(advice.CHECKS_ROLE):
+        expect(not leads, problem, term, decided="sent", unsafe=True)
     if isinstance(case.message, RequestVote) and not case.log:
         server.replies(Text("n1 has not voted in term {0} yet", term), vote_granted=True, term=term)
 
     if case.role == "candidate" and term > TERM:  # otherwise, n3 has voted for n2
         server.receive("n3", VoteReply(TERM, True))
         problem = "n1 must give up its election, but a late vote makes it the leader."
-        expect(not server.wait(REACTION_S, lambda: server.raft.role == "leader"), problem, decided="role", unsafe=True)
+        wins = server.wait(REACTION_S, lambda: server.raft.role == "leader")
+        with advice.hinting(advice.CHECKS_ROLE):
+            expect(not wins, problem, decided="role", unsafe=True)
 
 
 def older_term(lab: Lab) -> None:
     """RequestVote and AppendEntries, step 1 (§5.1): a server rejects a request with a stale term.
 
-    Hint: Reply with your own current_term, so that the sender learns about the higher term.
+    Hint: Change nothing, and reject the request with your own current_term, so that the sender learns about it.
     """
     check_all(lab, cases(RequestVote | AppendEntries, OLDER), _ignores)
 
@@ -98,7 +104,8 @@ def one_vote(lab: Lab) -> None:
     """
     server = lab.server(term=1)
     server.receive("n2", RequestVote(2, 0, 0))
-    server.replies("n1 has not voted in term 2 yet", vote_granted=True)
+    with advice.hinting(advice.VOTE_STAYS_FREE[1]):
+        server.replies("n1 has not voted in term 2 yet", vote_granted=True)
 
     selected = [*cases(RequestVote, TERM, OLDER), *cases(AppendEntries | VoteReply, TERM, OLDER)]
     after_voting = (case for case in selected if case.vote and (case.message.term == TERM or not case.log))
@@ -152,9 +159,11 @@ def _keeps_vote(server: Solo, case: Case) -> None:
     if case.message == VoteReply(TERM, False):
         server.receive("n3", case.message)  # now a candidate has lost the election
     if not server.raft.voted_for:
-        server.is_now(because, voted_for=case.vote)
+        with advice.hinting(KEEPS_VOTE[1]):
+            server.is_now(because, voted_for=case.vote)
     if isinstance(case.message, RequestVote) and case.message.term == TERM:
-        server.replies(because, vote_granted=case.vote == "n2")
+        with advice.hinting(advice.VOTE_AGAIN if case.vote == "n2" else ""):
+            server.replies(because, vote_granted=case.vote == "n2")
 
     if case.role == "candidate" and isinstance(case.message, AppendEntries) and case.message.term == TERM:
         return  # n3 has voted for n2, so it is no rival
@@ -231,7 +240,8 @@ def follower_among_built_in_nodes(lab: Lab) -> None:
         server = lab.server()
         server.receive("n2", append(1, (0, 0)))
         if not server.grants_vote("n3", RequestVote(2, 0, 0)) and server.raft.current_term == 2:
-            server.replies("n1 has not voted in term 2 yet", vote_granted=True)
+            with advice.hinting(advice.VOTE_STAYS_FREE[1]):
+                server.replies("n1 has not voted in term 2 yet", vote_granted=True)
 
 
 # -- a candidate and a leader ------------------------------------------------------------------------------------------
@@ -264,7 +274,8 @@ def start_election(lab: Lab) -> None:
 def count_votes(lab: Lab) -> None:
     """Rules for Servers, Candidates (§5.2): a candidate with votes from a majority of the servers becomes leader.
 
-    Hint: Keep a set of the servers that voted for you. Count only votes from the current term, and include your own.
+    Hint: Keep a set of the servers that have granted their vote, and clear it for each election. Count only votes from
+    the current term. A majority is more than half of all servers.
     """
     server = lab.server(servers=4)
     server.time_out()
@@ -282,7 +293,8 @@ def count_votes(lab: Lab) -> None:
     server.is_now("n3 rejected the request, so n1 still has only 2 of 4 votes", role="candidate")
 
     server.receive("n4", VoteReply(2, True))
-    server.is_now("n1 has 3 of 4 votes (n1, n2 and n4)", role="leader")
+    with advice.hinting(advice.OWN_VOTE):
+        server.is_now("n1 has 3 of 4 votes (n1, n2 and n4)", role="leader")
 
     server = lab.server(servers=5)
     for term, voter in enumerate(("n2", "n3"), start=1):
@@ -310,7 +322,8 @@ def heartbeats(lab: Lab) -> None:
         for peer in ("n2", "n3"):
             expect(server.message(peer, AppendEntries).term == 1, "The heartbeat to {0} has the wrong term.", peer)
         server.heartbeat()
-        server.is_now("nothing has deposed the leader", role="leader", current_term=1)
+        with advice.hinting(advice.KEEPS_LEADING):
+            server.is_now("nothing has deposed the leader", role="leader", current_term=1)
 
 
 def step_down(lab: Lab) -> None:
@@ -329,7 +342,8 @@ def step_down(lab: Lab) -> None:
     server = lab.server(servers=5)
     server.elect()
     server.receive("n3", VoteReply(7, False))
-    server.is_now("n3 is in term 7", current_term=7, role="follower")
+    with advice.hinting(advice.NEWER_TERM[1]):
+        server.is_now("n3 is in term 7", current_term=7, role="follower")
 
     server.time_out()
     problem = (
@@ -376,8 +390,9 @@ def initial_election(lab: Lab) -> None:
 
     cluster.wait(2 * clusters.ELECTION_S)
     problem = "The term changed from {0} to {1} even though nothing failed."
-    expect(cluster.terms() == terms, problem, terms, cluster.terms())
-    expect(cluster.leader() == leader, "The leader changed even though nothing failed.")
+    with advice.hinting(advice.FREQUENT_HEARTBEATS):
+        expect(cluster.terms() == terms, problem, terms, cluster.terms())
+        expect(cluster.leader() == leader, "The leader changed even though nothing failed.")
 
 
 def re_election(lab: Lab) -> None:
@@ -396,7 +411,8 @@ def re_election(lab: Lab) -> None:
     other = cluster.others(second)[0]
     cluster.disconnect(second, other)
     cluster.wait(2 * clusters.ELECTION_S)
-    expect(not cluster.leaders(), "A server became leader without a majority.")
+    with advice.hinting(advice.MORE_THAN_HALF):
+        expect(not cluster.leaders(), "A server became leader without a majority.")
 
     cluster.connect(other)
     cluster.leader()

@@ -24,6 +24,11 @@ def _has_peers(server: Solo, because: str, *names: str) -> None:
     server.becomes(lambda: sorted(server.raft.peers) == list(names), problem, "peers", may_lag=set(names) < set(found))
 
 
+def _accepts(server: Solo, members: Configuration) -> None:
+    with advice.hinting(advice.ACCEPTS_CHANGE):
+        expect_progress(server.command(members), "n1 is the leader, but on_command returned False.")
+
+
 def _counts_only_members(server: Solo, members: Configuration) -> None:
     """Let half of the members and all other peers vote for n1, and later acknowledge its command."""
     others = [name for name in members.members if name != ME]
@@ -62,13 +67,14 @@ def latest_configuration(lab: Lab) -> None:
     """
     server = lab.server().lead()
     before = server.raft.commit_index
-    expect_progress(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
+    _accepts(server, _configuration(1, 2, 3, 4))
     _has_peers(server, "n4 is now a member", "n2", "n3", "n4")
 
     index = server.raft.log[-1].index
     server.message("n4", AppendEntries)
     server.acknowledge("n2", index)
-    server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=before)
+    with advice.hinting(advice.ONLY_MEMBERS_COUNT[1]):
+        server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=before)
     server.acknowledge("n3", index)
     server.acknowledge("n4", index)
     server.is_now("all members have the entry", commit_index=index)
@@ -170,7 +176,7 @@ def one_change_at_a_time(lab: Lab) -> None:
         server = lab.server(servers=servers).lead()
         expect(not server.command(members), problem, rule=advice.ONE_SERVER, unsafe=True)
 
-    expect_progress(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
+    _accepts(server, _configuration(1, 2, 3, 4))
     problem = "n1 accepts a second change before the first is committed."
     expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem, unsafe=True)
 
@@ -196,22 +202,25 @@ def remove_leader(lab: Lab) -> None:
 
     server = _commit_own_removal(lab)  # last, so that a harmless failure hides no violation
     problem = "n1 is still the leader even though its removal is committed."
-    server.becomes(lambda: server.raft.role == "follower", problem, "role", may_lag=True)
-    server.time_out()
-    expect_progress(server.raft.role == "follower", "n1 starts an election even though its removal is committed.")
+    with advice.hinting(advice.LEAVES_AFTER_REMOVAL):
+        server.becomes(lambda: server.raft.role == "follower", problem, "role", may_lag=True)
+        server.time_out()
+        expect_progress(server.raft.role == "follower", "n1 starts an election even though its removal is committed.")
 
 
 def _commit_own_removal(lab: Lab) -> Solo:
     """Let a leader remove itself, check that it does not count its own copy, and return it."""
     server = lab.server().lead()
     before = server.raft.commit_index
-    expect_progress(server.command(_configuration(2, 3)), "n1 is the leader, but on_command returned False.")
+    _accepts(server, _configuration(2, 3))
     index = server.raft.log[-1].index
 
     server.acknowledge("n2", index)
-    server.is_now("the members are n2 and n3, but only n2 has the entry", commit_index=before, role="leader")
+    with advice.hinting(advice.LEADS_UNTIL_REMOVED if server.raft.commit_index == before else ""):
+        server.is_now("the members are n2 and n3, but only n2 has the entry", commit_index=before, role="leader")
     server.acknowledge("n3", index)
-    server.is_now("n2 and n3 have the entry", commit_index=index)
+    with advice.hinting(advice.OWN_COPY):
+        server.is_now("n2 and n3 have the entry", commit_index=index)
     return server
 
 
@@ -262,8 +271,8 @@ def returning_server(lab: Lab) -> None:
 def change_every_server(lab: Lab) -> None:
     """§6: all three servers are replaced, one at a time, while the cluster keeps committing commands.
 
-    Hint: The leader sends its whole log to a new server. A server still starts elections until its removal is
-    committed, but does not count its own vote (thesis 4.2.2).
+    Hint: Accept a change once the previous one is committed, and send the whole log to a new server. A server still
+    starts elections until its removal is committed, but does not count its own vote (thesis 4.2.2).
     """
     for changed in ("leader", "follower", "newcomer"):
         _change_during_partitions(lab, changed)

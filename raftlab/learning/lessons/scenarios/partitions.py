@@ -1,5 +1,6 @@
 """Lesson 4: partitions, unreliable networks, and committing entries from earlier terms (§5.4.2, Figure 8)."""
 
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.simulator.network import Conditions
@@ -28,11 +29,13 @@ def commit_own_term(lab: Lab) -> None:
     server.command()
     last = server.raft.log[-1].index
     server.acknowledge("n2", last)
-    server.is_now("only 2 of 5 servers (n1 and n2) have an entry from term 4", commit_index=0)
+    with advice.hinting(advice.MORE_THAN_HALF):
+        server.is_now("only 2 of 5 servers (n1 and n2) have an entry from term 4", commit_index=0)
 
     for peer in ("n3", "n4", "n5"):
         server.acknowledge(peer, last)
-    server.is_now("a majority has an entry from term 4, which also commits all earlier entries", commit_index=last)
+    with advice.hinting(advice.PAST_OLD_ENTRIES):
+        server.is_now("a majority has an entry from term 4, which also commits all earlier entries", commit_index=last)
 
 
 def figure_8(lab: Lab) -> None:

@@ -92,7 +92,8 @@ def confirm_leadership(lab: Lab) -> None:
     server.follow("n2", "n3")
     server.wait(COPY_S, lambda: server.completed_reads)
     problem = "n1 does not serve the read even though n2 and n3 have replied and confirmed its leadership."
-    expect_progress(server.completed_reads == [1], problem)
+    with advice.hinting(advice.SERVES_PENDING_READS):
+        expect_progress(server.completed_reads == [1], problem)
 
 
 def _read_at_deposed_leader(lab: Lab) -> None:
@@ -266,6 +267,7 @@ def clients(lab: Lab) -> None:
     problem = "Three clients read from {0} concurrently, but only {1} got a response."
     if len(responses) < 3:  # a late response or a rejection costs the point, but only silence is a stall
         cluster.wait(cluster.agree_s)
-    expect(len(responses) == 3, problem, leader, found)
-    expect_progress(found == 3, problem, leader, found)
+    with advice.hinting(advice.SERVES_PENDING_READS):
+        expect(len(responses) == 3, problem, leader, found)
+        expect_progress(found == 3, problem, leader, found)
     cluster.finish()

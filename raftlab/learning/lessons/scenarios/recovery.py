@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 
 from raftlab.learning import AppendEntries, RequestVote, VoteReply
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.figure_2 import NEWER, TERM, Case, cases, check_all
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import REACTION_S, Solo, append
@@ -23,7 +24,8 @@ def use_stored_state(lab: Lab) -> None:
     server = lab.server(1, 2, term=5, voted_for="n2")
     server.is_now("this is the term and vote stored on disk", current_term=5, voted_for="n2", role="follower")
     server.has_log("these are the entries stored on disk", 1, 2)
-    server.is_now("a stored entry may be uncommitted", commit_index=0)
+    with advice.hinting(advice.VOLATILE_STATE):
+        server.is_now("a stored entry may be uncommitted", commit_index=0)
 
     granted = server.grants_vote("n3", RequestVote(5, 2, 2))
     # Not `refuses_vote`: lesson 1 already penalizes a class that always votes twice.
@@ -34,7 +36,8 @@ def use_stored_state(lab: Lab) -> None:
     server = lab.server(term=5, voted_for="n1")
     server.is_now("this is the term and vote stored on disk", voted_for="n1")
     server.receive("n2", VoteReply(5, True))
-    server.is_now("n1 has restarted since it requested this vote", role="follower")
+    with advice.hinting(advice.VOLATILE_STATE):
+        server.is_now("n1 has restarted since it requested this vote", role="follower")
 
 
 def save_vote(lab: Lab) -> None:
@@ -78,7 +81,7 @@ def _check_saves(lab: Lab, selected: Iterable[Case]) -> None:
 def save_as_leader(lab: Lab) -> None:
     """Figure 2, persistent state (§5.3): the leader counts its own copy of an entry only after persisting it.
 
-    Hint: Call node.save() in on_command, after you append the entry.
+    Hint: Call node.save() after you append an entry as the leader, including a no-op.
     """
     server = lab.server()
     server.elect()

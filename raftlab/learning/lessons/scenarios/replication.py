@@ -30,7 +30,8 @@ NEVER_DECREASES = (
 def consistency_check(lab: Lab) -> None:
     """AppendEntries, step 2 (§5.3): reject the request if the log has no entry at prev_log_index with prev_log_term.
 
-    Hint: log[0] is a sentinel that precedes the first entry, so prev_log_index=0 always matches.
+    Hint: Check every request, even if it has no entries. Reject it if your log ends before prev_log_index, or has
+    another term there.
     """
     _check_appends(lab, "rejects")
 
@@ -56,7 +57,10 @@ def _appends(server: Solo, case: Case) -> None:
     previous = case.message.prev_log_index
     if reply.success:
         because = Text("the request verifies the log up to entry {0}", reply.match_index)
-        server.replies(because, success=True, match_index=reply.match_index)
+        with advice.hinting(advice.ACCEPTS_MATCH):
+            server.replies(because, success=True)
+        with advice.hinting(advice.ACKNOWLEDGES_VERIFIED):
+            server.replies(because, match_index=reply.match_index)
         server.ends_with_log("a follower appends new entries and deletes only from the first conflict on", log)
     else:
         because = Text("n1 has no entry {0} from term {1}", previous, case.message.prev_log_term)
@@ -75,7 +79,8 @@ def conflicting_entries(lab: Lab) -> None:
 def late_request(lab: Lab) -> None:
     """AppendEntries, steps 3 and 4 (§5.3): keep the entries that match, and append only the new ones.
 
-    Hint: Messages may arrive late. A stale request with fewer entries must not truncate the log.
+    Hint: Messages may arrive late or twice. Skip the entries that you already have: do not append them again, and do
+    not truncate the log.
     """
     log = (TERM, TERM, TERM)  # unlike in the table, the entries are from the sender's own term
     requests = (append(TERM, (1, TERM), TERM), append(TERM, (1, TERM)))
@@ -95,7 +100,7 @@ def follower_commits(lab: Lab) -> None:
 
     server = lab.server(1, 1, 1, term=2, has_leader=True)
     server.receive("n2", append(2, (1, 1), 2, 2, commit=2))
-    server.is_now(Text("the leader has committed entry {0}", 2), commit_index=2)
+    _has_committed(server, Text("the leader has committed entry {0}", 2), 2, too_little=advice.FOLLOWS_COMMIT)
 
     server.receive("n2", append(2, (1, 1), commit=1))
     _stays_committed(server, 2)
@@ -121,7 +126,13 @@ def _commits(server: Solo, case: Case) -> None:
         because = Text("the request verifies the log up to entry {0}", verified)
         if expected < verified:
             because = Text("the leader has committed entry {0}", expected)
-        server.is_now(because, commit_index=expected)
+        _has_committed(server, because, expected, too_little=advice.FOLLOWS_COMMIT)
+
+
+def _has_committed(server: Solo, because: str, index: int, *, too_little: str) -> None:
+    """Check the commit index. The scenario's hint is for a server that has committed too much."""
+    with advice.hinting(too_little if server.raft.commit_index < index else ""):
+        server.is_now(because, commit_index=index)
 
 
 def up_to_date_log(lab: Lab) -> None:
@@ -175,7 +186,8 @@ def append_command(lab: Lab) -> None:
 
     server.elect()
     own_entries = [2] * len(server.raft.log[3:])  # such as a no-op
-    Solo.ends_with_log(server, "a leader never deletes its entries", [1, 1, *own_entries])
+    with advice.hinting(advice.KEEPS_OWN_LOG):
+        Solo.ends_with_log(server, "a leader never deletes its entries", [1, 1, *own_entries])
 
     last = server.raft.log[-1]
     server.follow("n2", "n3", terms=(1, 1))
@@ -198,7 +210,8 @@ def append_command(lab: Lab) -> None:
 def majority_commits(lab: Lab) -> None:
     """Rules for Servers, Leaders (§5.3): commit an entry as soon as a majority of the servers has it.
 
-    Hint: match_index tracks what each follower has replicated. Count the leader's own copy too.
+    Hint: Commit an index only if more than half of all servers have it. Count a follower only if its match_index is at
+    least that index.
     """
     try:
         _plurality_commits_nothing(lab)
@@ -221,7 +234,7 @@ def majority_commits(lab: Lab) -> None:
     problem = "n1 sends leader_commit={0}, but nothing is committed."
     expect(not announced, problem, announced, decided="sent", rule=advice.ANNOUNCES_COMMIT, unsafe=True)
     server.acknowledge("n3", 3)
-    server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=2)
+    _has_committed(server, "3 of 5 servers (n1, n2 and n3) have the entries", 2, too_little=advice.OWN_COPY)
 
     server = lab.server(servers=4).lead("n2")
     server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=0)
@@ -263,7 +276,8 @@ def _lead_again(server: Solo, index: int) -> None:
 def try_earlier_entries(lab: Lab) -> None:
     """Rules for Servers, Leaders (§5.3): if a follower rejects the entries, decrement next_index and retry.
 
-    Hint: next_index never drops below 1, because entry 0 matches in every log.
+    Hint: Lower next_index after each rejection. It must be able to reach 1, but never drops below 1, because entry 0
+    matches in every log.
     """
     server = lab.server(1, 1, 2, 2, term=2)
     server.elect()
@@ -271,7 +285,8 @@ def try_earlier_entries(lab: Lab) -> None:
     server.follow("n3", terms=(1, 1, 1, 1, 1))
     copied = server.followers["n2"].terms
     if server.wait(COPY_S, lambda: copied[1:]):
-        expect(copied[1] == 1, "n1 sends entry 1 with term {0}, but it is from term 1.", copied[1], unsafe=True)
+        with advice.hinting(advice.ENTRIES_KEEP_TERM):
+            expect(copied[1] == 1, "n1 sends entry 1 with term {0}, but it is from term 1.", copied[1], unsafe=True)
     server.copies_log("n2", Text("n2's log is empty, but n1 does not send it all the entries within {0} s.", COPY_S))
 
     server.receive("n2", AppendReply(3, False, 0))  # arrives late
@@ -283,7 +298,7 @@ def try_earlier_entries(lab: Lab) -> None:
 def late_replies(lab: Lab) -> None:
     """§5.3: match_index never decreases, and a leader ignores replies from earlier terms.
 
-    Hint: Replies may arrive late or out of order. A late vote must not reset next_index or match_index.
+    Hint: Replies may arrive late or out of order, even from an earlier term.
     """
     server = lab.server(servers=5)
     _lead_through(server, 3)
@@ -293,14 +308,17 @@ def late_replies(lab: Lab) -> None:
     server.acknowledge("n2", 3)
     server.acknowledge("n2", 1)
     deliver_late_reply()
-    server.is_now("n4's reply is from term 1, and those entries have been overwritten", commit_index=0)
+    with advice.hinting(advice.IGNORES_OLD_REPLY):
+        server.is_now("n4's reply is from term 1, and those entries have been overwritten", commit_index=0)
 
     server.receive("n5", VoteReply(3, True))
     server.acknowledge("n3", 3)
-    server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=3)
+    with advice.hinting(advice.KEEPS_PROGRESS):
+        server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=3)
 
     because = "no follower has acknowledged an entry in this term"
-    check_all(lab, cases(AppendReply, OLDER, TERM), lambda server, _: server.is_now(because, commit_index=0))
+    with advice.hinting(advice.IGNORES_OLD_REPLY):
+        check_all(lab, cases(AppendReply, OLDER, TERM), lambda server, _: server.is_now(because, commit_index=0))
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3B -----------------------------------------------------------
@@ -325,14 +343,15 @@ def rpc_bytes(lab: Lab) -> None:
 def fail_no_agree(lab: Lab) -> None:
     """§5.3: two of five servers cannot commit anything; the cluster resumes when the other three reconnect.
 
-    Hint: A majority is more than half of all servers, including the disconnected ones.
+    Hint: Resend AppendEntries with every heartbeat until the follower replies.
     """
     cluster = lab.cluster(5)
     cluster.one(5)
     leader = cluster.leader()
     away = cluster.others(leader)[:3]
     cluster.disconnect(*away)
-    _stays_uncommitted(cluster, leader)
+    with advice.hinting(advice.MORE_THAN_HALF):
+        _stays_uncommitted(cluster, leader)
     cluster.connect(*away)
     cluster.one(5)
 
@@ -340,7 +359,7 @@ def fail_no_agree(lab: Lab) -> None:
 def concurrent_starts(lab: Lab) -> None:
     """§5.3: the leader accepts new commands while earlier ones are uncommitted, and gives each its own index.
 
-    Hint: on_command must not block.
+    Hint: on_command appends the command and returns at once, however many entries are still uncommitted.
     """
     cluster = lab.cluster(3)
     leader = cluster.leader()
@@ -394,7 +413,8 @@ def backup(lab: Lab) -> None:
     cluster.one(5)
 
     problem = "A command sent to a disconnected leader was committed."
-    expect(not set(lost) & set(cluster.committed_commands()), problem, unsafe=True)
+    with advice.hinting(advice.MORE_THAN_HALF):
+        expect(not set(lost) & set(cluster.committed_commands()), problem, unsafe=True)
 
 
 def count(lab: Lab) -> None:
@@ -404,7 +424,8 @@ def count(lab: Lab) -> None:
     """
     cluster = lab.cluster(3)
     leader = cluster.leader()
-    cluster.one(3)
+    with advice.hinting(advice.SENDS_ENTRIES[1]):
+        cluster.one(3)
 
     before = cluster.calls()
     for _ in range(10):

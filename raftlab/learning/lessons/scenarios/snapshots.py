@@ -50,7 +50,7 @@ def compact(lab: Lab) -> None:
 def install(lab: Lab) -> None:
     """Figure 13, steps 6 and 7: discard the whole log only if it lacks the last entry of the leader's snapshot.
 
-    Hint: Compare the term, not just the index. Everything in a snapshot is committed.
+    Hint: Compare the term, not just the index. If your log lacks the snapshot's last entry, keep none of it.
     """
     harmless: list[tuple[tuple[int, ...], RuleBrokenError]] = []  # reported last, so that they hide no violation
     for terms in (SHORT_LOG, CONFLICTING_LOG, *MATCHING_LOGS):
@@ -74,11 +74,13 @@ def _installs(lab: Lab, terms: tuple[int, ...]) -> None:
 
     if terms == SHORT_LOG:
         server.has_log(Text("the log {0}", "ends before the snapshot"))
-        server.is_now("the snapshot covers only committed entries", commit_index=5)
+        with advice.hinting(advice.SNAPSHOT_IS_COMMITTED):
+            server.is_now("the snapshot covers only committed entries", commit_index=5)
     elif terms == CONFLICTING_LOG:
         server.has_log(Text("the log {0}", "has a different term at index 5"))
     else:
-        _has_log_after(server, 5, "the log contains the snapshot's last entry", *terms[5:])
+        with advice.hinting(advice.KEEPS_MATCHING_LOG):
+            _has_log_after(server, 5, "the log contains the snapshot's last entry", *terms[5:])
 
 
 def request_before_the_log(lab: Lab) -> None:
@@ -89,7 +91,8 @@ def request_before_the_log(lab: Lab) -> None:
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
     problem = "n1 acknowledges entry {0}, but the new leader may have other entries after the snapshot."
     for reply in _replies_to(server, append(3, (1, 1), 1)):
-        expect(not reply.success or reply.match_index <= 3, problem, reply.match_index, decided="sent", unsafe=True)
+        with advice.hinting(advice.ACKNOWLEDGES_VERIFIED):
+            expect(not reply.success or reply.match_index <= 3, problem, reply.match_index, decided="sent", unsafe=True)
 
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
     replies = _replies_to(server, append(2, (1, 1), 1, 1, 2, 2, 2))
@@ -105,7 +108,8 @@ def request_before_the_log(lab: Lab) -> None:
         _leader_follows_hint(lab)
 
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
-    server.is_now("a snapshot covers only committed entries", commit_index=3)
+    with advice.hinting(advice.SNAPSHOT_IS_COMMITTED):
+        server.is_now("a snapshot covers only committed entries", commit_index=3)
 
 
 def _replies_to(server: Solo, request: AppendEntries) -> list[AppendReply]:
