@@ -234,7 +234,8 @@ def majority_commits(lab: Lab) -> None:
     problem = "n1 sends leader_commit={0}, but nothing is committed."
     expect(not announced, problem, announced, decided="sent", rule=advice.ANNOUNCES_COMMIT, unsafe=True)
     server.acknowledge("n3", 3)
-    _has_committed(server, "3 of 5 servers (n1, n2 and n3) have the entries", 2, too_little=advice.OWN_COPY)
+    because = "3 of 5 servers (n1, n2 and n3) have entry 2, and only n1 and n3 have entry 3"
+    _has_committed(server, because, 2, too_little=advice.OWN_COPY)
 
     server = lab.server(servers=4).lead("n2")
     server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=0)
