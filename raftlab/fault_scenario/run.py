@@ -2,13 +2,13 @@
 
 import shutil
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.facts import FaultScenario, Reached
 from raftlab.checker.formats.lines import write_lines
 from raftlab.checker.reading.gather import SITUATIONS_FILE
-from raftlab.checker.words import capitalized, utc
+from raftlab.checker.words import listed, utc
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment
 from raftlab.experiments.run_folder import write_faults
 from raftlab.fault_scenario.clusters import LabCluster
@@ -63,7 +63,7 @@ def plan(nodes: int, has_pods: bool, is_new: bool) -> tuple[list[Phase], list[st
     impossible: dict[str, list[Situation]] = defaultdict(list)
     for phase in PHASES:
         if phase.needs_pods and not has_pods:
-            impossible["the nodes are local processes"] += phase.situations
+            impossible["this lab runs without Kubernetes"] += phase.situations
         elif phase.needs_failover and nodes < FAILOVER_NODES_MIN:
             impossible["a failover needs at least three nodes"] += phase.situations
         elif phase.may_lose_data and not is_new:
@@ -71,7 +71,7 @@ def plan(nodes: int, has_pods: bool, is_new: bool) -> tuple[list[Phase], list[st
         else:
             possible.append(phase)
 
-    not_tested = [f"{capitalized(_titles(skipped))}, because {why}." for why, skipped in impossible.items()]
+    not_tested = [f"The {_named(skipped)}, because {why}." for why, skipped in impossible.items()]
     return possible, not_tested
 
 
@@ -103,8 +103,8 @@ def _attempt(lab: Driver, phase: Phase) -> None:
         if miss is None:
             return
 
-    missed = [situation for situation in phase.situations if not lab.has_reached(situation.title)]
-    attempts = f"Not reached in {len(SLOWDOWNS)} attempts: {_titles(missed)}"
+    missed = [situation.title for situation in phase.situations if not lab.has_reached(situation.title)]
+    attempts = f"Not reached in {len(SLOWDOWNS)} attempts: {', '.join(missed)}"
     lab.scenario.missed.append(f"{attempts}; {miss}.")
 
 
@@ -131,5 +131,7 @@ def _run_once(lab: Driver, phase: Phase) -> MissedError | None:
     return miss
 
 
-def _titles(situations: Iterable[Situation]) -> str:
-    return ", ".join(situation.title for situation in situations)
+def _named(situations: Sequence[Situation]) -> str:
+    """Name situations in a sentence. A bare title, such as "all pods deleted", would read like an event."""
+    titles = listed(f'"{situation.title}"' for situation in situations)
+    return f"situations {titles}" if situations[1:] else f"situation {titles}"

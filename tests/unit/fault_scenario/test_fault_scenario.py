@@ -68,6 +68,11 @@ def test_each_situation_is_either_attempted_or_listed_as_not_tested(nodes, has_p
             assert (situation.title in " ".join(not_tested).lower()) == (phase not in possible)
 
 
+def test_skipped_situation_does_not_read_like_an_event():
+    _, not_tested = plan(3, has_pods=False, is_new=True)
+    assert not_tested == ['The situation "all pods deleted", because this lab runs without Kubernetes.']
+
+
 def test_manual_lists_each_situation_with_its_checks():
     page = (ROOT / "docs" / "lab" / "lab.md").read_text()
     for situation in (situation for phase in phases.PHASES for situation in phase.situations):
