@@ -30,6 +30,7 @@ from raftlab.checker.verdict import (
     of,
     to_check,
 )
+from raftlab.checker.words import problem_in
 from raftlab.rules import Rule
 
 # A check returns None if it does not apply: the run has no client scenario, simulator or expectations.
@@ -112,6 +113,8 @@ def _verdict(run: Run, results: _Results, not_checked: tuple[Rule, ...], unteste
 
     result = _result({check.status for check in checks})
     ending = ending_of(run)
+    if ending and violations and run.fault_scenario:  # the Raft has a bug, so advice on saving the data would mislead
+        ending = msgspec.structs.replace(ending, reasons=tuple(map(problem_in, ending.reasons)))
     return Verdict(
         ok=result == "passed",
         result=result,

@@ -46,6 +46,12 @@ def counted(number: int, one: str, many: str = "") -> str:
     return f"{number} {one if number == 1 else plural}"
 
 
+def problem_in(error: str) -> str:
+    """The first sentence of a node's error. The others tell an operator the likely cause and the fix."""
+    problem, period, _ = error.partition(". ")
+    return problem + period.strip()
+
+
 def shortened(text: str, length_max: int = LENGTH_MAX) -> str:
     """The beginning of a long string, such as a log line or a response."""
     return text if len(text) <= length_max else f"{text[:length_max]}…"

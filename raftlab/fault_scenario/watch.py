@@ -11,7 +11,7 @@ from raftlab.checker.facts import FaultScenario, NodeLog, Restart, Run, SeenViol
 from raftlab.checker.formats.node_events import has
 from raftlab.checker.reading.gather import read_node_log
 from raftlab.checker.verdict import Violation, by_time, of
-from raftlab.checker.words import utc
+from raftlab.checker.words import problem_in, utc
 from raftlab.fault_scenario.clusters import LabCluster
 from raftlab.fault_scenario.proofs import Logs, Positions
 
@@ -62,7 +62,7 @@ class Watch:
         self._scenario.seen_in_logs += new
 
         for log in logs:
-            self._check_alive(log, texts[log.node])
+            self._check_alive(log, texts[log.node], has_violation=bool(new))
         if new:
             raise BrokenError(min((seen.violation for seen in new), key=by_time).what)
         return {log.node: log.events for log in logs}
@@ -77,10 +77,12 @@ class Watch:
         self.positions = {log.node: len(log.events) for log in logs}
         return logs, texts
 
-    def _check_alive(self, log: NodeLog, text: str) -> None:
+    def _check_alive(self, log: NodeLog, text: str, *, has_violation: bool) -> None:
         error = last_error(log, text)
         if error and log.node not in self._cluster.control.statuses():
             what, *traceback = _told(log.node, error)
+            if has_violation and not traceback:  # the violation is the cause, whatever the node advises
+                what = problem_in(what)
             crash = Violation(ts=utc(self._cluster.now_s()), node=log.node, what=what, why=tuple(traceback))
             self._scenario.violations.append(of(rules.FAULT_SCENARIO, crash))
             raise BrokenError(crash.what)

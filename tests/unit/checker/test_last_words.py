@@ -81,6 +81,16 @@ def test_failed_start_after_a_shutdown_is_an_outage(cluster):
     assert (verdict.result, verdict.ending.reasons) == ("inconclusive", ("a and b: A record is corrupt.",))
 
 
+@pytest.mark.parametrize(("scenario", "told"), [(FaultScenario(), "Bad entry."), (None, "Bad entry. Keep a copy.")])
+def test_failed_lab_omits_the_advice_for_operators(cluster, scenario, told):
+    cluster.logs("c", event("committed_entry_conflict", 1, index=1, own_term=1, leader_term=2))
+    cluster.logs("c", event("node_stopped", 1, reason="Bad entry. Keep a copy."))
+
+    verdict = check_run(replace(cluster.collected(), fault_scenario=scenario))
+
+    assert (verdict.result, verdict.ending.reasons[0]) == ("failed", f"c: {told}")
+
+
 def test_logs_without_roles_do_not_pass(cluster):
     for lines in cluster.events.values():
         lines[:] = [line for line in lines if line["event"] == "applied"]

@@ -84,6 +84,14 @@ def test_crash_does_not_hide_the_violation_in_the_same_reading():
     assert [found.rule_id for found in verdict.violations] == [rules.LEADER_COMPLETENESS.id, rules.FAULT_SCENARIO.id]
 
 
+@pytest.mark.parametrize(
+    ("other", "told"), [(LEADS_WITHOUT_IT, "Bad entry."), ([started()], "Bad entry. Keep a copy.")]
+)
+def test_crash_gives_its_advice_only_if_no_violation_explains_it(other, told):
+    scenario = after_seeing(a=[*COMMITS, event("node_stopped", 1, reason="Bad entry. Keep a copy.")], b=other)
+    assert [crash.what for crash in scenario.violations] == [f"a crashed: {told}"]
+
+
 def test_lost_state_is_kept_although_no_restart_is_left_to_check():
     verdict = verdict_of(after_seeing(a=[*COMMITS, started(1)]), a=[started(1)])
     assert statuses(verdict)[rules.STATE_SURVIVES_RESTARTS.id] == "fail"

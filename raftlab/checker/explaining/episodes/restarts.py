@@ -11,7 +11,7 @@ from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.node_logs.configurations import configurations
 from raftlab.checker.node_logs.downtimes import Downtime, downtimes
 from raftlab.checker.times import to_unix_s, unix_s
-from raftlab.checker.words import clock, in_order, listed
+from raftlab.checker.words import clock, in_order, listed, problem_in
 
 TOGETHER_S = 1.0  # a leader that stops with the others first tries to hand over
 DUTY = "Writes continue only while a majority runs, and each node restarts with its term and its log (Figure 2)."
@@ -108,8 +108,7 @@ def how_it_ended(line: Line[Event]) -> str:
         case FaultInjected(kind=kind):
             return f"was {action_named(kind).done} at {clock(line.ts)} (an injected fault)"
         case NodeStopped(reason=reason) if not reason.startswith("SIG"):
-            problem, _, _ = reason.removesuffix(".").partition(". ")
-            return f"stopped at {clock(line.ts)}: {problem}"
+            return f"stopped at {clock(line.ts)}: {problem_in(reason).removesuffix('.')}"
         case _:
             return f"stopped at {clock(line.ts)}"
 
