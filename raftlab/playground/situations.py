@@ -66,7 +66,7 @@ class FirstLeader(QuizQuestion):
         "receives commands and replicates them to the others. A server that hears from no leader before its election "
         "timer expires requests votes."
     )
-    ask = "Five servers have just started. The blue rings are their election timers. Which server becomes the leader?"
+    ask = "Five servers have just started. The rings show their election timers. Which server becomes the leader?"
     why = (
         "The first server to time out requests votes, and the others have not voted yet. Randomized timeouts make it "
         "rare for two servers to start at once (§5.2)."

@@ -68,7 +68,7 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
         data=msgspec.json.encode(timeline, enc_hook=str)
         .decode()
         .replace("<", "\\u003c"),  # so that no string can close the script element
-        style=(SOURCES / "style.css").read_text(encoding="utf-8"),
+        style=style_sheet(),
         script=script,
         script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
         in_run_time=lambda text: with_run_times(text, utc(zero_s), 0.0),
@@ -107,6 +107,11 @@ def _with_code(text: str) -> Markup:
     parts = _CODE.split(str(text))
     code = Markup("<code>{}</code>")
     return Markup().join(code.format(part) if number % 2 else escape(part) for number, part in enumerate(parts))
+
+
+def style_sheet(rules: Path = SOURCES / "style.css") -> str:
+    """A page's rules, after the palette that the report shares with the browser lab."""
+    return "\n".join(path.read_text(encoding="utf-8") for path in (SOURCES / "palette.css", rules))
 
 
 def join_scripts() -> str:

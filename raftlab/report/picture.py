@@ -1,12 +1,14 @@
 """A few seconds of the timeline as a still picture. Positions are percentages of its width, so it fits any screen."""
 
 import math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import groupby
 from typing import NamedTuple
 
+from raftlab.checker.explaining.answers.clients import HISTORY
 from raftlab.checker.words import clock, utc
 from raftlab.report.quotes import Quote
+from raftlab.report.requests import Request, alike, describe
 from raftlab.report.states import NodeState
 from raftlab.report.timeline import Timeline
 
@@ -16,6 +18,7 @@ TICKS_MAX = 6
 TICK_LEFT_MAX = 96  # in percent; leaves room for the label
 FAULTS_MAX = 6
 MARKS_APART = 6  # in percent; closer log lines of a node share a mark
+SAME_TIME_S = 1e-5  # a quote's time is rounded to microseconds
 
 
 class Bar(NamedTuple):
@@ -43,8 +46,18 @@ class Row(NamedTuple):
     marks: list[Mark]
 
 
+class RequestRow(NamedTuple):
+    """Requests with the same node and result: where they are in the picture, and the numbers of the quoted ones."""
+
+    node: str
+    result: str
+    text: str
+    lefts: list[float]
+    quotes: list[int]
+
+
 class Picture(NamedTuple):
-    """A still picture of a period: the nodes' roles, the faults, and when clients were served.
+    """A still picture of a period: the nodes' roles, the faults, and what became of the clients' requests.
 
     `served` has a bar for each percent of the time in which a request succeeded; None if no client ran then.
     """
@@ -54,6 +67,8 @@ class Picture(NamedTuple):
     faults: list[Bar]
     more_faults: int
     served: list[Bar] | None
+    requests: list[RequestRow]
+    client_marks: list[Mark]  # the other quotes from the history
     violation: float | None
 
 
@@ -73,6 +88,7 @@ def draw(
     period: tuple[float, float],
     quotes: Sequence[Quote],
     violated: float | None,
+    requests: Sequence[Request] = (),
     *,
     has_time_of_day: bool = False,
 ) -> Picture:
@@ -81,8 +97,13 @@ def draw(
     margin_s = max(MARGIN * (end - begin), SPAN_MIN_S)
     scale = _Scale(begin - margin_s, end + margin_s)
 
+    numbered = dict(enumerate(quotes, 1))
+    request_rows = [_request_row(group, numbered, scale) for group in alike(requests, begin, end)]
+    placed = {number for row in request_rows for number in row.quotes}
+    unplaced = {number: quote for number, quote in numbered.items() if number not in placed}
+
     rows = [
-        Row(lane.name, list(_roles(lane.states, scale, timeline.end)), _marks(lane.name, quotes, scale))
+        Row(lane.name, list(_roles(lane.states, scale, timeline.end)), _marks(lane.name, unplaced, scale))
         for lane in timeline.nodes
     ]
     faults = [
@@ -97,6 +118,8 @@ def draw(
         faults=faults[:FAULTS_MAX] if violated is None else faults[-FAULTS_MAX:],
         more_faults=len(faults[FAULTS_MAX:]),
         served=_served(timeline, scale) if _has_clients(timeline, scale) else None,
+        requests=request_rows,
+        client_marks=_marks(HISTORY, unplaced, scale),
         violation=None if violated is None else scale.left(violated),
     )
 
@@ -109,9 +132,19 @@ def _roles(states: Sequence[NodeState], scale: _Scale, run_end: float) -> Iterat
             yield Bar(*scale.place(state.at, until), state.role, state.term)
 
 
-def _marks(node: str, quotes: Sequence[Quote], scale: _Scale) -> list[Mark]:
+def _request_row(group: Sequence[Request], quotes: Mapping[int, Quote], scale: _Scale) -> RequestRow:
+    numbers = [
+        number
+        for number, quote in quotes.items()
+        if quote.node == HISTORY and any(abs(request.at - quote.at) < SAME_TIME_S for request in group)
+    ]
+    lefts = {int(scale.left(request.at)): scale.left(request.at) for request in group}  # one for each percent
+    return RequestRow(group[0].node, group[0].result, describe(group), sorted(lefts.values()), numbers)
+
+
+def _marks(node: str, quotes: Mapping[int, Quote], scale: _Scale) -> list[Mark]:
     marks: list[Mark] = []
-    for number, quote in enumerate(quotes, 1):
+    for number, quote in quotes.items():
         if quote.node != node or not scale.begin <= quote.at <= scale.end:
             continue
 

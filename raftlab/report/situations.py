@@ -26,6 +26,7 @@ from raftlab.report.experiment import Tried
 from raftlab.report.logs import Table, side_by_side
 from raftlab.report.picture import Picture, draw
 from raftlab.report.quotes import Quote, quotes_of
+from raftlab.report.requests import notable_requests
 from raftlab.report.timeline import Timeline, begin_s
 
 STORIES_MAX = 40  # the first and the last ones
@@ -108,6 +109,7 @@ class _Narrator:
         self._timeline = timeline
         self._begin_s = begin_s(verdict)
         self._record = Record(run, verdict)
+        self._requests = notable_requests(run, timeline, self._begin_s)
 
     def untimed_story(self, title: str, proof: str) -> Story:
         return Story(capitalized(title), "passed" if self._verdict.ok else "", "", "", self._sentence(proof))
@@ -140,7 +142,7 @@ class _Narrator:
         quotes = [quote._replace(clock=clock(self._ts(quote.at))) for quote in quotes]
         return story._replace(
             outcome=outcome,
-            picture=draw(self._timeline, self._period(chapter), quotes, None, has_time_of_day=True),
+            picture=draw(self._timeline, self._period(chapter), quotes, None, self._requests, has_time_of_day=True),
             quotes=tuple(quotes),
             gaps=self._gaps(chapter.begin, chapter.end),
         )
@@ -160,7 +162,7 @@ class _Narrator:
 
         return story._replace(
             outcome=outcome,
-            picture=draw(self._timeline, shown, quotes, None),
+            picture=draw(self._timeline, shown, quotes, None, self._requests),
             quotes=tuple(quotes),
             logs=self._logs(chapter, claims),
             gaps=self._in_run_time(self._gaps(begin, end)),
@@ -190,7 +192,7 @@ class _Narrator:
         return story._replace(
             action=self._in_run_time(chapter.action),
             period=(begin, end),
-            picture=draw(self._timeline, (begin, end), quotes, at),
+            picture=draw(self._timeline, (begin, end), quotes, at, self._requests),
             quotes=tuple(quotes),
             logs=(table,) if table else (),
             gaps=self._in_run_time(self._gaps(self._ts(begin), self._ts(end))),

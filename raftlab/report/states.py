@@ -1,8 +1,9 @@
 """A node's state over time, derived from its log: role, term, vote, leader and applied index."""
 
 import math
-from collections.abc import Sequence
-from itertools import pairwise, zip_longest
+from collections.abc import Iterator, Sequence
+from itertools import groupby, pairwise, zip_longest
+from typing import NamedTuple
 
 import msgspec
 
@@ -33,8 +34,8 @@ TOLERANCE_S = 0.1  # a process may log its last line shortly after the recorded 
 class NodeState(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
     """A node's state from `at`, in seconds since the start of the run.
 
-    `role` is follower, pre_candidate, candidate, leader, stopped, down, or unknown in a gap of the log. `applied` is a
-    lower bound, because nodes log only some indexes.
+    `role` is follower, pre_candidate, candidate, leader, stale_leader, stopped, down, or unknown in a gap of the log.
+    `applied` is a lower bound, because nodes log only some indexes.
     """
 
     at: float = 0.0
@@ -81,6 +82,41 @@ def states_of(log: NodeLog, kills: Sequence[tuple[str, str]], begin_s: float, ga
         elif following and last.role != "stopped":  # nothing shows when the process ended
             states.append(NodeState(at=last.at, role="unknown"))
     return states
+
+
+class _Leadership(NamedTuple):
+    term: int
+    begin: float
+    end: float
+
+
+def with_stale_leaders(nodes: Sequence[Sequence[NodeState]]) -> list[list[NodeState]]:
+    """Mark each leader as stale from the moment at which a later term has a leader."""
+    leaderships = [found for states in nodes for found in _leaderships(states)]
+    return [list(_marked(states, leaderships)) for states in nodes]
+
+
+def _periods(states: Sequence[NodeState]) -> Iterator[tuple[list[NodeState], float]]:
+    """Group consecutive states with the same role and term. Each group comes with its end."""
+    groups = [list(same) for _, same in groupby(states, lambda state: (state.role, state.term))]
+    return zip(groups, [*(same[0].at for same in groups[1:]), math.inf], strict=False)
+
+
+def _leaderships(states: Sequence[NodeState]) -> list[_Leadership]:
+    return [_Leadership(first.term, first.at, end) for (first, *_), end in _periods(states) if first.role == "leader"]
+
+
+def _marked(states: Sequence[NodeState], leaderships: Sequence[_Leadership]) -> Iterator[NodeState]:
+    for same, end in _periods(states):
+        first = same[0]
+        # A leadership that had already ended does not count, because a new cluster starts again with term 1.
+        later = (other.begin for other in leaderships if other.term > first.term and other.end > first.at)
+        since = min(later, default=math.inf) if first.role == "leader" else math.inf
+
+        current = [state for state in same if state.at < since]
+        change = [msgspec.structs.replace(current[-1], at=since)] if current and since < end else []
+        yield from current
+        yield from (msgspec.structs.replace(state, role="stale_leader") for state in (*change, *same[len(current) :]))
 
 
 def _next(state: NodeState, node: str, line: Line[Event], at: float) -> NodeState:

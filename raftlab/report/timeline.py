@@ -27,7 +27,7 @@ from raftlab.checker.words import in_order
 from raftlab.history import Operation
 from raftlab.report import foreign
 from raftlab.report.selection import Message, choose, choose_messages, choose_states
-from raftlab.report.states import NodeState, gaps_of, states_of
+from raftlab.report.states import NodeState, gaps_of, states_of, with_stale_leaders
 
 
 class Event(msgspec.Struct, array_like=True):
@@ -118,7 +118,8 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict) -> Timeline:
         lanes = [Lane(name, foreign.states_of(run, name, begin)) for name in run.outputs]
     else:
         kills = kills_of(run)
-        lanes = [Lane(log.node, states_of(log, kills, begin, gaps_of(verdict, log))) for log in run.logs]
+        states = with_stale_leaders([states_of(log, kills, begin, gaps_of(verdict, log)) for log in run.logs])
+        lanes = [Lane(log.node, own) for log, own in zip(run.logs, states, strict=True)]
     nodes = [lane.name for lane in lanes]
     events = [*_events(run.logs, begin, evidence), *_unlogged(verdict.violations, violations, nodes)]
     events += _output(run, faults, violations, begin, nodes)

@@ -23,6 +23,7 @@ from raftlab.experiments.plan import catalog
 from raftlab.installed import sources
 from raftlab.learning.guide import DOCS, GUIDES
 from raftlab.remote.programs import end_of_build_log
+from raftlab.report.page import style_sheet
 from raftlab.site import guide
 from raftlab.site.choices import choices
 from raftlab.site.folder import VERSION_FILE, check, replace, write_list
@@ -77,6 +78,7 @@ def build(folder: Path, course: str = "") -> None:
         _run(["node", str(HERE / "compile.mjs"), str(modules / "pyodide"), str(scratch)])
         site = scratch / "site"
         shutil.copytree(HERE / "page", site)
+        (site / "style.css").write_text(style_sheet(HERE / "page" / "style.css"), encoding="utf-8")
         _announce_modules(site)
         for language in set(texts.LANGUAGES) - {"en"}:
             (site / f"{language}.json").write_bytes(msgspec.json.encode(texts.translations(language)))

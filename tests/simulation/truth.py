@@ -109,6 +109,11 @@ class Truth:
 
         monkeypatch.setattr(RaftLog, "truncate", watched)
 
+    def leader_term_at(self, at_s):
+        """The highest term that has had a leader by this time."""
+        frames = (frame for frames in self._frames.values() for frame in frames if frame.at_s <= at_s)
+        return max((frame.term for frame in frames if frame.role == "leader"), default=0)
+
     def _terms_to_keep(self, term, index):
         """A node must keep an entry that is committed, or that its leader has and may have counted."""
         latest = (frames[-1] for frames in self._frames.values())
@@ -216,6 +221,10 @@ class Audit:
         if role == "unknown":
             self.compared["unknown role"] += 1
             return
+
+        if role == "stale_leader":
+            role = "leader"
+            self._expect("role", self._truth.leader_term_at(at_s + ROUNDING_S) > term, f"{node} is not stale at {at_s}")
 
         is_down = role in ("down", "stopped")
         frames = self._truth.frames_at(node, at_s, self._kill_s if is_down else ROUNDING_S)

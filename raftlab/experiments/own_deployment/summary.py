@@ -46,7 +46,7 @@ def write_summary(folder: Path, rows: Sequence[Row], untested: Sequence[str], re
         logs=sorted(path.relative_to(folder) for path in folder.glob(f"{LOGS}/*.log")),
         untested=untested,
         repeat=repeat,
-        style=(page.SOURCES / "style.css").read_text(encoding="utf-8"),
+        style=page.style_sheet(),
     )
     (folder / REPORT_FILE).write_bytes(html.encode("utf-8", "replace"))
 

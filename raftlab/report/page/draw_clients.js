@@ -23,7 +23,7 @@ export function drawOperations({ context, view, colors }, visible) {
   for (const one of visible) {
     const x = view.x(one.call);
     const width = Math.max(1, view.x(one.end) - x - 0.5);
-    context.fillStyle = one.result === "unknown" ? colors.failed : colors[one.op === "get" ? "read" : "write"];
+    context.fillStyle = one.result === "unknown" ? colors.text : colors[one.op === "get" ? "stripe" : "soft"];
     const y = operationY(row, one.client);
     if (one.result === "unknown") context.fillText("✕", x - 4, y + height / 2);
     else if (one.result === "fail") context.fillRect(x, y + height / 2 - 0.5, width, 1);
@@ -50,7 +50,7 @@ export function drawThroughput({ context, view, colors }, { length, found }) {
   if (!row) return;
   const most = Math.max(1, ...[...found.values()].map((latencies) => latencies.length));
   const base = row.y + row.height - 3;
-  context.fillStyle = colors.write;
+  context.fillStyle = colors.soft;
   for (const [number, latencies] of found) {
     const left = view.x(number * length);
     const height = (latencies.length / most) * (row.height - 20);
@@ -72,7 +72,7 @@ export function drawLatency({ context, view, colors }, { length, found }) {
     const left = view.x(number * length);
     const width = Math.max(1, view.x((number + 1) * length) - left - 0.5);
     const median = y(latencies[latencies.length >> 1]);
-    context.fillStyle = colors.read;
+    context.fillStyle = colors.stripe;
     context.fillRect(left, y(latencies.at(-1)), width, median - y(latencies.at(-1)));
     context.fillStyle = colors.text;
     context.fillRect(left, median - 1, width, 2);

@@ -31,12 +31,13 @@ export function arrow(view, message) {
 export function drawMessages({ context, view, colors }, filter) {
   const visible = visibleMessages(view, filter);
   if (!visible || visible.length > DRAWN_MAX) return false;
-  context.lineWidth = 1.2;
   context.textAlign = "center";
   for (const message of visible) {
     const [x1, y1, x2, y2] = arrow(view, message);
     const lost = message.received === null;
-    context.strokeStyle = context.fillStyle = lost ? colors.failed : colors[message.kind.includes("Vote") ? "vote" : "message"];
+    const isVote = message.kind.includes("Vote");
+    context.strokeStyle = context.fillStyle = lost ? colors.fault : colors[isVote ? "election" : "soft"];
+    context.lineWidth = isVote ? 2.2 : 1;
     context.setLineDash(lost ? [3, 3] : []);
     context.globalAlpha = visible.length > 300 ? 0.4 : 0.85;
     context.beginPath();

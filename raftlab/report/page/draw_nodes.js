@@ -1,16 +1,17 @@
 // The lane of a node: its role as a bar, and its events as symbols.
 
-import { events, nodes, firstAfter } from "./run.js";
+import { events, nodes, firstAfter, roleName } from "./run.js";
 import { BAR, lanes } from "./rows.js";
 
 // Names in the palette, as in style.css.
-const LEADING = { fill: "leader", ink: "on-leader" };
+const LEADING = { fill: "leader", ink: "card" };
 const FOLLOWING = { fill: "follower", ink: "text" };
-const ABSENT = { fill: "card", ink: "failed", frame: "failed", dashes: [5, 4] };
+const ABSENT = { fill: "card", ink: "text", frame: "soft", dashes: [5, 4] };
 const LOOKS = {
   leader: LEADING, primary: LEADING, follower: FOLLOWING, running: FOLLOWING, down: ABSENT, stopped: ABSENT,
-  candidate: { fill: "candidate", ink: "on-candidate" },
-  pre_candidate: { fill: "follower", ink: "text", frame: "candidate", dashes: [] },
+  stale_leader: { fill: "card", ink: "text", frame: "soft", dashes: [], isStriped: true },
+  candidate: { fill: "candidate", ink: "text", frame: "election", dashes: [] },
+  pre_candidate: { fill: "follower", ink: "text", frame: "election", dashes: [5, 4] },
   unknown: { fill: "card", ink: "soft", frame: "soft", dashes: [1.5, 3] },
 };
 
@@ -43,12 +44,27 @@ function drawPeriod({ context, view, colors }, lane, period) {
     context.stroke();
     context.setLineDash([]);
   }
+  if (look.isStriped) drawStripes(context, colors, left, lane.y, width);
 
-  const name = period.role.replace("_", "-");
+  const name = roleName(period.role);
   const texts = period.term && look !== ABSENT ? [`${name}, term ${period.term}`, `t${period.term}`] : [name];
   const text = texts.find((one) => context.measureText(one).width < width + Math.min(left, 0) - 10);
   context.fillStyle = colors[look.ink];
   if (text) context.fillText(text, Math.max(left, 0) + 6, lane.y + BAR / 2);
+}
+
+/** Hatch the current path, which is a bar. */
+function drawStripes(context, colors, left, top, width) {
+  context.save();
+  context.clip();
+  context.beginPath();
+  for (let x = left - BAR; x < left + width; x += 10) {
+    context.moveTo(x, top + BAR);
+    context.lineTo(x + BAR, top);
+  }
+  context.strokeStyle = colors.stripe;
+  context.stroke();
+  context.restore();
 }
 
 /** Symbols by event. Events without a symbol can still be reached with Previous and Next. */
@@ -58,7 +74,6 @@ export const SYMBOLS = {
   vote_refused: "⊘", violation: "▼",
 };
 const FIRST = new Set(["became_leader", "log_truncated", "violation"]); // these take priority when symbols overlap
-const RED = new Set(["log_truncated", "violation"]);
 const SYMBOL_WIDTH = 12;
 
 export function drawEvents({ context, view, colors }, filter) {
@@ -71,7 +86,7 @@ export function drawEvents({ context, view, colors }, filter) {
     if (taken[event.node].some((other) => Math.abs(other - x) < SYMBOL_WIDTH)) continue;
     taken[event.node].push(x);
     context.globalAlpha = filter.accepts(event) ? 1 : 0.2;
-    context.fillStyle = RED.has(event.kind) ? colors.failed : colors.text;
+    context.fillStyle = event.kind === "violation" ? colors.failed : colors.text;
     context.fillText(SYMBOLS[event.kind], x, lanes[event.node].y + BAR + 9);
   }
   context.globalAlpha = 1;

@@ -1,6 +1,6 @@
 // Hit testing: find the element under the pointer.
 
-import { clients, faults, nodes, events, firstAfter, stateAt } from "./run.js";
+import { clients, faults, nodes, events, firstAfter, roleName, stateAt } from "./run.js";
 import { BAR, rows } from "./rows.js";
 import { SYMBOLS } from "./draw_nodes.js";
 import { arrow, DRAWN_MAX, visibleMessages } from "./draw_messages.js";
@@ -69,8 +69,7 @@ function roleAt(view, row, x) {
 }
 
 export function describeRole({ role, term }) {
-  const name = role === "pre_candidate" ? "pre-candidate" : role;
-  return term ? `${name}, term ${term}` : name;
+  return term ? `${roleName(role)}, term ${term}` : roleName(role);
 }
 
 function operationAt(view, filter, row, x, y) {

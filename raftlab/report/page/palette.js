@@ -1,9 +1,6 @@
-// The colors of style.css for drawings on the canvas.
+// The colors of palette.css for drawings on the canvas.
 
-const COLORS = [
-  "card", "text", "soft", "line", "leader", "on-leader", "candidate", "on-candidate", "follower",
-  "failed", "fault", "write", "read", "message", "vote",
-];
+const COLORS = ["card", "text", "soft", "stripe", "line", "follower", "leader", "election", "candidate", "fault", "failed"];
 
 /** Resolve the custom properties for the current color scheme. */
 export function readPalette() {

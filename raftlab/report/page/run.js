@@ -54,6 +54,8 @@ function periodsOf(states) {
 
 for (const node of nodes) node.periods = periodsOf(node.states);
 
+export const roleName = (role) => ({ pre_candidate: "pre-candidate", stale_leader: "stale leader" })[role] ?? role;
+
 /** A node's state at a given time; undefined before its first log line. */
 export function stateAt(node, at) {
   return node.states[firstAfter(node.states, at) - 1];

@@ -33,6 +33,12 @@ function onPress(element, call) {
   });
 }
 
+function shownRole({ up, paused, role, term }, leaderTerm) {
+  if (!up) return "down";
+  if (paused) return "paused";
+  return role === "leader" && term < leaderTerm ? "stale_leader" : role;
+}
+
 export class Drawing {
   /** `element` has an <svg>, and a <canvas> over it. `onServer(name)` and `onLink(first, second)` are called for clicks. */
   constructor(element, onServer, onLink) {
@@ -51,7 +57,8 @@ export class Drawing {
   show(recording, time, selected) {
     const states = recording.serversAt(time);
     if (states.size !== this.servers.size) this.#place([...states.keys()].sort());
-    for (const [name, state] of states) this.#server(name, state, name === selected);
+    const leaderTerm = recording.leaderTermAt(time);
+    for (const [name, state] of states) this.#server(name, state, shownRole(state, leaderTerm), name === selected);
     const cut = new Set(recording.cutAt(time).map((link) => link.join()));
     for (const [ends, line] of this.lines) {
       const isCut = cut.has(ends);
@@ -105,9 +112,8 @@ export class Drawing {
     return { group, role, term };
   }
 
-  #server(name, state, selected) {
+  #server(name, state, shown, selected) {
     const { group, role, term } = this.servers.get(name).parts;
-    const shown = state.up ? (state.paused ? "paused" : state.role) : "down";
     set(group, "class", `server ${shown} ${selected ? "selected" : ""}`);
     set(group, "aria-pressed", String(selected));
     setText(role, say(`role_${shown}`));

@@ -8,12 +8,11 @@ import { Decoration, drawSelection, EditorView, highlightActiveLine, keymap, lin
 import { tags } from "@lezer/highlight";
 import { say } from "./texts.js";
 
-// The colors from style.css, which also cover dark mode.
+// The colors from palette.css, which also cover dark mode.
 const COLORS = HighlightStyle.define([
-  { tag: tags.keyword, color: "var(--term2)" },
+  { tag: [tags.keyword, tags.bool, tags.null], color: "var(--keyword)" },
   { tag: [tags.string, tags.comment], color: "var(--soft)" },
-  { tag: [tags.number, tags.bool, tags.null], color: "var(--term1)" },
-  { tag: [tags.definition(tags.variableName), tags.className], color: "var(--accent)" },
+  { tag: [tags.definition(tags.variableName), tags.className], fontWeight: "700" },
 ]);
 
 const markLine = StateEffect.define();

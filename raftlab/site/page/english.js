@@ -67,6 +67,7 @@ export const ENGLISH = {
   earlier: "You are looking at an earlier moment. If you change something now, the run continues differently from here.",
 
   role_leader: "leader",
+  role_stale_leader: "stale leader",
   role_follower: "follower",
   role_candidate: "candidate",
   role_pre_candidate: "candidate",
@@ -84,8 +85,9 @@ export const ENGLISH = {
   entry_open: "term {term}, not known to be committed {text}",
   events: "What happened",
   legend: "What do the symbols mean?",
+  leader_legend: "A solid circle is the leader. A striped circle is a stale leader: it does not know yet that a later term has a leader.",
   message_legend:
-    "Blue ring: time left on the election timer. Messages: ♥ heartbeat, + entry, ? vote request, ✓ yes, ✗ no. Pale messages are dropped.",
+    "Outer ring: time left on the election timer. Messages: ♥ heartbeat, + entry, ? vote request, ✓ yes, ✗ no. Pale messages are dropped.",
 
   no_leader: "There is no leader. Each server waits for a random timeout, and the first to time out requests votes (§5.2).",
   election: "{candidate} starts an election for term {term}. It needs {majority} votes, including its own (§5.2).",

@@ -17,7 +17,7 @@ const GLYPHS = {
 const dark = matchMedia("(prefers-color-scheme: dark)");
 const colors = new Map();
 
-/** Resolve a color from style.css. A canvas cannot read CSS variables. */
+/** Resolve a color from palette.css. A canvas cannot read CSS variables. */
 function color(name) {
   const key = `${name} ${dark.matches}`;
   if (!colors.has(key)) {
@@ -58,7 +58,7 @@ export class Moving {
   #timer({ x, y }, left) {
     if (left <= 0) return;
     this.#circle(x, y, RING, Math.min(left, 1));
-    this.#stroke("accent", 5);
+    this.#stroke("soft", 4);
   }
 
   #message({ sent, received, kind }, from, to, time) {
@@ -72,14 +72,14 @@ export class Moving {
     const isAppend = kind === "append";
     context.globalAlpha = received === null ? 0.45 : 1;
     this.#circle(x, y, MESSAGE);
-    context.fillStyle = color(isAppend ? "accent" : "card");
+    context.fillStyle = color(isAppend ? "term3" : "card");
     context.fill();
-    if (kind.startsWith("vote")) this.#stroke("candidate", 2.5);
-    else this.#stroke(isAppend ? "accent" : "soft", 1.5);
+    if (kind.startsWith("vote")) this.#stroke("election", 2.5);
+    else this.#stroke(isAppend ? "term3" : "soft", 1.5);
     context.font = "700 13px system-ui, sans-serif";
     context.textAlign = "center";
     context.textBaseline = "middle";
-    context.fillStyle = color(isAppend ? "on-accent" : "text");
+    context.fillStyle = color(isAppend ? "card" : "text");
     context.fillText(GLYPHS[kind], x, y + 0.5);
     context.globalAlpha = 1;
   }

@@ -5,7 +5,7 @@ import { currentLanguage, say, translated } from "./texts.js";
 const CELL_PX = 41;
 const NAME_PX = 46;
 const COMMITTED_MIN = 3; // columns with committed entries
-const COLORS = 6;
+const SHADES = 3; // for terms, in palette.css
 const CLOCK = /^00:(\d\d):([\d.]+)/; // an event's timestamp in the explanation of a violation
 const EVENTS_SHOWN = 7;
 
@@ -69,7 +69,7 @@ function fillCell(cell, state, index) {
   const isCommitted = index <= (state.commit_index ?? 0);
   cell.className = isCommitted ? "entry committed" : "entry";
   cell.setAttribute("aria-label", say(isCommitted ? "entry_committed" : "entry_open", { term, text }).trim());
-  cell.style.setProperty("--color", `var(--term${(term - 1) % COLORS})`);
+  cell.classList.add(`term${((term - 1) % SHADES) + 1}`);
   const number = document.createElement("b");
   number.textContent = term;
   cell.append(number, text.split(" ", 1)[0]);

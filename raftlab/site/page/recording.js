@@ -27,6 +27,8 @@ export class Recording {
     this.events = [];
     this.stories = [];
     this.cuts = [];
+    /** Each election win with a higher term than all before it. @type {{at: number, term: number}[]} */
+    this.wins = [];
     this.violation = null;
     /** An injected bug's first violation. @type {{at: number, violation: object} | null} */
     this.cause = null;
@@ -46,6 +48,7 @@ export class Recording {
     for (const [at, server, state] of records.states) {
       if (!this.states.has(server)) this.states.set(server, []);
       this.states.get(server).push({ at, state });
+      if (state.role === "leader" && state.term > this.leaderTermAt(at)) this.wins.push({ at, term: state.term });
     }
     for (const [sent, received, from, to, kind, entries] of records.messages) {
       this.messages.push({ sent, received, from, to, kind, entries });
@@ -69,6 +72,11 @@ export class Recording {
       if (last) found.set(server, last.state);
     }
     return found;
+  }
+
+  /** The highest term that has had a leader by this time. A leader of a lower term is stale. */
+  leaderTermAt(time) {
+    return this.wins[countUntil(this.wins, time) - 1]?.term ?? 0;
   }
 
   /** Messages in flight. @returns {Message[]} */

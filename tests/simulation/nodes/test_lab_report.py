@@ -118,7 +118,8 @@ def test_repair_shows_which_entries_were_lost_and_why_that_was_safe(passed):
     node, first, last = line["node"], line["first_index"], line["last_index"]
     row = passed.row(situations.LOG_REPAIR)
     assert re.search(f"{node} deleted its entries {first} to {last} .* safe because they were never committed", row)
-    assert f"{passed.at(line['ts']):.3f} s {node} deleted entries {first} to {last}" in row
+    [quoted_s] = numbers(rf"([\d.]+) s {node} deleted entries {first} to {last}", row)
+    assert quoted_s == pytest.approx(passed.at(line["ts"]), abs=MS)
 
     [repair] = [each for each in passed.run.fault_scenario.reached if each.title == situations.LOG_REPAIR.title]
     before, after = map(by_index, before_and_after(passed.run, passed.verdict, repair.begin, repair.end))
@@ -147,6 +148,7 @@ def test_failure_leads_with_the_earliest_rule_and_marks_its_situation(failed):
     assert next(iter(stories_of(failed.page))) == f"✕ First violation: {rules.ACKNOWLEDGED_BY_A_MAJORITY.title}"
     assert f"What the lab did {situations.ISOLATED_LEADER_WRITES.action}" in cause
     assert "Usual causes" in cause
+    assert re.search(r"Violated at (n\d): .* \1 leader, term \d+ stale leader, .* 12 writes to \1 succeeded", cause)
     assert rules.LEADER_COMPLETENESS.title in consequences
 
     row = failed.row(situations.ISOLATED_LEADER_WRITES)
@@ -234,7 +236,10 @@ def test_slow_syncs_quote_one_write_from_the_leaders_append_to_its_commit(passed
 @pytest.mark.parametrize(
     ("situation", "told"),
     [
-        (situations.ISOLATED_LEADER_WRITES, r"was sent 12 writes, and acknowledged none.* no response"),
+        (
+            situations.ISOLATED_LEADER_WRITES,
+            r"(\S+) was sent 12 writes, .* none.*12 writes to \1 got no response 1",
+        ),
         (situations.DEPOSED_LEADER_READ, r"replaced (\S+) .* \1 .* served none.* read the key, no response"),
         (situations.CONFLICTING_CANDIDATE, r"vote for (\S+), whose log is longer, but .*: \1's log ends at"),
         (situations.SHORTER_CANDIDATE, r"vote for (\S+), whose log is shorter.*: \1's log ends at"),
