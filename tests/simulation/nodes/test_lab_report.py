@@ -148,7 +148,7 @@ def test_failure_leads_with_the_earliest_rule_and_marks_its_situation(failed):
     assert next(iter(stories_of(failed.page))) == f"✕ First violation: {rules.ACKNOWLEDGED_BY_A_MAJORITY.title}"
     assert f"What the lab did {situations.ISOLATED_LEADER_WRITES.action}" in cause
     assert "Usual causes" in cause
-    assert re.search(r"Violated at (n\d): .* \1 leader, term \d+ stale leader, .* 12 writes to \1 succeeded", cause)
+    assert re.search(r"Violated at (n\d): .* \1 leader, term \d+ stale leader, .*12 writes to \1 succeeded", cause)
     assert rules.LEADER_COMPLETENESS.title in consequences
 
     row = failed.row(situations.ISOLATED_LEADER_WRITES)
