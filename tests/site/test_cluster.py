@@ -49,8 +49,8 @@ def test_leader_is_cut_off_after_a_follower(page: Page) -> None:
 
 
 def test_stale_leader_differs_from_the_current_one(page: Page) -> None:
-    page.open(Plan(actions=(Action(0.9, "cut", ("n5",)), Action(2.0, "kill", ("n3",)))), 2.05)
-    for at_s, leader, stale in ((1.0, "n5", ""), (1.99, "n3", "n5"), (2.05, "", "n5")):
+    page.open(Plan(actions=(Action(0.9, "cut", ("n5",)), Action(2.0, "kill", ("n2",)))), 2.05)
+    for at_s, leader, stale in ((1.0, "n5", ""), (1.99, "n2", "n5"), (2.05, "", "n5")):
         page.go_to(at_s)
         assert (page.text(".server.leader .name"), page.text(".server.stale_leader .name")) == (leader, stale)
     assert page.text(".server.stale_leader").endswith("stale leader")
