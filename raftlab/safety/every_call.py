@@ -21,6 +21,7 @@ class State(Struct, frozen=True):
     log: list[Entry]
     commit_index: int
     leader: str = ""  # of this term, if the server has heard from it
+    follower: str = ""  # the server's own name, if it is a follower
 
     def lacks(self, entry: Entry) -> bool:
         """Whether the entry is neither in the log nor compacted."""
@@ -52,7 +53,8 @@ class Checked(CheckedReads):
     def _state(self) -> State:
         term = self.current_term
         leader = self._leaders.get(term, "")
-        return State(self.role == "leader", term, self.voted_for, list(self.log), self.commit_index, leader)
+        follower = self._me if self.role == "follower" else ""
+        return State(self.role == "leader", term, self.voted_for, list(self.log), self.commit_index, leader, follower)
 
 
 def broken_by_start(stored: State, after: State) -> Iterator[tuple[Rule, str]]:
@@ -72,7 +74,7 @@ def broken_by_start(stored: State, after: State) -> Iterator[tuple[Rule, str]]:
 def broken_by_call(before: State, after: State) -> Iterator[tuple[Rule, str]]:
     if after.term < before.term:
         yield rules.TERM_NEVER_GOES_BACK, f"went back from term {before.term} to term {after.term}"
-    if _changes_vote(before, after):
+    if _changes_vote(before, after) and _may_be_counted(before, after):
         change = f"again for {after.vote}" if after.vote else "then cleared that vote"
         yield rules.VOTE_NEVER_CHANGES, f"voted in term {after.term} for {before.vote} and {change}"
     if after.log != before.log:
@@ -83,8 +85,14 @@ def broken_by_call(before: State, after: State) -> Iterator[tuple[Rule, str]]:
 
 
 def _changes_vote(before: State, after: State) -> bool:
-    is_for_winner = bool(after.leader) and after.vote == after.leader  # that vote cannot elect a second leader
-    return after.term == before.term and before.vote not in (None, after.vote) and not is_for_winner
+    return after.term == before.term and before.vote not in (None, after.vote)
+
+
+def _may_be_counted(before: State, after: State) -> bool:
+    """Whether the earlier vote may be part of a majority: its candidate has neither lost nor given up."""
+    has_lost = after.leader not in ("", before.vote)
+    has_given_up = before.vote == after.follower and not before.is_leader
+    return not has_lost and not has_given_up
 
 
 def _broken_by_new_log(before: State, after: State) -> Iterator[tuple[Rule, str]]:

@@ -141,7 +141,7 @@ def newer_terms(stage: Stage) -> None:
 
 
 def one_vote_per_term(stage: Stage) -> None:
-    """RequestVote, step 2: whatever happens within a term, the vote stays."""
+    """RequestVote, step 2: whatever happens within a term, a vote that can still be counted stays."""
     interludes: dict[str, Callable[[Peers], object]] = {
         "nothing": lambda _peers: None,
         "restart": Peers.reboot,
@@ -153,7 +153,7 @@ def one_vote_per_term(stage: Stage) -> None:
     cases = {
         "follower": ("nothing", "restart", "heartbeat", "stale request"),
         "candidate": ("nothing", "restart", "heartbeat", "lost election"),
-        "leader": ("nothing", "isolation"),
+        "leader": ("nothing", "restart", "isolation"),
     }
     for role, names in cases.items():
         for name in names:
@@ -162,7 +162,9 @@ def one_vote_per_term(stage: Stage) -> None:
                 _require(peers.request_vote("n2", TERM + 1, LOG), "n1 refused its vote to an up-to-date candidate.")
             term = peers.term
             interludes[name](peers)
-            peers.request_vote("n5", term, (*LOG, TERM))
+            if peers.request_vote("n5", term, (*LOG, TERM)):  # n1 has given up, so it must neither vote again nor win
+                peers.request_vote("n4", term, (*LOG, TERM))
+                peers.vote(["n2", "n3"], term)
 
 
 def election_restriction(stage: Stage) -> None:

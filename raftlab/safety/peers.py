@@ -403,6 +403,8 @@ class Peers(World):
                 self._accept(to, message)
 
     def _check_vote(self, term: int, candidate: str) -> None:
+        if self._votes_given.get(term) == ME and self.checker.has_withdrawn(self.server, term):
+            del self._votes_given[term]  # `_check_leader` notices if n1 still counts it
         first = self._votes_given.setdefault(term, candidate)
         _check(first == candidate, rules.ONE_VOTE_PER_TERM, f"n1 voted in term {term} for {first} and for {candidate}.")
 
@@ -426,7 +428,7 @@ class Peers(World):
             self.server.core.status().voted_for == ME or self._votes_received[term], rules.NEWER_TERM_IS_ADOPTED, what
         )
 
-        votes = 1 + len(self._votes_received[term])
+        votes = (self._votes_given.get(term, ME) == ME) + len(self._votes_received[term])
         what = f"n1 became the leader of term {term} with {votes} of {len(self.servers)} votes from that term."
         _check(2 * votes > len(self.servers), rules.WON_BY_A_MAJORITY, what)
 

@@ -144,7 +144,7 @@ class InvariantChecker:
         memory = server.core.log
         disk = server.disk
         self._check(invariants.term_never_goes_back, before, after)
-        self._check(invariants.vote_never_changes, before, after)
+        self._check_vote(server, before, after)
         self._check(invariants.candidate_records_its_vote, after, (*ready.messages, *ready.messages_after_sync))
         self._check(invariants.election_safety, seen, after)
         self._check(invariants.commit_index_never_goes_back, before, after)
@@ -166,6 +166,16 @@ class InvariantChecker:
         for read in ready.reads:
             committed_before = self._reads.pop((after.node_id, read.ticket))
             self._check(invariants.read_is_fresh, seen, after, memory, read.read_index, committed_before)
+
+    def _check_vote(self, server: CheckedServer, before: View, after: View) -> None:
+        if before.voted_for == after.node_id and self.has_withdrawn(server, before.term):
+            self.seen.votes.pop((after.node_id, server.disk.incarnation, before.term), None)
+        else:
+            self._check(invariants.vote_never_changes, before, after)
+
+    def has_withdrawn(self, server: CheckedServer, term: int) -> bool:
+        """Whether the server's vote for itself in this term no longer counts."""
+        return invariants.has_withdrawn(server.core, server.node_id, term, self.seen.leaders.get(term))
 
     def _check_entries(self, before: View, after: View, ready: Ready, log: Log) -> None:
         entries = ready.entries

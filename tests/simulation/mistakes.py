@@ -353,7 +353,7 @@ MISTAKES = (
         "            self.rejections.add(voter)\n"
         "            if self.is_majority(self.rejections):\n"
         '                self.role, self.voted_for = "follower", None\n',
-        InLesson(1, "§5.2", is_unsafe=True),
+        InLesson(1, "§5.2"),
         more=(("self.votes = {self.me}", "self.votes, self.rejections = {self.me}, set()"),),
     ),
     Mistake(

@@ -17,6 +17,8 @@ SEND = "go rf.sendEntries(peer, AppendEntriesArgs{rf.currentTerm, rf.me, previou
 COMPACT = "log := []Entry{{Term: term}}"
 INSTALL = "rf.compact(args.LastIncludedIndex"
 FREES_VOTE = "if rf.role == %s && args.Term == rf.currentTerm { rf.votedFor = nobody }"
+YIELDS = "if %s && args.Term == rf.currentTerm { rf.role, rf.votedFor = %s, nobody }"
+OWN_VOTE = "rf.votedFor == rf.me && rf.role != leader"
 BEFORE_SNAPSHOT = "if isCurrent && args.PrevLogIndex < rf.base { reply.Success, reply.Next = true, %s + 1 }"
 TRUNCATE = "rf.log = rf.log[:verified+1-rf.base]"
 
@@ -47,6 +49,9 @@ FOLLOWERS = {
     "raises a new term": (INSTALL, "if args.LastIncludedIndex > rf.lastIndex() { args.LastIncludedTerm = args.Term }"),
     "candidate frees its vote": ("isCurrent := ", FREES_VOTE % "candidate"),
     "follower frees its vote": ("isCurrent := ", FREES_VOTE % "follower"),
+    "candidate yields": ("isFree := ", YIELDS % ("rf.role == candidate", "follower")),
+    "candidate yields but runs on": ("isFree := ", YIELDS % (OWN_VOTE, "rf.role")),
+    "former leader yields": ("isFree := ", YIELDS % (OWN_VOTE, "follower")),
     "records only a new term's vote": (
         "rf.observeTerm(args.Term)\n\treply.Term",
         "if args.Term == rf.currentTerm { defer func(vote int) { rf.votedFor = vote }(rf.votedFor) }",
@@ -134,10 +139,19 @@ def test_follower_may_safely_understate_only_a_snapshot_that_it_lacked(examine, 
     assert result.failure.unsafe == is_unsafe
 
 
-@pytest.mark.parametrize(("role", "is_unsafe"), [nightly("candidate", False), ("follower", True)])
-def test_second_vote_is_unsafe_only_if_the_winner_may_have_the_first(examine, role, is_unsafe):
-    result = examine("OneVote", f"{role} frees its vote")
-    assert "vote_granted=True" in result.failure.problem
+@pytest.mark.parametrize(
+    ("design", "problem", "is_unsafe"),
+    [
+        ("candidate yields", "vote_granted=True", False),
+        nightly("candidate frees its vote", "vote_granted=True", False),
+        ("follower frees its vote", "vote_granted=True", True),
+        ("candidate yields but runs on", "counts its own vote", True),
+        nightly("former leader yields", "votes again after a restart", True),
+    ],
+)
+def test_second_vote_is_unsafe_only_if_the_winner_may_have_the_first(examine, design, problem, is_unsafe):
+    result = examine("OneVote", design)
+    assert problem in result.failure.problem
     assert result.failure.unsafe == is_unsafe
 
 

@@ -58,7 +58,7 @@ def test_tables_name_only_scenarios_that_exist():
     ("change", "broken"),
     [
         ({"term": 1}, [rules.TERM_NEVER_GOES_BACK]),
-        ({"vote": None, "is_leader": False}, [rules.VOTE_NEVER_CHANGES]),
+        ({"vote": None, "is_leader": False, "follower": "n1"}, [rules.VOTE_NEVER_CHANGES]),
         ({"vote": "n2"}, [rules.VOTE_NEVER_CHANGES]),
         ({"log": [*LOG, Entry(4, 2)]}, [rules.LOG_MATCHING]),
         ({"log": LOG[:2]}, [rules.LEADER_APPEND_ONLY]),

@@ -14,6 +14,7 @@ from raft_zmq.events import (
     SteppedDown,
     VoteGranted,
 )
+from raftlab.checker.checks.requested import BUILT_IN
 from raftlab.checker.checks.restarts import is_repaired
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import Line
@@ -60,8 +61,28 @@ def one_vote(run: Run) -> Checked:
             candidate = line.event.candidate_id if isinstance(line.event, VoteGranted) else line.node
             votes.setdefault((line.node, line.incarnation, line.term), {}).setdefault(candidate, line)
 
-    violations = [_two_votes(run, given) for given in votes.values() if len(given) > 1]
+    repeated = (given for given in votes.values() if len(given) > 1)
+    violations = [_two_votes(run, given) for given in repeated if not _has_yielded(run, given)]
     return Checked(len(votes), counted(len(votes), "vote"), [*violations, *_counted_votes(run, votes)])
+
+
+def _has_yielded(run: Run, given: Votes) -> bool:
+    """Whether a candidate gave up, voted for one rival and never won the term, so that nobody counted its first vote.
+
+    That does not excuse the built-in Raft, which promises to follow Figure 2.
+    """
+    first, second, *more = given.values()
+    if more or not isinstance(first.event, BecameCandidate):
+        return False
+
+    own = [line for line in run.of(Event) if (line.node, line.incarnation) == (first.node, first.incarnation)]
+    if any(isinstance(line.event, NodeStarted) and line.event.implementation == BUILT_IN for line in own):
+        return False
+
+    in_term = [line for line in own if line.term == first.term]
+    between = in_term[in_term.index(first) : in_term.index(second)]
+    has_given_up = any(isinstance(line.event, BecameFollower | NodeStarted) for line in between)
+    return has_given_up and not any(isinstance(line.event, BecameLeader) for line in in_term)
 
 
 def _two_votes(run: Run, given: Votes) -> Violation:

@@ -118,10 +118,12 @@ class Adapter:
             self._acknowledged_term = translated.term
         elif isinstance(translated, core.VoteReply) and self.calling:
             if translated.granted and self._observer.is_void_vote(translated.term, to):
-                return  # the leader does not need it, and the disk keeps the real vote
+                return  # the term has its leader, and the disk keeps the real vote
             self._voting.replied(to, translated)
         elif is_pre_vote(translated) and self.calling:
             self._observer.pre_vote_requested()
+        elif isinstance(translated, core.VoteRequest) and self.calling and self._has_yielded(translated.term):
+            return  # it has waited in an outbox, and the disk no longer has the vote that it promises
         outbox.append((to, translated))
 
     def set_timer(self, seconds: float) -> None:
@@ -220,7 +222,17 @@ class Adapter:
             last_applied=self._last_applied,
         )
 
+    @property
+    def follower_term(self) -> int:
+        """The latest term in which the class was a follower. It tells the simulator that a candidate has given up."""
+        return self._observer.follower_term
+
     # -- events --------------------------------------------------------------------------------------------------------
+
+    def _has_yielded(self, term: int) -> bool:
+        """Whether the class has given up its election in this term, and voted for a rival."""
+        is_for_rival = self.raft.voted_for not in (None, self._config.node_id)
+        return term == self.raft.current_term == self.follower_term and is_for_rival
 
     def _has_to_write(self) -> bool:
         return self._writing or self._saved != self._written or self.log.has_to_write()

@@ -20,6 +20,7 @@ class Observer:
         self._raft = raft
         self.role, self.term = role_of(raft), raft.current_term
         self._vote = (raft.current_term, raft.voted_for or "")
+        self.follower_term = self.term if self.role is Role.FOLLOWER else -1  # the latest in which it was a follower
         self.leader_id = ""  # the leader of this term, "" while unknown
         self._winner = (0, "")  # the latest term in which a leader has sent a request, and that leader
         self._votes: set[str] = set()  # the servers that voted for this one in its current term
@@ -42,13 +43,15 @@ class Observer:
             self._winner = (term, sender)
 
     def is_void_vote(self, term: int, candidate: str) -> bool:
-        """Whether this is a second vote for the server that already leads the term. It decides nothing."""
-        return (term, candidate) == self._winner and self._vote[0] == term and self._vote[1] not in ("", candidate)
+        """Whether this is a second vote in a term that a server has won without the first. It decides nothing."""
+        won_term, winner = self._winner
+        return term == won_term == self._vote[0] and self._vote[1] not in ("", candidate, winner)
 
     def binding_vote(self) -> str:
-        """The class's voted_for, or the real vote if the class has replaced it with the term's leader."""
-        vote = self._raft.voted_for or ""
-        return self.voted_for if self.is_void_vote(self._raft.current_term, vote) else vote
+        """The class's voted_for, or the earlier vote if the class has changed it without voting in an open election."""
+        term, vote = self._raft.current_term, self._raft.voted_for or ""
+        gives_up = not vote and self._vote == (term, self._me) and self.role is not Role.LEADER
+        return self.voted_for if gives_up or self.is_void_vote(term, vote) else vote
 
     def heard_leader(self, sender: str) -> Iterator[events.CoreEvent]:
         """Record that the class has handled a message from the current leader."""
@@ -64,6 +67,8 @@ class Observer:
         if now[1] != before[1]:
             self._votes.clear()
             self.leader_id = ""
+        if self.role is Role.FOLLOWER:
+            self.follower_term = self.term
         if raft.voted_for == self._me:
             self._votes.add(self._me)
         is_pre_candidate = self._requests_pre_votes and now[1] == before[1]
@@ -82,6 +87,8 @@ class Observer:
 
         vote = (raft.current_term, self.binding_vote())
         if vote != self._vote and vote[1] not in ("", self._me):
+            if self.follower_term == self.term:
+                self._votes.discard(self._me)  # it cannot win with a vote that it has given away
             yield events.VoteGranted(term=self.term, candidate_id=vote[1])
         if vote[1] or vote[0] != self._vote[0]:
             self._vote = vote

@@ -48,6 +48,22 @@ def test_candidate_has_voted_for_itself():
     assert "a did not restart between the votes." in found.violations[0].why
 
 
+@pytest.mark.parametrize(
+    ("implementation", "after_campaign", "is_safe"),
+    [
+        ("my_raft.py", [follows(1), votes(1, "b")], True),
+        ("my_raft.py", [started(1), votes(1, "b")], True),
+        ("my_raft.py", [follows(1), votes(1, "b"), votes(1, "c")], False),
+        ("my_raft.py", [follows(1), votes(1, "b"), leads(1)], False),
+        ("my_raft.py", [leads(1), started(1), votes(1, "b")], False),
+        ("built-in", [follows(1), votes(1, "b")], False),
+    ],
+)
+def test_candidate_may_yield_to_one_rival_if_it_never_wins(implementation, after_campaign, is_safe):
+    found = one_vote(logs(a=[started(implementation=implementation), campaigns(1), *after_campaign]))
+    assert (not found.violations) == is_safe
+
+
 def test_restart_does_not_allow_a_second_vote():
     (found,) = one_vote(logs(a=[started(), votes(1, "b"), started(1), votes(1, "c")])).violations
     assert "a restarted between the votes, at 00:00:03.000, and forgot its first vote." in found.why

@@ -194,7 +194,7 @@ class MitLab:
         )
         solo.start(*terms, **state)
         if restarts:
-            solo.restart()
+            solo.reboot(solo.raft.peers)
         return solo
 
     def cluster(self, servers: int, built_in: tuple[str, ...] = (), **options: Any) -> MitCluster:

@@ -79,7 +79,6 @@ class MitSolo(Solo):
         self._is_before_log = False  # whether the last request began before the server's snapshot
         self._lacked: Entry | None = None  # the last entry of an installed snapshot, if the log did not have it
         self._last_index_before = 0  # when that snapshot arrived
-        self._lost_term = -1  # in which the server was a candidate, and heard from the winner
         self.last_reply: Body = {}
         self._started: list[Started] = []
         self._last_applied = 0
@@ -129,7 +128,7 @@ class MitSolo(Solo):
         elif term > self.raft.current_term:
             self._request("n3", RequestVote(term, 0, 0))
 
-    def restart(self) -> None:
+    def reboot(self, peers: list[str]) -> None:  # noqa: ARG002 - a solution's peers never change
         """Crash the server and start it from its Persister. Replies to its earlier calls are lost."""
         self.events.append(Text("crash {0}", ME))
         self._instance = self.simulation.make(0, self._servers, self.simulation.kill(self._instance))
@@ -189,8 +188,6 @@ class MitSolo(Solo):
             self.raft.see_accepted(sender, request)
 
         if isinstance(request, AppendEntries):
-            if self.raft.role == "candidate" and request.term == self.raft.current_term:
-                self._lost_term = request.term
             if request.term >= self.raft.candidate_term:
                 self.raft.candidate_term = -1
             if is_positive:
@@ -470,8 +467,6 @@ class MitSolo(Solo):
         """A solution's membership is fixed, so a mistake is safe if the quorums still intersect."""
         if name == "commit_index" and self.raft.role == "leader" and self._is_on_half(found):
             return False  # every majority of voters includes one of the replicas
-        if name == "vote_granted" and self.raft.current_term == self._lost_term:
-            return False  # the winner has a majority without n1, so n1's vote cannot complete a second one
         return super()._is_unsafe(name, found, expected)
 
     def _is_on_half(self, index: int) -> bool:

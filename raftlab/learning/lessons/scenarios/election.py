@@ -1,6 +1,7 @@
 """Lesson 1: leader election (§5.1, §5.2). Follower behavior is tested first."""
 
 import contextlib
+from collections.abc import Iterator
 
 from msgspec.structs import replace
 
@@ -10,8 +11,15 @@ from raftlab.learning.lessons import cluster as clusters
 from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ELECTION_S, ME, REACTION_S, Solo, append
-from raftlab.learning.runtime.failure import ExcusedError, NotApplicableError, RuleBrokenError, expect, expect_progress
-from raftlab.texts import Text
+from raftlab.learning.runtime.failure import (
+    ExcusedError,
+    NotApplicableError,
+    RuleBrokenError,
+    SlowServerError,
+    expect,
+    expect_progress,
+)
+from raftlab.texts import Text, said
 
 ISOLATED_S = 3.0  # several election timeouts
 RIVAL = RequestVote(TERM, 9, 6)  # its log is more up-to-date than LOG
@@ -107,23 +115,37 @@ def one_vote(lab: Lab) -> None:
     with advice.hinting(advice.VOTE_STAYS_FREE[1]):
         server.replies("n1 has not voted in term 2 yet", vote_granted=True)
 
-    selected = [*cases(RequestVote, TERM, OLDER), *cases(AppendEntries | VoteReply, TERM, OLDER)]
-    after_voting = (case for case in selected if case.vote and (case.message.term == TERM or not case.log))
-    deposed = (case for case in cases(VoteReply | AppendReply, NEWER) if case.vote == ME and not case.log)
-    check_all(lab, [*after_voting, *deposed], _keeps_vote)
-    _defeated_candidate_keeps_vote(lab)
-
     try:
-        _votes_once_after_a_rejection(lab)
-    except NotApplicableError as error:  # an MIT solution for part A has no log yet
-        lab.skipped.append(error)
+        _keeps_votes(lab)
+    except RuleBrokenError as error:
+        if not error.unsafe:  # it must not hide a violation
+            check_all(lab, (case for case in _after_voting() if case.role == "candidate"), _second_vote_is_safe)
+            _votes_once_after_a_rejection(lab)
+            _keeps_votes(lab)  # the explanation shows the events of the latest server
+        raise
+    _votes_once_after_a_rejection(lab)
+
+
+def _after_voting() -> list[Case]:
+    """The cases in which n1 has voted, and stays in its term."""
+    selected = [*cases(RequestVote, TERM, OLDER), *cases(AppendEntries | VoteReply, TERM, OLDER)]
+    return [case for case in selected if case.vote and (case.message.term == TERM or not case.log)]
+
+
+def _keeps_votes(lab: Lab) -> None:
+    deposed = (case for case in cases(VoteReply | AppendReply, NEWER) if case.vote == ME and not case.log)
+    check_all(lab, [*_after_voting(), *deposed], _keeps_vote)
+    _defeated_candidate_keeps_vote(lab)
 
 
 def _votes_once_after_a_rejection(lab: Lab) -> None:
     """Let n1 learn the term from a candidate with a stale log."""
-    server = lab.server(1, term=1, servers=5)
-    if not server.grants_vote("n4", RequestVote(NEWER, 0, 0)):  # lesson 1 need not compare the logs
-        _votes_once(server)
+    try:
+        server = lab.server(1, term=1, servers=5)
+        if not server.grants_vote("n4", RequestVote(NEWER, 0, 0)):  # lesson 1 need not compare the logs
+            _votes_once(server)
+    except NotApplicableError as error:  # an MIT solution for part A has no log yet
+        lab.skipped.append(error)
 
 
 def _votes_once(server: Solo) -> None:
@@ -137,7 +159,7 @@ def _votes_once(server: Solo) -> None:
 def _defeated_candidate_keeps_vote(lab: Lab) -> None:
     """Check that a candidate that has lost an election does not vote again in that term.
 
-    A second vote does harm only if it goes to a rival of the winner, which takes five servers.
+    It takes five servers for the winner to have another rival.
     """
     server = lab.server(servers=5)
     server.time_out()
@@ -147,7 +169,8 @@ def _defeated_candidate_keeps_vote(lab: Lab) -> None:
     term = server.raft.current_term
     server.receive("n2", append(term, (0, 0)))
     server.receive("n5", RequestVote(term, 0, 0))
-    server.refuses_vote(Text("n1 already voted for {0} in term {1}", ME, term))
+    with _as_harmless():
+        server.refuses_vote(Text("n1 already voted for {0} in term {1}", ME, term))
 
 
 def _keeps_vote(server: Solo, case: Case) -> None:
@@ -155,9 +178,13 @@ def _keeps_vote(server: Solo, case: Case) -> None:
         _votes_once(server)
         return
 
+    with _as_harmless() if case.role == "candidate" else contextlib.nullcontext():
+        _refuses_rivals(server, case)
+
+
+def _refuses_rivals(server: Solo, case: Case) -> None:
     because = Text("n1 already voted for {0} in term {1}", case.vote, TERM)
-    if case.message == VoteReply(TERM, False):
-        server.receive("n3", case.message)  # now a candidate has lost the election
+    _repeat_rejection(server, case)
     if not server.raft.voted_for:
         with advice.hinting(KEEPS_VOTE[1]):
             server.is_now(because, voted_for=case.vote)
@@ -165,7 +192,7 @@ def _keeps_vote(server: Solo, case: Case) -> None:
         with advice.hinting(advice.VOTE_AGAIN if case.vote == "n2" else ""):
             server.replies(because, vote_granted=case.vote == "n2")
 
-    if case.role == "candidate" and isinstance(case.message, AppendEntries) and case.message.term == TERM:
+    if _has_lost_to_n2(case):
         return  # n3 has voted for n2, so it is no rival
     server.receive("n3", RIVAL)
     server.refuses_vote(because)
@@ -173,6 +200,65 @@ def _keeps_vote(server: Solo, case: Case) -> None:
     if server.raft.voted_for == "n3":  # it has recorded the refused vote, which a copy of the request could collect
         server.receive("n3", RIVAL)
         server.refuses_vote(because)
+
+
+def _repeat_rejection(server: Solo, case: Case) -> None:
+    if case.message == VoteReply(TERM, False):
+        server.receive("n3", case.message)  # now a candidate has lost the election
+
+
+def _has_lost_to_n2(case: Case) -> bool:
+    return case.role == "candidate" and isinstance(case.message, AppendEntries) and case.message.term == TERM
+
+
+@contextlib.contextmanager
+def _as_harmless() -> Iterator[None]:
+    """Let a candidate's second vote cost only its point. `_second_vote_is_safe` then looks for the harm."""
+    try:
+        yield
+    except RuleBrokenError as error:
+        if not error.unsafe:
+            raise
+        problem = Text(
+            "{0} That departs from Figure 2, but is safe, because n1 has given up its election.", said(error)
+        )
+        harmless = SlowServerError(problem, error.decided, KEEPS_VOTE)
+        harmless.lines = error.lines
+        raise harmless from None
+
+
+def _second_vote_is_safe(server: Solo, case: Case) -> None:
+    """Check that a candidate that frees its vote cannot help to elect two leaders.
+
+    Only the candidate counts its vote for itself. So it may give that vote to one rival, if it never wins the term.
+    """
+    chosen = {"n2" for reply in server.messages("n2", VoteReply) if reply.vote_granted}
+    _repeat_rejection(server, case)
+    is_cleared = not server.raft.voted_for
+    chosen |= {name for name in ("n3", "n2") if server.grants_vote(name, RIVAL)}
+    if not chosen and not is_cleared:
+        return
+
+    if not _has_lost_to_n2(case):  # otherwise, the winner has its majority without n1, and n1's votes decide nothing
+        expect(len(chosen) < 2, "n1 votes for both n2 and n3 in term {0}.", TERM, decided="sent", unsafe=True)
+        other = "n2" if "n3" in chosen else "n3"
+        server.receive(other, VoteReply(TERM, True))
+        wins = server.wait(server.tick_s, lambda: server.raft.role == "leader")
+        problem = "n1 votes for a rival in term {0}, but still counts its own vote and becomes the leader."
+        expect(not (chosen and wins), problem, TERM, decided="role", unsafe=True)
+        _keeps_vote_after_a_restart(server, other)
+
+    with contextlib.suppress(SlowServerError):  # other scenarios check how it wins an election
+        server.elect()
+        _keeps_vote_after_a_restart(server, "n3")  # a former leader has the same term and vote as a former candidate
+
+
+def _keeps_vote_after_a_restart(server: Solo, rival: str) -> None:
+    term = server.raft.current_term
+    server.reboot(list(server.raft.peers))
+    if server.raft.current_term == term:  # an MIT solution for part A persists nothing yet
+        problem = "n1's vote in term {0} may have elected a leader, but n1 votes again after a restart."
+        expect(not server.grants_vote(rival, replace(RIVAL, term=term)), problem, term, decided="sent", unsafe=True)
 
 
 def election_timer(lab: Lab) -> None:
