@@ -3,7 +3,6 @@
 from raft_zmq import events
 from raftlab import rules
 from raftlab.node_simulator.node import SimulatedNode
-from raftlab.simulator.invariants import has_withdrawn
 from raftlab.simulator.violated import violated
 
 
@@ -51,15 +50,9 @@ class Invariants:
     def _voted(self, node: SimulatedNode, term: int, candidate: str) -> None:
         incarnation = self._incarnations[node.name]
         last_term, last = self._last_votes.get(incarnation, (0, ""))
-        if term == last_term and candidate != last and not self._is_withdrawn(node, term, last):
+        if term == last_term and candidate != last:
             raise violated(rules.ONE_VOTE_PER_TERM, f"{node.name} voted for {last} and for {candidate} in term {term}")
         self._last_votes[incarnation] = term, candidate
-
-    def _is_withdrawn(self, node: SimulatedNode, term: int, candidate: str) -> bool:
-        """Whether this vote was for the node itself, and no longer counts."""
-        if candidate != node.name or node.core is None:
-            return False
-        return has_withdrawn(node.core, node.name, term, self._leaders.get((_cluster_of(node), term)))
 
     def _check_stored_vote(self, node: SimulatedNode, incarnation: str) -> None:
         """Check that a restarted node still has the last vote that it logged.
@@ -70,8 +63,7 @@ class Invariants:
             return
         status = node.core.status()
         term, candidate = self._last_votes.get(incarnation, (0, ""))
-        has_yielded = status.voted_for and self._is_withdrawn(node, term, candidate)  # just before the crash
-        if status.term < term or (status.term == term and status.voted_for != candidate and not has_yielded):
+        if status.term < term or (status.term == term and status.voted_for != candidate):
             raise violated(
                 rules.STATE_SURVIVES_RESTARTS, f"{node.name} has forgotten its vote for {candidate} in term {term}"
             )

@@ -122,6 +122,9 @@ class InvariantChecker:
             self._check(invariants.compaction_is_bounded, server.node_id, below, config.trailing_entries, bytes_max)
 
     def _count_vote(self, server: CheckedServer, voter: str, incarnation: str, term: int) -> None:
+        if self.has_withdrawn(server, term):
+            return
+
         after = view_of(server)
         membership = server.core.status().membership
         if term == after.term > self._term_at_start[after.node_id] and membership.is_voter(voter, incarnation):
@@ -168,14 +171,20 @@ class InvariantChecker:
             self._check(invariants.read_is_fresh, seen, after, memory, read.read_index, committed_before)
 
     def _check_vote(self, server: CheckedServer, before: View, after: View) -> None:
-        if before.voted_for == after.node_id and self.has_withdrawn(server, before.term):
-            self.seen.votes.pop((after.node_id, server.disk.incarnation, before.term), None)
-        else:
+        withdrawn = after.node_id if self.has_withdrawn(server, before.term) else None
+        on_disk = (after.node_id, server.disk.incarnation, before.term)
+        if withdrawn and self.seen.votes.get(on_disk) == withdrawn:
+            del self.seen.votes[on_disk]
+        if before.voted_for != withdrawn:
             self._check(invariants.vote_never_changes, before, after)
 
     def has_withdrawn(self, server: CheckedServer, term: int) -> bool:
-        """Whether the server's vote for itself in this term no longer counts."""
-        return invariants.has_withdrawn(server.core, server.node_id, term, self.seen.leaders.get(term))
+        """Whether a user's Raft has given up its election in this term without winning it, so that it may vote again.
+
+        Only a candidate counts its vote for itself, and `won_by_a_majority` notices if it still does. The engine has
+        no `follower_term`, because it promises to follow Figure 2.
+        """
+        return getattr(server.core, "follower_term", -1) >= term and self.seen.leaders.get(term) != server.node_id
 
     def _check_entries(self, before: View, after: View, ready: Ready, log: Log) -> None:
         entries = ready.entries

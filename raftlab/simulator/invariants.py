@@ -99,15 +99,6 @@ def is_vote(message: PeerMessage) -> bool:
     return isinstance(message, VoteReply) and message.granted and not message.pre_vote and message.term > 0
 
 
-def has_withdrawn(core: interface.RaftCore, node_id: str, term: int, leader: str | None) -> bool:
-    """Whether a user's Raft has given up its election in this term without winning it, so that it may vote again.
-
-    Only a candidate counts its vote for itself, and `won_by_a_majority` notices if it still does. The engine has no
-    `follower_term`, because it promises to follow Figure 2.
-    """
-    return getattr(core, "follower_term", -1) >= term and leader != node_id
-
-
 def _remains_leader(before: View, after: View) -> bool:
     return before.role == after.role == LEADER and before.term == after.term
 

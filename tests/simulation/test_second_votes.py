@@ -3,11 +3,14 @@
 from functools import partial
 
 import pytest
+from click.testing import CliRunner
 
 from raftlab import rules
+from raftlab.cli import raftlab
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.runtime.load import load
 from tests.sampling import sweep
+from tests.simulation import generated_designs
 from tests.simulation.accusations import failed_safety_tests
 from tests.simulation.mistakes import Mistake, named
 from tests.simulation.planting import first_violation
@@ -28,6 +31,13 @@ def on_request(condition, statement, *more):
 
 SAFE = {
     "yields to a rival": on_request('self.role == "candidate"', GIVES_UP),
+    "yields and saves on its next tick": Mistake(
+        "",
+        "        grants = ",
+        f'        if request.term == self.current_term and self.role == "candidate":\n            {GIVES_UP}\n'
+        "        grants = ",
+        original=generated_designs.source({"HAS_OUTBOX": True, "COUNTS_TICKS": True}),
+    ),
     "yields unless its no-op shows that it has led": on_request(UNLESS_LEADER, GIVES_UP),
     "frees its own vote for the winner": named("forgets that it voted for itself when it steps down"),
     "gives up after a majority of rejections": named("clears its vote when a majority rejects it"),
@@ -81,3 +91,13 @@ def test_no_cluster_accuses_a_safe_second_vote(name, tmp_path):
     outcomes = failed_safety_tests(SAFE[name].write(tmp_path), lambda _: True)
 
     assert [(each.scenario, each.violation) for each in outcomes] == [("OneVote", None)]
+
+
+@pytest.mark.slow
+def test_split_votes_do_not_accuse_a_candidate_that_yields(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    file = SAFE["yields to a rival"].write(tmp_path)
+
+    done = CliRunner().invoke(raftlab, ["experiment", "run", "split-votes", "--raft", str(file)])
+
+    assert done.exit_code == 0, done.output
