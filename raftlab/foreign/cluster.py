@@ -11,7 +11,7 @@ from raftlab.checker.reading.gather import HISTORY, OUTPUT
 from raftlab.foreign.clients import workload
 from raftlab.foreign.clients.drivers import ERRORS
 from raftlab.foreign.clients.workload import Clients
-from raftlab.foreign.description import node_commands
+from raftlab.foreign.description import go_client_names, node_commands
 from raftlab.foreign.description.addresses import NodeProgram
 from raftlab.foreign.description.command_files import find_files
 from raftlab.foreign.description.server_format import Behavior, ServerDescription
@@ -31,6 +31,7 @@ class Cluster:
 
     behavior = Behavior()
     address_fix = "Check the placeholders in `node`."  # advice if a node refuses clients
+    unknown_names: Sequence[str] = ()  # which the Go client uses, but the server's code lacks
     has_watched_disks = False  # whether disk faults can be injected
     network: NetworkChoice | None = None  # only local nodes have a choice
 
@@ -107,6 +108,7 @@ class LocalCluster(Cluster):
     def __init__(self, server: ServerDescription, home: Path, count: int, folder: Path, network: NetworkChoice) -> None:
         self.behavior = self._server = server
         self._home, self._count, self._root, self.network = home, count, folder.resolve(), network
+        self.unknown_names = go_client_names.unknown_in(home)
         self._start_helpers()
 
     def _start_helpers(self) -> None:

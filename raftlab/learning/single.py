@@ -45,7 +45,7 @@ def grade_single(
                     output.show(result, shown)
         except RaftLabError as error:
             if not platform and not results and _may_be_a_class(submission, file):
-                raise SettingsError(f"{error} To grade the submissions in it, add: --table marks.csv") from error
+                raise SettingsError(f"{error}\nTo grade the submissions in it, add: --table marks.csv") from error
             if not platform:
                 raise
             problem = problem or str(error)
@@ -65,7 +65,7 @@ def _may_be_a_class(submission: Path, file: Path | None) -> bool:
     """Whether a submission that cannot run may hold those of several students. `file` is the one that was chosen."""
     if file is not None and (file.parent == submission or defines_make(file)):  # an MIT solution is always a folder
         return False
-    return submission.is_dir() or is_archive(submission)
+    return (submission.is_dir() and not (submission / "go.mod").exists()) or is_archive(submission)
 
 
 @contextlib.contextmanager

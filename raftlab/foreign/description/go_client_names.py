@@ -3,26 +3,51 @@
 gob silently drops a field that only one side has, so a wrong name looks like a server that rejects every write.
 """
 
+import contextlib
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from itertools import islice
+from pathlib import Path
 
 from raftlab.checker.words import listed
 
-# The service, the method, the fields and the operations in templates/go-rpc/lab-client.go
-NAMES = (
-    *("NodoRaft", "SometerOperacionRaft"),
-    *("Operacion", "Clave", "Valor", "ValorADevolver", "EsLider"),
-    *("escribir", "leer"),
-)
+# The names in templates/go-rpc/lab-client.go: its fields, and also the service, the method and the operations
+FIELDS = ("Operacion", "Clave", "Valor", "ValorADevolver", "EsLider")
+NAMES = ("NodoRaft", "SometerOperacionRaft", *FIELDS, "escribir", "leer")
+CLIENT = "lab-client.go"
+FILES_MAX = 500  # a folder with more Go files is not one project
 
 
 def warning(sources: Iterable[str]) -> str:
-    """What to change in lab-client.go, given the text of the user's Go files; "" if they have all of its names."""
-    words = {word for text in sources for word in re.findall(r"\w+", text)}
-    missing = [name for name in NAMES if name not in words]
-    if not missing:
+    """What to change in the template, given the text of the user's Go files; "" if they have all of its names."""
+    return advice(_absent(NAMES, sources))
+
+
+def unknown_in(folder: Path) -> list[str]:
+    """The template's names that the folder's client still uses, but that the server's code beside it lacks."""
+    client = _text(folder / CLIENT)
+    files = list(islice(folder.rglob("*.go"), FILES_MAX)) if client else []
+    sources = [_text(file) for file in files if file.name != CLIENT]
+    if len(files) == FILES_MAX or not any('"net/rpc"' in text for text in sources):
+        return []
+
+    adapted = _absent(NAMES, [client])
+    return [name for name in _absent(NAMES, sources) if name not in adapted]
+
+
+def advice(unknown: Sequence[str]) -> str:
+    if not unknown:
         return ""
-    return (
-        f"Edit lab-client.go: it uses {listed(missing)}, which your Go code does not contain. net/rpc ignores a field "
-        "with another name, and reports no error."
-    )
+    fields = " net/rpc ignores a field with another name, and reports no error." if set(unknown) & set(FIELDS) else ""
+    return f"Edit {CLIENT}: it uses {listed(unknown)}, which your Go code does not contain.{fields}"
+
+
+def _text(file: Path) -> str:
+    with contextlib.suppress(OSError):
+        return file.read_text(encoding="utf-8", errors="replace")
+    return ""
+
+
+def _absent(names: Iterable[str], texts: Iterable[str]) -> list[str]:
+    words = {word for text in texts for word in re.findall(r"\w+", text)}
+    return [name for name in names if name not in words]

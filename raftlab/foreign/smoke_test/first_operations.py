@@ -63,6 +63,10 @@ class ServerFailedError(RaftLabError):
         super().__init__("\n  ".join([f"FAILED  {finding.id}: {found.what}", *lines]))
 
 
+class WrongNamesError(RaftLabError):
+    """The nodes reject a name in the client's requests, so neither more time nor another network can help."""
+
+
 def begin(cluster: Cluster, folder: Path) -> "Trial":
     """Start the nodes and run the smoke test, storing the evidence in `folder`. Raises RaftLabError."""
     limit_s = cluster.behavior.start_timeout_s
@@ -70,6 +74,8 @@ def begin(cluster: Cluster, folder: Path) -> "Trial":
         cluster.network.is_tentative = False
         try:
             return _begin(cluster, folder, min(limit_s, TENTATIVE_S))
+        except WrongNamesError:
+            raise
         except RaftLabError as error:
             if isinstance(error, ServerFailedError) and isinstance(error.finding, LostWrite):
                 raise  # no network explains it, and it may not happen again
@@ -112,9 +118,10 @@ class Trial:
         self.notes: list[str] = []  # warnings about omissions in server.yaml that do not prevent testing
 
     def run(self, limit_s: float) -> str:
-        """Retry until the smoke test passes or times out. Returns the problem, or ""."""
+        """Retry until the smoke test passes or times out. Returns the problem, or "". Raises WrongNamesError."""
         began_s = time.monotonic()
-        show_s, wrong_s = began_s + SHOW_S, math.inf
+        wrong_s = math.inf
+        shown: set[str] = set()  # reasons to wait
         is_first = True
         while (problem := self._attempt()) or (is_first and (self._number > 1 or self.notes)):
             if problem is None:  # the first responses after startup can be atypical
@@ -126,20 +133,23 @@ class Trial:
             is_answer = problem.slow_start_s < math.inf  # so the nodes are running
             wrong_s = min(wrong_s, now_s) if is_answer else math.inf
             if now_s > min(began_s + limit_s, wrong_s + problem.slow_start_s):
-                # This advice would be misleading any earlier: in pods, most servers take a few seconds to listen.
-                fix = ""
-                if problem.is_refused:
-                    fix = f" After {limit_s:.0f} s, they still refuse connections. {self._cluster.address_fix}"
-                slow = " If the server starts slowly, increase `start_timeout_s` in server.yaml."
-                return problem.text if is_answer else f"{problem.text}{fix}{slow}{self._printed()}"
-            if now_s > show_s and not is_answer:
+                if is_answer and problem.is_rejected:
+                    raise WrongNamesError(problem.text)
+                return problem.text if is_answer else self._timed_out(problem, limit_s)
+            if now_s > began_s + SHOW_S and not is_answer and problem.delay not in shown:
+                shown.add(problem.delay)
                 click.echo(
-                    f"Waiting up to {limit_s:.0f} s in case the server starts slowly. So far: "
-                    f"{problem.text}{self._printed()}"
+                    f"Waiting up to {limit_s:.0f} s in case {problem.delay}. So far: {problem.text}{self._printed()}"
                 )
-                show_s = math.inf
             time.sleep(POLL_S)
         return self._ended()
+
+    def _timed_out(self, problem: Problem, limit_s: float) -> str:
+        # This advice would be misleading any earlier: in pods, most servers take a few seconds to listen.
+        fix = ""
+        if problem.is_refused:
+            fix = f" After {limit_s:.0f} s, they still refuse connections. {self._cluster.address_fix}"
+        return f"{problem.text}{fix} If {problem.delay}, increase `start_timeout_s` in server.yaml.{self._printed()}"
 
     def restart(self, limit_s: float) -> str:
         """Kill and restart all nodes. Returns any resulting problem, or "". Raises ServerFailedError."""
@@ -255,6 +265,7 @@ class Trial:
             writes=writes,
             reads=reads,
             absent={name: self._ask(name, "get", ABSENT) for name, own in reads.items() if len(own) == len(writes)},
+            unknown_names=self._cluster.unknown_names,
         )
 
     def _read_from(self, node: str, writers: Sequence[str]) -> dict[str, Answer]:

@@ -1,7 +1,8 @@
 """Analyze the nodes' first responses to find inconsistencies and suggest missing server.yaml lines."""
 
 import math
-from collections.abc import Iterator, Mapping
+import re
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 
 import msgspec
@@ -9,11 +10,15 @@ import msgspec
 from raftlab.checker.words import listed
 from raftlab.foreign.clients.drivers import REFUSED
 from raftlab.foreign.clients.responses import REDIRECTS, Answer
+from raftlab.foreign.description import go_client_names
 from raftlab.foreign.smoke_test import suggested_lines
 
 WRONG_S = 5.0  # after this time, a slow start no longer explains a wrong response
 COPY_S = 20.0  # time for all nodes to get the data; some servers take seconds to start replicating
 SAID_MAX = 200  # characters of a response to show
+UNKNOWN_OPERATION = re.compile(
+    r"unknown op(eration)?\b(?! (outcome|result|status))|operaci.n desconocida", re.IGNORECASE
+)
 
 Answers = Mapping[str, Answer]  # by node
 
@@ -21,12 +26,18 @@ Answers = Mapping[str, Answer]  # by node
 class Problem(msgspec.Struct, frozen=True):
     """A problem found by the smoke test. A slow start can explain it for `slow_start_s` (default: until the timeout).
 
-    `is_refused` means that nodes refuse connections.
+    `is_refused` means that nodes refuse connections, and `is_rejected` that they all respond but execute nothing.
     """
 
     text: str
     slow_start_s: float = math.inf
     is_refused: bool = False
+    is_rejected: bool = False
+
+    @property
+    def delay(self) -> str:
+        """Why waiting might help."""
+        return "the first election takes long" if self.is_rejected else "the server starts slowly"
 
 
 class FirstAnswers(msgspec.Struct, dict=True):
@@ -40,6 +51,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
     writes: Answers
     reads: Mapping[str, Answers]  # keyed by the node that was read, then by the node that received the write
     absent: Answers
+    unknown_names: Sequence[str] = ()  # which the Go client uses, but the server's code lacks
 
     def problem(self) -> Problem | None:
         """The first problem; None if the experiments can begin."""
@@ -140,7 +152,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return Problem(
             f"Reads return no value: {writer} acknowledged a write of {expected!r}, but a subsequent read from "
             f"{self._readers[0]} returned nothing: `{_said(found[0])}`. The lab cannot detect lost writes unless "
-            "reads return values. Fix `get` in server.yaml or in the client program.",
+            f"reads return values. {self._names_fix or 'Fix `get` in server.yaml or in the client program.'}",
             WRONG_S,
         )
 
@@ -215,9 +227,26 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return None
 
     def _not_executed(self, what: str, answers: Answers) -> Problem:
+        if all(answer.is_of_node and answer.text != REFUSED for answer in answers.values()):
+            return self._rejected(what, answers)
         refused = [self.addresses[node] for node, answer in answers.items() if answer.text == REFUSED]
         must = f" The nodes must accept client connections at {listed(refused)}." if refused else ""
         return Problem(f"{what} {_listed_answers(answers)}{must}", is_refused=bool(refused))
+
+    def _rejected(self, what: str, answers: Answers) -> Problem:
+        """Nodes without a leader reject requests too, so only a response that blames a name ends the wait."""
+        found = f"{what} {_listed_answers(answers)} The nodes respond"
+        fix = self._names_fix or "Compare the operations in `client` with those that your server expects."
+        if any(self._blames_a_name(answer.text) for answer in answers.values()):
+            return Problem(f"{found}, but reject a name that the client uses. {fix}", WRONG_S, is_rejected=True)
+        return Problem(f"{found}, so they have no leader or do not understand the request. {fix}", is_rejected=True)
+
+    def _blames_a_name(self, response: str) -> bool:
+        return bool(UNKNOWN_OPERATION.search(response) or set(re.findall(r"\w+", response)) & set(self.unknown_names))
+
+    @property
+    def _names_fix(self) -> str:
+        return go_client_names.advice(self.unknown_names)
 
 
 def _said(answer: Answer) -> str:

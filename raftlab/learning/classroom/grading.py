@@ -43,6 +43,8 @@ def find(folder: Path, lessons: Sequence[Lesson], missing: Sequence[str] = ()) -
     try:
         return find_service(folder) if lessons[0].kind == SERVICE else find_raft(folder)
     except SettingsError as error:
+        if not missing:
+            raise
         raise SettingsError(" ".join([str(error), *missing])) from error
 
 

@@ -15,7 +15,9 @@ from raftlab.learning.classroom import archives
 from raftlab.learning.classroom.archives import Space, is_archive, is_useless
 from raftlab.learning.classroom.untouched import is_untouched
 from raftlab.learning.runtime.languages import LANGUAGES, is_program_file
+from raftlab.learning.runtime.other_interfaces import reject_go_rpc_project
 from raftlab.mit.solution import defines_make, several_solutions
+from raftlab.texts import Text
 
 SOURCES = (".py", *LANGUAGES)
 NESTED_MAX = 3  # depth of nested archives
@@ -222,6 +224,12 @@ def _choose(submission: Path, *kinds: Collection[Path], method: str = "on_messag
         raise several_solutions(submission, found)
     others = found or list(_files(submission))
     names = ", ".join(str(path.relative_to(submission)) for path in others[:5]) or "none"
+    if found and found[0].suffix.lower() != ".py":
+        reject_go_rpc_project(submission, _files(submission))
+        raise SettingsError(
+            Text("Expected one program in {0}, found {1}. Specify the file with the main function.", submission, names)
+        )
+
     only = "only " if others and not found else ""
     links = _links(submission)
     raise SettingsError(

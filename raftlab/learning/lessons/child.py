@@ -1,8 +1,6 @@
 """Run a student's class in separate processes, so that it cannot tamper with the results."""
 
 import contextlib
-import re
-import shlex
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
@@ -18,13 +16,9 @@ from raftlab.learning.lessons.scenarios import replication
 from raftlab.learning.runtime.kinds import RAFT, Kind
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.load import is_program
+from raftlab.learning.runtime.other_interfaces import reject_other_interface, runs_as_server
 from raftlab.learning.runtime.processes import Host
 from raftlab.mit.solution import find_solution
-from raftlab.texts import Text
-
-# Message types that only Maelstrom has, or the import of one of its libraries. Executables contain them too.
-MAELSTROM = re.compile(rb"init_ok|write_ok|jepsen-io/maelstrom|\n(from|import|use) maelstrom")
-SOURCE_BYTES_MAX = 16 << 20
 
 
 @contextlib.contextmanager
@@ -37,30 +31,16 @@ def in_child(file: Path, runs: Path | None = None, scratch: Path | None = None, 
         with examining(solution) as examine_solution:
             yield examine_solution
         return
-    _reject_maelstrom(file)
+    reject_other_interface(file)
     program = built(file)
     with contextlib.closing(Host(program, kind, is_class=not is_program(program), scratch=scratch)) as host:
         yield partial(examine, host.program, runs=runs)
 
 
-def _reject_maelstrom(file: Path) -> None:
-    with contextlib.suppress(OSError), file.open("rb") as content:  # the loader explains an unreadable file
-        if MAELSTROM.search(content.read(SOURCE_BYTES_MAX)):
-            raise SettingsError(_runs_as_server(file, "maelstrom"))
-
-
-def _runs_as_server(file: Path, like: str) -> Text:
-    return Text(
-        "{0} does not implement the interface that these lessons require. Test it as a server instead: {1}",
-        file,
-        f"raftlab server new --like {like} {shlex.quote(str(file))}",
-    )
-
-
 def check_file(file: Path, *, only_follows: bool = False) -> None:
     """Raise SettingsError, naming the first missing rule, if this class cannot commit a command in a cluster."""
     if find_solution(file):
-        raise SettingsError(_runs_as_server(file, "mit"))
+        raise runs_as_server(file, "mit", file)
 
     run = replication.follower_copies_log if only_follows else _agree
     scenario = msgspec.structs.replace(scenario_of(replication.follower_copies_log), run=partial(_tolerate, run))

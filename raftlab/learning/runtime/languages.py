@@ -14,6 +14,7 @@ import msgspec
 from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import HEAD_BYTES, encoding_of
 from raftlab.learning.runtime.limits import BUILD_S_MAX, PROCESS_LIMITS, environment, limit_process
+from raftlab.learning.runtime.other_interfaces import reject_go_rpc_build, reject_go_rpc_project
 from raftlab.remote.linux.process_group import run
 from raftlab.texts import Text
 
@@ -48,10 +49,27 @@ def _java_root(source: Path) -> Path:
 
 def _go(source: Path, program: Path) -> Command:
     """Build the file, along with the other files in its package that have no main function."""
+    _require_go_program(source)
     others = [path for path in sorted(source.parent.glob("*.go")) if not path.name.endswith("_test.go")]
     texts = {path: path.read_bytes() for path in others if path.name != source.name}
     parts = [path.name for path, text in texts.items() if GO_MAIN_PACKAGE.search(text) and not GO_MAIN.search(text)]
     return ["go", "build", "-o", program, f"./{source.name}", *parts]
+
+
+def _require_go_program(source: Path) -> None:
+    """Raise SettingsError if the file has no entry point. `go build` would turn a library into an archive."""
+    text = source.read_bytes()
+    is_program = re.search(rb"\bpackage\s+main\b", text) and re.search(rb"\bfunc\s+main\b", text)
+    if is_program or not re.search(rb"\bpackage\s+\w", text):  # the compiler explains a file that is not Go code
+        return
+
+    reject_go_rpc_project(source, _project_files(_go_root(source), ".go"))
+    problem = Text(
+        "{0} is not a program. Specify the file with the main function. To test a server with its own protocol, run: "
+        "raftlab server new",
+        source,
+    )
+    raise SettingsError(problem)
 
 
 def _javac(source: Path, program: Path) -> Command:
@@ -149,9 +167,12 @@ def _cached(source: Path, write: Callable[[Path, Path], None]) -> Path:
     if not program.exists():
         program.parent.mkdir(parents=True, exist_ok=True)
         new = program.with_suffix(".new")
-        write(source, new)
-        new.chmod(0o755)
-        new.replace(program)  # an interrupted build leaves no program
+        try:
+            write(source, new)
+            new.chmod(0o755)
+            new.replace(program)  # an interrupted build leaves no program
+        finally:
+            new.unlink(missing_ok=True)
     return program
 
 
@@ -206,6 +227,7 @@ def _build(source: Path, program: Path) -> None:
     if code:
         problem = Text("Cannot build {0}:\n{1}\nIf the error is in the template's own code, install {2} or newer.")
         raise SettingsError(Text(problem, source, found, language.version))
+    reject_go_rpc_build(source, program)
     if language.launch is not None:
         _write_launcher(program, language.launch(source, program))
 

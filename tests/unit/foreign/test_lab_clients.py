@@ -188,3 +188,12 @@ def test_name_of_the_go_client_that_the_server_lacks_is_reported():
     template = (Path(foreign.__file__).parent / "templates/go-rpc/lab-client.go").read_text()
     assert go_client_names.warning([template]) == ""
     assert "it uses EsLider, which" in go_client_names.warning([template.replace("EsLider", "IsLeader")])
+
+
+def test_names_that_the_user_has_adapted_are_not_reported(tmp_path):
+    template = (Path(foreign.__file__).parent / "templates/go-rpc/lab-client.go").read_text()
+    (tmp_path / "lab-client.go").write_text(template.replace('"leer"', '"lectura"'))
+    assert go_client_names.unknown_in(tmp_path) == [], "the server's code is elsewhere"
+
+    (tmp_path / "server.go").write_text(template.replace('"leer"', '"lectura"').replace("escribir", "escritura"))
+    assert go_client_names.unknown_in(tmp_path) == ["escribir"]

@@ -10,7 +10,7 @@ from raftlab.foreign.clients.responses import Answer, Response, understand
 from raftlab.foreign.description.addresses import NodeProgram
 from raftlab.foreign.description.server_format import Behavior, HttpClient, Read, Request
 from raftlab.foreign.smoke_test import first_operations
-from raftlab.foreign.smoke_test.first_operations import ServerFailedError, Trial
+from raftlab.foreign.smoke_test.first_operations import ServerFailedError, Trial, WrongNamesError
 
 URL = "http://{node}/{key}"
 
@@ -51,6 +51,7 @@ def run_trial(folder, answer, check=None, **parts):
         behavior=Behavior(),
         start_s=0.0,
         address_fix="Check the placeholders.",
+        unknown_names=(),
         proxy=SimpleNamespace(traffic=lambda: {"n1>n2": 1}),
         save=lambda: None,
         shortcuts=list,
@@ -251,6 +252,47 @@ def test_silent_server_is_reported_early_with_what_it_printed(tmp_path, clock, c
     for text in (problem, early):
         assert "The nodes must accept client connections at n1:1, n2:1 and n3:1." in text
         assert "n1 printed:\n    listening on :8080" in text
+
+
+NO_LEADER = Answer("fail", text='{"ok":false}')
+
+
+@pytest.mark.parametrize(
+    ("error", "unknown_names"), [("unknown operation 7", ()), ("no existe: escribir", ("escribir", "leer"))]
+)
+def test_rejected_name_ends_the_wait(tmp_path, clock, error, unknown_names):
+    def answer(node, *_):
+        return Answer("unknown", text=error) if node == "n2" else NO_LEADER
+
+    with pytest.raises(WrongNamesError, match="The nodes respond, but reject a name"):
+        run_trial(tmp_path, answer, unknown_names=unknown_names)
+    assert clock.now_s < 10
+
+
+@pytest.mark.parametrize(
+    "until_ready",
+    [Answer("fail", text=REFUSED), NO_LEADER, Answer("unknown", text="escribir: unknown operation outcome")],
+)
+def test_server_may_take_long_to_listen_or_to_elect_a_leader(tmp_path, clock, until_ready):
+    """Its code need not contain every name: this one treats whatever is not a write as a read."""
+    store, _ = memory()
+
+    def answer(*request):
+        return store(*request) if clock.now_s > 50 else until_ready
+
+    assert run_trial(tmp_path, answer, unknown_names=("leer",))[0] == ""
+
+
+def test_rejection_without_a_reason_is_reported_early_with_the_likely_names(tmp_path, clock, capsys):
+    def answer(*_):
+        return NO_LEADER if clock.now_s > 8 else Answer("fail", text=REFUSED)
+
+    problem, _ = run_trial(tmp_path, answer, unknown_names=("escribir", "leer"))
+
+    assert "starts slowly" not in problem
+    for text in (problem, capsys.readouterr().out):
+        assert "The nodes respond" in text
+        assert "it uses escribir and leer, which your Go code does not contain" in text
 
 
 def memory(erases=False):
