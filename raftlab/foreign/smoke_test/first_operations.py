@@ -27,7 +27,7 @@ from raftlab.foreign.clients.client import finish
 from raftlab.foreign.clients.drivers import ERRORS
 from raftlab.foreign.clients.responses import Answer
 from raftlab.foreign.cluster import Cluster, LocalCluster
-from raftlab.foreign.smoke_test.first_responses import COPY_S, FirstAnswers, Problem
+from raftlab.foreign.smoke_test.first_responses import COPY_S, SLOW_START, FirstAnswers, Problem
 from raftlab.foreign.smoke_test.other_operations import try_operations
 
 POLL_S = 0.1
@@ -121,7 +121,7 @@ class Trial:
         """Retry until the smoke test passes or times out. Returns the problem, or "". Raises WrongNamesError."""
         began_s = time.monotonic()
         wrong_s = math.inf
-        shown: set[str] = set()  # reasons to wait
+        show_s = {SLOW_START: began_s + SHOW_S}  # when to report each reason to wait
         is_first = True
         while (problem := self._attempt()) or (is_first and (self._number > 1 or self.notes)):
             if problem is None:  # the first responses after startup can be atypical
@@ -136,8 +136,8 @@ class Trial:
                 if is_answer and problem.is_rejected:
                     raise WrongNamesError(problem.text)
                 return problem.text if is_answer else self._timed_out(problem, limit_s)
-            if now_s > began_s + SHOW_S and not is_answer and problem.delay not in shown:
-                shown.add(problem.delay)
+            if not is_answer and now_s > show_s.setdefault(problem.delay, now_s + SHOW_S):
+                show_s[problem.delay] = math.inf
                 click.echo(
                     f"Waiting up to {limit_s:.0f} s in case {problem.delay}. So far: {problem.text}{self._printed()}"
                 )

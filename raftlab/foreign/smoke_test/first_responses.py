@@ -16,6 +16,7 @@ from raftlab.foreign.smoke_test import suggested_lines
 WRONG_S = 5.0  # after this time, a slow start no longer explains a wrong response
 COPY_S = 20.0  # time for all nodes to get the data; some servers take seconds to start replicating
 SAID_MAX = 200  # characters of a response to show
+SLOW_START = "the server starts slowly"
 UNKNOWN_OPERATION = re.compile(
     r"unknown op(eration)?\b(?! (outcome|result|status))|operaci.n desconocida", re.IGNORECASE
 )
@@ -37,7 +38,7 @@ class Problem(msgspec.Struct, frozen=True):
     @property
     def delay(self) -> str:
         """Why waiting might help."""
-        return "the first election takes long" if self.is_rejected else "the server starts slowly"
+        return "the first election takes long" if self.is_rejected else SLOW_START
 
 
 class FirstAnswers(msgspec.Struct, dict=True):

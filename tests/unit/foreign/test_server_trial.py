@@ -283,6 +283,16 @@ def test_server_may_take_long_to_listen_or_to_elect_a_leader(tmp_path, clock, un
     assert run_trial(tmp_path, answer, unknown_names=("leer",))[0] == ""
 
 
+def test_short_election_after_a_slow_start_is_not_reported(tmp_path, clock, capsys):
+    store, _ = memory()
+
+    def answer(*request):
+        return store(*request) if clock.now_s > 22 else NO_LEADER if clock.now_s > 20 else Answer("fail", text=REFUSED)
+
+    assert run_trial(tmp_path, answer)[0] == ""
+    assert "The nodes respond" not in capsys.readouterr().out
+
+
 def test_rejection_without_a_reason_is_reported_early_with_the_likely_names(tmp_path, clock, capsys):
     def answer(*_):
         return NO_LEADER if clock.now_s > 8 else Answer("fail", text=REFUSED)
