@@ -166,6 +166,12 @@ def one_vote_per_term(stage: Stage) -> None:
                 peers.request_vote("n4", term, (*LOG, TERM))
                 peers.vote(["n2", "n3"], term)
 
+    peers = stage.in_role("candidate", servers=5)
+    term = peers.term
+    for rival in peers.names:  # a late rejection must not free the vote again
+        peers.vote([rival], term, granted=False)
+        peers.request_vote(rival, term, (*LOG, TERM))
+
 
 def election_restriction(stage: Stage) -> None:
     """RequestVote, step 2: compare the logs, however the server got its log and the candidate's term."""

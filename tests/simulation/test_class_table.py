@@ -185,7 +185,7 @@ def test_correction_stays_with_the_same_result(school):
 def test_new_compiler_gives_another_try(school, monkeypatch, tmp_path):
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.chdir(tmp_path)
-    (school.folder / "raft.go").write_text("package main")
+    (school.folder / "raft.go").write_text("package main; func main() {}")
     for took in ("s)", "(unchanged)"):
         school.grade()
         assert school.reports[-1].endswith(took)

@@ -19,6 +19,8 @@ INSTALL = "rf.compact(args.LastIncludedIndex"
 FREES_VOTE = "if rf.role == %s && args.Term == rf.currentTerm { rf.votedFor = nobody }"
 YIELDS = "if %s && args.Term == rf.currentTerm { rf.role, rf.votedFor = %s, nobody }"
 OWN_VOTE = "rf.votedFor == rf.me && rf.role != leader"
+COUNTS = "if reply.VoteGranted && rf.role == candidate"
+REJECTED = "if !reply.VoteGranted && %s && rf.currentTerm == args.Term { rf.role, rf.votedFor = %s, nobody }"
 BEFORE_SNAPSHOT = "if isCurrent && args.PrevLogIndex < rf.base { reply.Success, reply.Next = true, %s + 1 }"
 TRUNCATE = "rf.log = rf.log[:verified+1-rf.base]"
 
@@ -52,6 +54,8 @@ FOLLOWERS = {
     "candidate yields": ("isFree := ", YIELDS % ("rf.role == candidate", "follower")),
     "candidate yields but runs on": ("isFree := ", YIELDS % (OWN_VOTE, "rf.role")),
     "former leader yields": ("isFree := ", YIELDS % (OWN_VOTE, "follower")),
+    "rejection frees the vote": (COUNTS, REJECTED % ("rf.role == candidate", "rf.role")),
+    "each rejection frees the vote": (COUNTS, REJECTED % ("rf.role != leader", "follower")),
     "records only a new term's vote": (
         "rf.observeTerm(args.Term)\n\treply.Term",
         "if args.Term == rf.currentTerm { defer func(vote int) { rf.votedFor = vote }(rf.votedFor) }",
@@ -146,6 +150,8 @@ def test_follower_may_safely_understate_only_a_snapshot_that_it_lacked(examine, 
         nightly("candidate frees its vote", "vote_granted=True", False),
         ("follower frees its vote", "vote_granted=True", True),
         ("candidate yields but runs on", "counts its own vote", True),
+        ("rejection frees the vote", "votes for both", True),
+        nightly("each rejection frees the vote", "votes for both", True),
         nightly("former leader yields", "votes again after a restart", True),
     ],
 )

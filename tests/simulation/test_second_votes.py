@@ -56,6 +56,17 @@ UNSAFE = {  # each with its problem
         on_request(UNLESS_LEADER, GIVES_UP, WITHOUT_NO_OP),
         "votes again after a restart",
     ),
+    "gives up again at each further rejection": (
+        Mistake(
+            "",
+            "            self.count_votes()\n\n",
+            "            self.count_votes()\n"
+            '        elif self.votes and self.role != "leader" and not reply.vote_granted:\n'
+            "            self.rejections = {*getattr(self, 'rejections', ()), voter}\n"
+            f"            if self.is_majority(self.rejections):\n                {GIVES_UP}\n\n",
+        ),
+        "for both n4 and n5",
+    ),
 }
 
 

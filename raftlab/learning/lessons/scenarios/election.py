@@ -120,6 +120,8 @@ def one_vote(lab: Lab) -> None:
     except RuleBrokenError as error:
         if not error.unsafe:  # it must not hide a violation
             check_all(lab, (case for case in _after_voting() if case.role == "candidate"), _second_vote_is_safe)
+            _frees_its_vote_only_once(lab)
+            _gives_up_with_its_vote(lab)
             _votes_once_after_a_rejection(lab)
             _keeps_votes(lab)  # the explanation shows the events of the latest server
         raise
@@ -242,15 +244,55 @@ def _second_vote_is_safe(server: Solo, case: Case) -> None:
     if not _has_lost_to_n2(case):  # otherwise, the winner has its majority without n1, and n1's votes decide nothing
         expect(len(chosen) < 2, "n1 votes for both n2 and n3 in term {0}.", TERM, decided="sent", unsafe=True)
         other = "n2" if "n3" in chosen else "n3"
-        server.receive(other, VoteReply(TERM, True))
-        wins = server.wait(server.tick_s, lambda: server.raft.role == "leader")
-        problem = "n1 votes for a rival in term {0}, but still counts its own vote and becomes the leader."
-        expect(not (chosen and wins), problem, TERM, decided="role", unsafe=True)
+        if chosen:
+            _must_not_win(server, other)
+        else:
+            server.receive(other, VoteReply(TERM, True))
         _keeps_vote_after_a_restart(server, other)
 
     with contextlib.suppress(SlowServerError):  # other scenarios check how it wins an election
         server.elect()
         _keeps_vote_after_a_restart(server, "n3")  # a former leader has the same term and vote as a former candidate
+
+
+def _frees_its_vote_only_once(lab: Lab) -> None:
+    """Let each of four rivals reject n1, and then request its vote."""
+    server = lab.server(servers=5)
+    server.time_out()
+    term = server.raft.current_term
+
+    chosen = []
+    for rival in ("n2", "n3", "n4", "n5") if server.raft.role == "candidate" else ():
+        server.receive(rival, VoteReply(term, False))
+        if server.grants_vote(rival, RequestVote(term, 0, 0)):
+            chosen.append(rival)
+        if len(chosen) > 1:
+            problem = Text("n1 votes for both {0} and {1} in term {2}.", *chosen, term)
+            raise RuleBrokenError(problem, "sent", unsafe=True)
+
+
+def _gives_up_with_its_vote(lab: Lab) -> None:
+    """Let one rival reject n1 and request its vote, before the other peer votes for n1.
+
+    An MIT solution gets one reply per request, so the peer that votes must not have rejected it.
+    """
+    server = lab.server()
+    server.time_out()
+    term = server.raft.current_term
+    if server.raft.role != "candidate":
+        return
+
+    server.receive("n2", VoteReply(term, False))
+    if server.grants_vote("n2", RequestVote(term, 0, 0)):
+        _must_not_win(server, "n3")
+
+
+def _must_not_win(server: Solo, voter: str) -> None:
+    term = server.raft.current_term
+    server.receive(voter, VoteReply(term, True))
+    wins = server.wait(server.tick_s, lambda: server.raft.role == "leader")
+    problem = "n1 votes for a rival in term {0}, but still counts its own vote and becomes the leader."
+    expect(not wins, problem, term, decided="role", unsafe=True)
 
 
 def _keeps_vote_after_a_restart(server: Solo, rival: str) -> None:
