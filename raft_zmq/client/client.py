@@ -38,6 +38,7 @@ from raft_zmq.wire.client_messages import Holder
 
 _T = TypeVar("_T")
 _encode = msgspec.msgpack.Encoder().encode
+msgspec.msgpack.Decoder(wire.LogEntry)  # before any thread uses it; see config.py
 
 
 class RaftClient(AbstractContextManager["RaftClient"]):

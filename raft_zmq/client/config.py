@@ -51,6 +51,10 @@ class _File(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     client_name: str = ""
 
 
+# msgspec prepares a Struct on its first use, and a second thread that uses it meanwhile crashes the interpreter.
+msgspec.json.Decoder(_File)
+
+
 def load(file: Path | str) -> ClientConfig:
     """Read a client.yaml; raises SettingsError if it is invalid."""
     file = Path(file)

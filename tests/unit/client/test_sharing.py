@@ -66,3 +66,23 @@ def test_only_the_owners_block_closes_the_client_if_blocks_overlap(monkeypatch):
             worker.submit(client.__enter__).result()
         worker.submit(client.__exit__).result()
     assert closed_by == [threading.get_ident()]
+
+
+FIRST_USE = """
+import sys
+import msgspec
+from raft_zmq import RaftClient
+from raft_zmq.wire.client_messages import LogEntry
+
+sys.setprofile(lambda frame, event, _: event == "call" and print(frame.f_code.co_name))
+RaftClient({"endpoints": ["localhost:1"], "auth": "none"})
+msgspec.msgpack.decode(b"\\x90", type=list[LogEntry])
+"""
+
+
+def test_types_are_prepared_before_any_thread_uses_them():
+    """msgspec reads a Struct's annotations on its first use. A second thread that uses it meanwhile can segfault."""
+    called = subprocess.check_output([sys.executable, "-c", FIRST_USE], text=True).split()
+
+    assert "as_config" in called
+    assert "get_class_annotations" not in called
