@@ -18,7 +18,7 @@ from raft_zmq.keys.key_folder import KeyRing
 from raft_zmq.keys.pairs import ClientKeys
 from raft_zmq.settings import Settings
 from raft_zmq.transport import sockets
-from raft_zmq.transport.monitor import Change
+from raft_zmq.transport.monitor import Change, ConnectionMonitor
 from raft_zmq.transport.peer_link import PeerLink
 from raft_zmq.transport.reader import Frame, MessageReader, user_key
 from raft_zmq.transport.rejections import PEERS, Rejections, TransportCounters
@@ -35,7 +35,7 @@ _QUEUED_MAX = 100_000
 _BATCH_BYTES_MAX = 256 << 10  # a peer receives no frame of a ZeroMQ message before the last one has arrived
 _LINKS_MAX = 100  # above this number, do not connect to senders that are not members
 _BROKEN_HANDSHAKES = 3  # consecutive failures; a few can also fail when a node stops
-_BROKEN_S_MAX = 5.0  # maximum gap between those failures; a node retries many times per second
+_BROKEN_S_MAX = 5.0  # maximum gap between those failures; a node retries at least once per second
 _RENEW_AFTER_S = 1.0  # replace a lost connection after this time, because libzmq may not reconnect
 _AWAY_S_MAX = 60.0  # give up on a non-member after this long; each attempt looks up a name that may not exist
 
@@ -185,8 +185,7 @@ class PeerTransport:
                 self._away_since_s.pop(node_id)
                 self._disconnect(node_id)
             elif is_lost or link.has_failed(now_s, self.addresses.try_s(node_id)):
-                self.addresses.failed(node_id)
-                self._reconnect(node_id)
+                self._renew(node_id, link.monitor, now_s)
             elif link.uses_wrong_address(now_s):
                 self._reconnect(node_id)
             elif link.reaches_node and not link.is_reported:
@@ -196,6 +195,16 @@ class PeerTransport:
                 self._greet(node_id)
         if self.addresses.changed:
             self._follow_addresses()
+
+    def _renew(self, node_id: str, failed: ConnectionMonitor, now_s: float) -> None:
+        """Replace a failed connection. Its broken handshakes still count, because libzmq may give up after one."""
+        self.addresses.failed(node_id)
+        self._reconnect(node_id)
+
+        link = self._links.get(node_id)
+        if link and now_s <= failed.broken_at + _BROKEN_S_MAX:
+            link.monitor.broken_handshakes = failed.broken_handshakes
+            link.monitor.broken_at = failed.broken_at
 
     def _is_gone(self, node_id: str, link: PeerLink, now_s: float) -> bool:
         """Whether a non-member has been unreachable for a long time. If it returns, it will connect to this node."""

@@ -1,6 +1,8 @@
 """Messages between nodes, over real sockets on loopback."""
 
 import contextlib
+import math
+import select
 import socket
 import time
 from collections.abc import Callable, Iterator
@@ -408,6 +410,25 @@ def test_peers_with_other_keys_are_named(
     n2 = new_node("n2", folders[first], peer_port=port)
     until(lambda: n1.connected_to("n2"), n1, n2)
     assert n1.transport.with_other_keys() == ()
+
+
+def test_failed_handshakes_count_across_renewed_connections(keys_dir: Path, new_node: NewNode) -> None:
+    """If the greeting of a peer without encryption arrives whole, libzmq gives up, so each socket fails only once."""
+    greeting = (b"\xff" + bytes(8) + b"\x7f\x03\x01NULL").ljust(64, b"\0")  # ZMTP 3.1
+    now_s = 0.0
+    n1 = new_node("n1", keys_dir, clock=lambda: now_s)
+
+    with socket.create_server(("127.0.0.1", 0)) as peer:
+        n1.transport.set_members([Member("n2", f"127.0.0.1:{peer.getsockname()[1]}")])
+        for _ in range(3):
+            assert n1.transport.with_other_keys() == ()
+            until(lambda: select.select([peer], [], [], 0)[0], n1)
+            with peer.accept()[0] as connection:
+                connection.sendall(greeting)
+                until(lambda: n1.transport._links["n2"].monitor.given_up_at < math.inf, n1)
+            now_s += 1
+
+    assert n1.transport.with_other_keys() == ("n2",)
 
 
 def test_a_stopped_node_has_no_other_keys(keys_dir: Path, new_node: NewNode, monkeypatch: pytest.MonkeyPatch) -> None:
