@@ -45,7 +45,8 @@ class Settling:
     def wait(self) -> list[Object]:
         """Return the pods once none is on its way, or else at the timeout."""
         while True:
-            self.pods = json.loads(self._release.kubectl("get", "pods", self._selector, "--output=json"))["items"]
+            listed = json.loads(self._release.kubectl("get", "pods", self._selector, "--output=json"))
+            self.pods = list(listed["items"])
             self.seen_s = time.time()
             awaited = self._awaited()
             if not awaited or time.monotonic() >= self._until_s:

@@ -130,7 +130,7 @@ def _pod(common: Pod, container: Object, volumes: list[Object]) -> Object:
     mounts = [*own.get("volumeMounts", ()), *container["volumeMounts"], {**mount, "readOnly": True}]
     volumes = [*settings.get("volumes", ()), *volumes, {"name": "raftlab", "emptyDir": {}}]
     known = {volume["name"] for volume in volumes} | {DATA}
-    claimed = {mount["name"] for mount in mounts} - known  # by the user's volumeClaimTemplates
+    claimed = {str(mount["name"]) for mount in mounts} - known  # by the user's volumeClaimTemplates
     return {
         "metadata": {"labels": LABELS},
         "spec": {

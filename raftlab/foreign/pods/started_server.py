@@ -121,11 +121,10 @@ def in_utc(lines: Iterable[str]) -> Iterator[str]:
 
 def _locate(calls: Connection, words: Sequence[str]) -> list[str]:
     """Resolve the command's file paths inside the image."""
-    found: list[str]
     found, problem = calls.locate(words)
     if problem:
         raise RaftLabError(f"In the image: {problem}")
-    return found
+    return list(found)
 
 
 def pod_links(nodes: Sequence[NodeProgram], addresses: dict[str, str], name: str) -> list[Link]:

@@ -223,7 +223,6 @@ def _blame_busiest_sender(failure: Failure, lab: Lab) -> Sequence[int]:
     if not sends:
         return []
 
-    lines: Sequence[int]
     sent, method, received, lines = max(sends, key=sends.__getitem__)
     problem = failure.problem
     if received:
@@ -241,7 +240,7 @@ def _blame_busiest_sender(failure: Failure, lab: Lab) -> Sequence[int]:
         failure.hint = Text(
             "If you reject AppendEntries, match_index must be less than prev_log_index; 0 always works."
         )
-    return lines
+    return list(lines)
 
 
 def _interrupted_event(cluster: Cluster, name: str) -> str:
