@@ -22,10 +22,10 @@ jobs:
     runs-on: ${{ inputs.system }}
     timeout-minutes: 240
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:  # the slow tests build old releases from their commits; '0' is all history, and a bare 0 is false
           fetch-depth: ${{ contains(inputs.target, 'test-') && '0' || '1' }}
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: |  # the last one is the default; tests/machines uses the others
             3.11
@@ -33,11 +33,11 @@ jobs:
             3.13
           cache: pip
           cache-dependency-path: requirements*.txt
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
           cache: false  # it needs a go.mod at the root
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: "22"  # from 22.18, it runs TypeScript
       - run: |
@@ -50,7 +50,7 @@ jobs:
         run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
         if: runner.os == 'Linux'
       - run: make ${{ inputs.target }}
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: artifacts-${{ inputs.system }}-${{ inputs.target }}

@@ -28,7 +28,7 @@ jobs:
       GH_TOKEN: ${{ github.token }}
       ARCHITECTURE: ${{ matrix.architecture }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - name: Check that the tag is the chart's version
         run: |
           version=$(awk '$1 == "version:" {print $3}' chart/Chart.yaml)
@@ -60,8 +60,8 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.13"
       - *log-in

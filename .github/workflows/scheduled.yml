@@ -54,19 +54,19 @@ jobs:
           - name: mutants of the collector
             command: make mutants PACKAGE=raftlab/evidence MUTANTS=--floor=60
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.13"
           cache: pip
           cache-dependency-path: requirements*.txt
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
           cache: false  # it needs a go.mod at the root
       - name: Continue with the inputs that the fuzzer has found so far
         if: matrix.name == 'fuzzing'
-        uses: actions/cache@v4
+        uses: actions/cache@v6
         with:
           path: build/fuzz
           key: fuzz-${{ github.run_id }}
@@ -75,7 +75,7 @@ jobs:
         run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
       - run: make dev
       - run: ${{ matrix.command }}
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: ${{ matrix.name }}

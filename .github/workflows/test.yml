@@ -32,8 +32,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.13"
           cache: pip
@@ -42,7 +42,7 @@ jobs:
         run: type -aP kind kubectl helm go conda mamba micromamba | xargs sudo rm -f
       - run: make lab LAB_PLATFORM=kind
       - run: ls .venv/bin/kind .venv/bin/kubectl .venv/bin/helm
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: artifacts-downloaded-tools

@@ -12,8 +12,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 6
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.13"
       - name: Allow user namespaces  # Ubuntu restricts them, and a server with fixed ports needs one for each node
@@ -39,7 +39,7 @@ jobs:
               print("::warning title=Not checked::" + ", ".join(rest + result["error"].splitlines()[:1]))
           crashed = bool(result["error"]) and not result["interrupted"]
           raise SystemExit("failed" in statuses or "passed" not in statuses or crashed)
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: raft
