@@ -19,7 +19,8 @@ from raftlab.texts import for_terminal as say
 WIDTH = 80
 HEIGHT = 50  # lines from the first failure to the end of the output
 EVENT_LINES_MAX = 24
-SCORE_LINES = 8  # reserved below a failure, plus one for each lesson
+SCORE_LINES = 6  # reserved below a failure, besides the lines of the lessons
+VIOLATION_LINES = 7  # reserved below a harmless failure
 TITLE_WIDTH = 10
 NAMES_MAX = 4
 PASSED, FAILED = Text("passed"), Text("FAILED")
@@ -30,7 +31,7 @@ class TextOutput:
     """Prints results as they arrive, up to the first failure, and then the score.
 
     That failure must still be on the screen at the end. So the long records are printed above it, and further failures
-    get only the lines that are left.
+    get only the lines that are left. One safety violation is always shown, because it costs the most points.
     """
 
     def __init__(self, course: Course, hint: bool, secret: str, only: str) -> None:
@@ -42,6 +43,7 @@ class TextOutput:
         self._failed: set[str] = set()  # the rules and exceptions seen so far
         self._further: list[tuple[bool, list[str]]] = []  # after the first: whether it is unsafe, and its summary
         self._lines_left = HEIGHT
+        self._has_shown_unsafe = False
         self._left_out = (0, "")  # the lesson and the reason of the last scenario that was not applicable
 
     def show(self, result: Result, file: Path) -> None:
@@ -73,14 +75,16 @@ class TextOutput:
 
     def _show_first_failure(self, failure: Failure, result: Result, file: Path) -> None:
         self._failed.add(failure.rule or failure.problem)
+        self._has_shown_unsafe = failure.unsafe
+
         above = [_outcome(FAILED, result.scenario), "", *_summary(failure, file)]
         below = list(self._next_steps(failure, result, file))
-        room = min(EVENT_LINES_MAX, HEIGHT - len(above) - len(below) - SCORE_LINES - len(self._lessons))
+        room = min(EVENT_LINES_MAX, HEIGHT - len(above) - len(below) - self._reserved_lines(result.lesson))
         events = last_events(failure.events, lambda shown: len(_events(EVENTS, shown)) <= room)
 
         records = _paragraph(PRINTED, "\n".join(result.printed))
         if self._only and events != failure.events:
-            records += _events(Text("All events"), failure.events)
+            records = _events(Text("All events"), failure.events) + records  # a loop has thousands of them
         if records:
             _echo(["", *records, ""])
 
@@ -89,6 +93,12 @@ class TextOutput:
             lines += ["", say(Text("Computing the score …"))]
         _echo(lines)
         self._lines_left -= len(lines)
+
+    def _reserved_lines(self, failed_lesson: int) -> int:
+        """The lines that may follow the first failure. Each lesson has one, and another if it fails."""
+        may_fail = [number for number in self._lessons if number >= failed_lesson]
+        violation_lines = 0 if self._has_shown_unsafe else VIOLATION_LINES
+        return SCORE_LINES + len(self._lessons) + len(may_fail) + violation_lines
 
     def _next_steps(self, failure: Failure, result: Result, file: Path) -> Iterator[str]:
         yield from _paragraph(WHOLE_RUN, failure.page)
@@ -117,12 +127,13 @@ class TextOutput:
             _echo(_paragraph(title, result.scenario, width=7))
 
     def end(self, marks: Sequence[LessonMarks], results: Sequence[Result]) -> None:  # noqa: ARG002 - for JSON
-        """Print the further failures that fit, safety violations first because they cost the most, and the score."""
+        """Print the further failures that fit, safety violations first, and the score."""
         score = [] if self._only else list(self._score(marks))
-        for _, summary in sorted(self._further, key=lambda further: not further[0]):
+        for unsafe, summary in sorted(self._further, key=lambda further: not further[0]):
             self._lines_left -= len(summary)
-            if self._lines_left >= len(score):
+            if self._lines_left >= len(score) or (unsafe and not self._has_shown_unsafe):
                 _echo(summary)
+                self._has_shown_unsafe |= unsafe
         _echo(score)
 
     def _score(self, marks: Sequence[LessonMarks]) -> Iterator[str]:

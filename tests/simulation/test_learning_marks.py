@@ -74,6 +74,26 @@ def test_every_failed_rule_is_explained(capsys):
         assert capsys.readouterr().out.count("problem of") == 2
 
 
+@pytest.mark.parametrize(("hint_lines", "fits"), [(8, True), (40, False)])
+def test_harmless_failure_does_not_hide_a_safety_violation(hint_lines, fits, capsys):
+    events = [f"event {'x' * number}" for number in range(40)]
+    harmless = Failure(problem="too slow", rule="a", hint="hint\n" * hint_lines, events=events)
+    unsafe = Failure(problem="two leaders\n" * 4, rule="b", hint="", unsafe=True)
+    results = [
+        Result(lesson=1, scenario="OneVote", failure=harmless),
+        Result(lesson=1, scenario="StepDown", failure=unsafe),
+    ]
+
+    output = TextOutput(Course(LESSONS), True, "", "")
+    for result in results:
+        output.show(result, SOLUTION)
+    output.end(marks_of(results, LESSONS), results)
+
+    screen = "\n".join(capsys.readouterr().out.splitlines()[-50:])
+    assert "two leaders" in screen
+    assert ("too slow" in screen) == fits
+
+
 @pytest.mark.parametrize(
     ("line", "loads"),
     [
