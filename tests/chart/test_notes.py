@@ -97,4 +97,4 @@ def test_notes_say_why_pods_wait_without_hooks(notes):
 def test_notes_warn_if_existing_nodes_get_new_keys(notes, render):
     with serving([render()["StatefulSet", "raft"]]) as server:
         text = notes({}, *READING, f"--kube-apiserver={server}")
-    assert "Every client needs a new configuration" in text
+    assert "give every client a new configuration" in text
