@@ -27,7 +27,8 @@ MISTAKES = {
     "mixed-answers": ("concurrent-writes", "misrouted-response"),
     "done-after-time-limit": ("leader-isolated", "lost-write"),
     "nothing-after-time-limit": ("leader-isolated", "stale-read"),
-    "votes-twice": ("split-votes", "lost-write|split brain"),  # the latter if two leaders remain at the end
+    # In the end, one leader's writes are lost, both leaders remain, or their nodes keep different values.
+    "votes-twice": ("split-votes", "lost-write|split brain|still disagree on key \\S+ in the final reads"),
     "loses-newest": ("leader-killed", "lost-write"),
     "hangs-after-pause": ("leader-paused", "did not respond. It printed: "),
 }
