@@ -120,7 +120,7 @@ class Trial:
     def run(self, limit_s: float) -> str:
         """Retry until the smoke test passes or times out. Returns the problem, or "". Raises WrongNamesError."""
         began_s = time.monotonic()
-        wrong_s = math.inf
+        wrong_s: dict[float, float] = {}  # when a problem with each grace period first appeared
         show_s = {SLOW_START: began_s + SHOW_S}  # when to report each reason to wait
         is_first = True
         while (problem := self._attempt()) or (is_first and (self._number > 1 or self.notes)):
@@ -131,8 +131,10 @@ class Trial:
                 return ended
             now_s = time.monotonic()
             is_answer = problem.slow_start_s < math.inf  # so the nodes are running
-            wrong_s = min(wrong_s, now_s) if is_answer else math.inf
-            if now_s > min(began_s + limit_s, wrong_s + problem.slow_start_s):
+            if not is_answer:
+                wrong_s.clear()
+            since_s = wrong_s.setdefault(problem.slow_start_s, now_s)
+            if now_s > min(began_s + limit_s, since_s + problem.slow_start_s):
                 if is_answer and problem.is_rejected:
                     raise WrongNamesError(problem.text)
                 return problem.text if is_answer else self._timed_out(problem, limit_s)

@@ -231,6 +231,23 @@ def test_experiments_wait_until_all_nodes_have_the_data(tmp_path, clock, lag_s, 
     assert clock.now_s > lag_s
 
 
+def test_second_primary_at_the_start_is_not_blamed_on_the_description(tmp_path, clock):
+    """Redis has one if its master starts late. It first lacks the other's writes, and then loses its own."""
+    data = {"n1": {}, "n2": {}}
+
+    def answer(node, op, key, value):
+        if node == "n3" or (node == "n2" and clock.now_s > 12):
+            return Answer("fail")
+        if op == "put":
+            data[node][key] = value
+            return Answer("ok")
+        return Answer("ok", data[node].get(key))
+
+    problem, _ = run_trial(tmp_path, answer)
+
+    assert problem == ""
+
+
 def test_node_without_the_data_is_named(tmp_path, clock):
     data = {}
 
