@@ -21,7 +21,7 @@ from raft_zmq.errors import NotDoneError, SettingsError
 from raft_zmq.events import DISK_FAULTS, NETWORK_FAULTS
 from raft_zmq.observability.health import health, upgrade_state
 from raft_zmq.transport.unresolved import UnresolvedNames
-from raft_zmq.wire.client_messages import PROCESS_FAULTS, FinalizeUpgrade
+from raft_zmq.wire.client_messages import PROCESS_FAULT_DELAY_S, PROCESS_FAULTS, FinalizeUpgrade
 
 FAULT_KINDS = (*NETWORK_FAULTS, *DISK_FAULTS, *PROCESS_FAULTS, "clear")
 FAULT_S = 600.0
@@ -242,11 +242,17 @@ def fault(control: Control, /, node: str, kind: str, duration_s: float | None, *
     """Inject a fault into NODE for testing.
 
     NODE is a node ID or HOST:PORT. Use `clear` to remove all faults. The node must have fault_injection enabled.
+    The command returns once the fault has begun, or up to 0.1 s earlier if it terminates the process without --for.
     """
     client = control.client()
     if duration_s is None:
         duration_s = 0.0 if kind in PROCESS_FAULTS and kind != "pause" else FAULT_S
     client.fault(find_address(client, node), kind, duration_s=duration_s, **options)
+
+    # The next command must find the fault in effect. One without a duration may end the container that this runs in.
+    if kind in PROCESS_FAULTS and duration_s:
+        client.host.sleep(PROCESS_FAULT_DELAY_S)
+
     if kind == "clear":
         click.echo("Cleared all faults.")
     elif kind in PROCESS_FAULTS:

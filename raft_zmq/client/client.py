@@ -339,7 +339,10 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         timeout_s: float | None = None,
         **options: Any,
     ) -> None:
-        """Inject a fault into the node at that address, with the other fields of InjectFault as options."""
+        """Inject a fault into the node at that address, with the other fields of InjectFault as options.
+
+        A fault that pauses or terminates the process begins up to 0.1 s after this returns.
+        """
         request = partial(wire.InjectFault, kind=kind, peers=tuple(peers), share=share, seconds=seconds, **options)
         self.ask(request, type(None), address, timeout_s, retry=kind not in wire.PROCESS_FAULTS)
 

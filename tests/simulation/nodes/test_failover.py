@@ -5,9 +5,10 @@ import pytest
 
 from raft_zmq import events
 from raft_zmq.errors import NotLeaderError
-from raft_zmq.wire.client_messages import Read, Write
+from raft_zmq.wire.client_messages import PROCESS_FAULT_DELAY_S, Read, Write
 from raft_zmq.wire.commands import ClaimLock, Get, Outcome, Put
 from raftlab.node_simulator.cluster import CLIENTS
+from raftlab.node_simulator.host import SimulatedHost
 from raftlab.node_simulator.workloads import RandomOperations
 from tests.simulation.nodes.programs import Blocking
 
@@ -121,6 +122,20 @@ def test_nodes_support_every_fault_of_raftctl(simulate):
     assert {round(event.sync_s, 1) for event in node.logged(events.SlowDisk)} == {0.2}
     cluster.succeed("fault", "n1", "clear")
     assert node.logged(events.FaultCleared)
+
+
+@pytest.mark.parametrize(("fault", "has_begun"), [("pause", True), ("kill --for 5", True), ("kill", False)])
+def test_raftctl_waits_for_a_process_fault_unless_its_container_may_end(simulate, monkeypatch, fault, has_begun):
+    def inject_later(_host, request, **_):
+        cluster.scheduler.at(PROCESS_FAULT_DELAY_S, begun.append, request)
+
+    begun = []
+    monkeypatch.setattr(SimulatedHost, "inject_process_fault", inject_later)
+    cluster = simulate(1, fault_injection=True)
+
+    cluster.succeed("fault", "n1", *fault.split())
+
+    assert bool(begun) == has_begun
 
 
 def test_fault_ends_by_itself(simulate):
