@@ -22,7 +22,8 @@ def main() -> int:
     arguments = parser.parse_args()
     if importlib.util.find_spec("atheris") is None:
         parser.error(
-            "atheris is not installed. It exists only for Linux on x86-64. `make test` runs random inputs, too."
+            "atheris is not installed. It needs Linux on x86-64, and Python 3.14 or older. "
+            "`make test` runs random inputs, too."
         )
     exit_codes = []
     for reader in arguments.reader or INPUT_BYTES_MAX:
