@@ -5,7 +5,9 @@ import os
 import jinja2
 import pytest
 import yaml
+from jinja2.nativetypes import NativeEnvironment
 
+from roles.simulate.filter_plugins.simulate_filters import FilterModule
 from tests.ansible.conftest import ROOT
 
 pytestmark = pytest.mark.smoke
@@ -39,6 +41,19 @@ def test_only_a_namespace_that_the_lab_created_is_deleted(is_given, deletes):
     (removal,) = (step for step in steps if step["name"] == "Remove the lab's namespace")
 
     assert holds(removal.get("when", "true"), raft_release_given=is_given) == deletes
+
+
+def test_safety_tests_without_a_result_fail_the_step_with_their_error():
+    store = task("simulate/tasks/main.yml", "Store the result")
+    environment = NativeEnvironment(undefined=jinja2.StrictUndefined)
+    environment.filters |= FilterModule().filters()
+    variables = {"simulate_output": {"stdout": "printed by the student", "stderr": "MemoryError"}}
+
+    for name, template in (store["vars"] | store["ansible.builtin.set_fact"]).items():
+        variables[name] = environment.from_string(template).render(variables)
+
+    assert variables["simulate_has_failed"] is True
+    assert variables["simulate_result"]["summary"].endswith("MemoryError")
 
 
 @pytest.mark.parametrize(("converges", "deletes"), [(False, True), (True, False)])

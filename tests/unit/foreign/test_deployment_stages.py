@@ -102,6 +102,16 @@ def test_first_stage_that_does_not_pass_decides(staged, third, statuses, verdict
     assert (result["result"], code == 0) == (verdict, verdict == "passed")
 
 
+def test_summary_says_why_a_stage_failed(staged):
+    staged.rows[STAGES[3]] = Row(STAGES[3], "failed", "A write was acknowledged without a quorum.")
+    staged.causes.return_value = ["A pod is not ready."]
+
+    done = CliRunner().invoke(run_named, ["all", "--server=server.yaml", f"--context={LAB}"])
+
+    summary = " ".join(done.stdout.split())
+    assert "failed leader-isolated A write was acknowledged without a quorum. A pod is not ready." in summary
+
+
 @pytest.mark.parametrize(
     ("volume", "mounts", "hint"),
     [

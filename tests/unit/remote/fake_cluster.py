@@ -95,6 +95,8 @@ class FakeCluster(Release):
                 return ""
             case "get", "configmap", name, *_:
                 return name if name in self.config_maps else ""
+            case "rollout", "status", *_:
+                return ""
             case "config", "view", *_:
                 return "https://gateway.test/clusters/lab/"
             case "get", raw, _ if raw.startswith("--raw"):

@@ -7,7 +7,7 @@ import pytest
 
 from raft_zmq.waiting import wait
 from raftlab.evidence.allowed import allowed_finding
-from raftlab.remote.kubernetes import pod_states
+from raftlab.remote.kubernetes import pod_states, release_diagnosis
 from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.reading import read_objects
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError, watch
@@ -205,6 +205,22 @@ def test_mistake_ends_the_wait_with_its_cause(cluster, name):
     assert len(lines) <= 10
     assert all(len(line) <= 76 and line.isprintable() for line in lines)
     assert "kubectl --context=kind-lab --namespace=default " in command
+
+
+@pytest.mark.parametrize("name", ["mount path", "UDP"])
+def test_release_is_diagnosed_with_its_data_directory_and_service(cluster, monkeypatch, name):
+    """Both mistakes leave the pods ready, so nothing else would stop the deployment."""
+    change, _, field, _ = MISTAKES[name]
+    change(cluster)
+    cluster.front["metadata"]["name"] = "service-ss"
+    monkeypatch.setattr(release_diagnosis, "find_nodes", lambda _: cluster.nodes)
+    monkeypatch.setattr(release_diagnosis, "settings_of", lambda *_: {"data_dir": "/data/raft"})
+
+    with pytest.raises(DeploymentError) as caught:
+        release_diagnosis.wait_for_nodes(cluster, cluster.nodes, TIMEOUT_S)
+
+    assert caught.value.findings[0].field.endswith(field)
+    assert release_diagnosis.diagnose_nodes(cluster, cluster.nodes) == caught.value.findings
 
 
 def test_image_that_was_changed_in_a_running_pod_is_named(cluster):
