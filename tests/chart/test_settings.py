@@ -61,7 +61,10 @@ def test_members_and_ports_match_the_resources(render, tmp_path):
     assert {port["name"]: port["port"] for port in manifests["Service", "raft-headless"]["spec"]["ports"]} == ports
 
 
-@pytest.mark.parametrize(("values", "restarts"), [({"replicas": 5}, False), ({"raft": {"log_level": "debug"}}, True)])
+@pytest.mark.parametrize(
+    ("values", "restarts"),
+    [({"replicas": 5}, False), ({"client": {"enabled": False}}, False), ({"raft": {"log_level": "debug"}}, True)],
+)
 def test_only_changed_settings_restart_the_nodes(render, values, restarts):
     """Kubernetes restarts the pods when their template changes."""
     before, after = render()["StatefulSet", "raft"]["spec"], render(values)["StatefulSet", "raft"]["spec"]

@@ -37,6 +37,19 @@ def test_restarted_node_uses_the_membership_on_disk(simulate):
     assert cluster["n4"].logged(events.NodeStarted)[-1].members == ("n2", "n3", "n4")
 
 
+def test_status_names_the_voters_to_start(simulate):
+    cluster = simulate()
+    first, second = sorted(cluster.followers())
+
+    cluster.kill(first)
+    cluster.run_for(2.0)
+    assert f"2 of 3 voters responding. The cluster tolerates no failures. Start {first}." in cluster.succeed("status")
+
+    cluster.kill(second)
+    cluster.run_for(2.0)
+    assert f"Start {first} or {second}, or repair the network." in cluster.succeed("status")
+
+
 def test_removed_node_can_return_with_its_disk(simulate):
     """Thesis 4.1: a removed server can be added again with its old log. It was down when it was removed."""
     cluster = simulate()

@@ -1,12 +1,14 @@
-"""A node with invalid settings or folders exits with one line and exit code 2."""
+"""The start of `raft-node`. With invalid settings or folders, it exits with one line and exit code 2."""
 
 import gc
 import os
 import signal
 import socket
+import weakref
 
 import pytest
 
+from raft_zmq.cli import node as command
 from raft_zmq.cli.node import run as raft_node
 from raft_zmq.node import Node
 from raft_zmq.settings import Settings
@@ -79,6 +81,19 @@ def test_port_in_use_is_rejected(reject, port):
 def test_data_directory_of_another_node_is_rejected(reject, tmp_path):
     Storage(tmp_path / "data", cluster_id="raft", node_id="n2").close()
     reject("n2", {})
+
+
+def test_recovery_frees_its_copy_of_the_data_before_the_node_loads_it(monkeypatch, tmp_path):
+    """Two copies of a full store exceed the memory limit. The simulator does not run this part of the start."""
+    copies, in_memory = [], []
+    monkeypatch.setenv(command.RECOVER, "1")
+    monkeypatch.setattr(command, "_RebuildingHost", lambda _: None)
+    monkeypatch.setattr(command, "recover", lambda _, replica: copies.append(weakref.ref(replica)))
+    monkeypatch.setattr(command, "Node", lambda *_, **__: in_memory.extend(copy() is not None for copy in copies))
+
+    command._new_node(Settings(**lone_node(tmp_path)))
+
+    assert in_memory == [False]
 
 
 def test_help_names_every_setting(run_command):
