@@ -13,6 +13,8 @@ from ansible.template import Templar
 
 from playbooks.lookup_plugins.lab_ignored_settings import LookupModule
 from playbooks.vars_plugins.lab_defaults import VarsModule
+from roles.lab_platform.filter_plugins.lab_platform_settings import errors
+from roles.operations.filter_plugins.operations_restore import restored_values
 from tests.ansible.conftest import ROOT
 
 pytestmark = pytest.mark.smoke
@@ -84,6 +86,12 @@ def test_either_name_of_a_cluster_is_checked(setting):
     assert all(holds(each, lab_step="destroy", **{setting: "mine"}) for each in conditions)
 
 
+def test_empty_standing_context_does_not_select_the_lab():
+    condition = task("playbooks/tasks/named_cluster.yml", "Reject an empty context")["when"]
+
+    assert holds(condition, lab_step="restore", kube_context="")
+
+
 @pytest.mark.parametrize(("standing", "named"), [("mine", []), ("other", [("kube_context", "mine")])])
 def test_import_names_a_cluster_if_it_differs_from_the_standing_one(standing, named):
     host = {"inventory_hostname": "localhost", "hostvars": {"localhost": {"kube_context": standing}}}
@@ -114,10 +122,39 @@ def test_upgrade_prints_no_installed_value_but_the_image():
     assert json.loads(printed) == {"tag": "1"}
 
 
-def test_copy_of_the_default_values_undoes_no_saved_value():
-    defaults = load("chart/values.yaml")
+@pytest.mark.parametrize(
+    ("given", "schedule"),
+    [({"backup": {"schedule": ""}}, ""), (load("chart/values.yaml"), "@daily")],
+    ids=["in a short file", "in a copy of values.yaml"],
+)
+def test_default_undoes_a_saved_value_only_if_it_was_written_on_purpose(given, schedule):
+    request = task("roles/operations/tasks/install_empty.yml", "Install the release")["vars"]["operations_request"]
+    values = {"lab_given_values": given, "lab_default_values": load("chart/values.yaml")}
+    release = {"operations_saved_values": {"backup": {"schedule": "@daily"}}, "operations_registry": "", "lab_nodes": 3}
 
-    assert evaluated(LAB_ON_KIND["lab_written_values"], lab_given_values=defaults, lab_default_values=defaults) == {}
+    restored = restored_values(evaluated(request, lab_step="restore", **values, **release))
+
+    assert restored["backup"]["schedule"] == schedule
+
+
+@pytest.mark.parametrize(
+    ("settings", "name"),
+    [
+        ({"lab_platform": "kubernetes", "lab_kube_context": "mine"}, "lab_platform kubernetes"),
+        ({"lab_platform": "kubernetes", "lab_registry": "example.test"}, "lab_platform kubernetes"),
+        ({"lab_raft": "missing.py"}, "RAFT"),
+        ({"lab_server": "missing.yaml"}, "SERVER"),
+    ],
+)
+def test_setting_reaches_its_rule(settings, name):
+    """test_platform.py runs the role with the other settings."""
+    inputs = task("roles/lab_platform/tasks/main.yml", "Check the settings")["vars"]["lab_platform_settings"]
+    usual = {"lab_nodes": 3, "lab_cluster_workers": 0, "lab_converge": False, "lab_run_id": "run"}
+    usual |= {"lab_given_values": {}, "lab_registry": "", "lab_raft": "", "lab_server": ""}
+
+    (error,) = errors(evaluated(inputs, **usual | settings))
+
+    assert error.startswith(f"{name}: expected ")
 
 
 @pytest.mark.parametrize(("collected_from", "is_rejected"), [("mine", False), ("other", True), (None, False)])

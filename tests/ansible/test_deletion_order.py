@@ -159,22 +159,27 @@ NAMESPACES = {  # the metadata of a namespace that the lab must not use, and wha
         "holds the lab of other@laptop:/raft. Choose another namespace with",
     ),
 }
+PLATFORMS = {
+    "kind": {"lab_platform": "kind"},
+    "kubernetes": {"lab_platform": "kubernetes", "lab_kube_context": "shared", "lab_registry": "registry.invalid"},
+}
 
 
 @pytest.mark.parametrize(
-    ("playbook", "namespace"),
+    ("playbook", "platform", "namespace"),
     [
-        pytest.param("destroy", "not-the-labs", marks=pytest.mark.smoke),
-        ("destroy", "another-checkouts"),
-        ("deploy", "not-the-labs"),
-        ("scenario", "another-checkouts"),
+        pytest.param("destroy", "kubernetes", "not-the-labs", marks=pytest.mark.smoke),
+        ("destroy", "kubernetes", "another-checkouts"),
+        ("deploy", "kubernetes", "not-the-labs"),
+        ("scenario", "kubernetes", "another-checkouts"),
+        ("scenario", "kind", "not-the-labs"),
     ],
 )
-def test_namespace_must_be_this_checkouts(refusal, playbook, namespace):
+def test_namespace_must_be_this_checkouts(refusal, playbook, platform, namespace):
     """All three playbooks use the same check, so one of them needs both of its cases."""
     metadata, problem = NAMESPACES[namespace]
-    cases = f"""*"get namespace"*) echo '{json.dumps({"metadata": metadata})}' ;;"""
-    cluster = {"lab_platform": "kubernetes", "lab_kube_context": "shared", "lab_registry": "registry.invalid"}
+    cases = f"""*"get namespace {namespace} "*) echo '{json.dumps({"metadata": metadata})}' ;;"""
+    cluster = PLATFORMS[platform] | {"lab_namespace": namespace}
 
     said, _ = refusal(f"playbooks/{playbook}.yml", cases=cases, images_tag="any", **cluster)
 
