@@ -67,6 +67,13 @@ def test_released_watch_resumes_and_tokens_grow(folder):
             assert lock.token > stored["released_token"]
 
 
+@pytest.mark.parametrize("folder", ["0.1.0-2-rejected-append"], indirect=True)
+def test_append_that_a_release_rejected_stays_rejected(folder):
+    """The log has the entry, so a replay without that release's limit would double the value."""
+    with RaftClient(config.load(folder / "client.yaml"), timeout_s=30) as client:
+        assert different_keys(client, folder) == []
+
+
 def check_whole(client: RaftClient, folder: Path) -> None:
     session = json.loads((folder / "session.json").read_text())
     for each in (session, *session.get("more", ())):

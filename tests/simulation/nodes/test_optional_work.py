@@ -394,7 +394,6 @@ def test_removed_member_rejects_a_recovery(simulate):
 
 
 def test_backup_of_a_client_that_never_confirms_counts_once_it_is_sent(simulate):
-    """As the raftctl of 0.4.0 reads it."""
     cluster = simulate(1)
     cluster.put(b"key", b"value")
     client = cluster.client()

@@ -64,6 +64,7 @@ def test_sound_run_passes(tmp_path: Path, kubectl_stamps: bool) -> None:
         ("0.8.0", 16),
         ("0.9.0", 16),
         ("0.10.0", 16),
+        ("0.12.0", 16),
     ],
 )
 def test_run_of_a_released_version_passes(tmp_path: Path, version: str, checks: int) -> None:
