@@ -1,7 +1,12 @@
-"""Overwrite only files that this project wrote, so that a typo cannot destroy one of the user's files."""
+"""Save files durably, and overwrite only those that this project wrote, so that a typo cannot destroy a user's file."""
 
 import contextlib
+import errno
+import io
 import itertools
+import os
+import stat
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -33,12 +38,54 @@ def new_beside(file: Path, mode: int = 0o666) -> Path:
 
 @contextlib.contextmanager
 def replacing(file: Path, mode: int = 0o666, new: Path | None = None) -> Iterator[Path]:
-    """Yield a new file that atomically replaces `file` after the block, or is deleted on error."""
+    """Yield a new file that atomically and durably replaces `file` after the block, or is deleted on error."""
     new = new or new_beside(file, mode)
     try:
         yield new
-        new.replace(file)
+        move(new, file)
     except BaseException:
         with contextlib.suppress(OSError):
             new.unlink()
         raise
+
+
+def move(new: Path, file: Path) -> None:
+    """Replace `file` with `new`. When this returns, the content and the name are on disk."""
+    sync(new)
+    new.replace(file)
+    sync_name(file)
+
+
+def make_directory(directory: Path, mode: int = 0o777) -> None:
+    """Create the directory and its missing parents durably."""
+    missing = [path for path in (directory, *directory.parents) if not path.exists()]
+    directory.mkdir(mode, parents=True, exist_ok=True)
+    for path in missing:
+        sync_name(path)
+
+
+def sync(path: Path) -> None:
+    """Write the content of a file or directory to disk."""
+    descriptor = os.open(path, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+def sync_name(path: Path) -> None:
+    """Write a new name to disk, by syncing its directory."""
+    try:
+        sync(path.parent)
+    except OSError as error:
+        # Some network file systems cannot sync a directory, and a write-only directory cannot be opened.
+        if error.errno not in (errno.EINVAL, errno.EACCES):
+            raise
+
+
+def sync_output() -> None:
+    """Flush standard output, and write it to disk if it is redirected to a file."""
+    sys.stdout.flush()
+    with contextlib.suppress(io.UnsupportedOperation):  # a stream in memory
+        if stat.S_ISREG(os.fstat(sys.stdout.fileno()).st_mode):
+            os.fsync(sys.stdout.fileno())

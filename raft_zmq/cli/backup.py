@@ -12,6 +12,7 @@ from raft_zmq.cli.context import POLL_S, Control, check_no_terminal, pass_contro
 from raft_zmq.cli.data_directory import new_replica, read_backup
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import NotDoneError, RejectedError, SettingsError
+from raft_zmq.own_files import sync_output
 from raft_zmq.settings import Settings
 from raft_zmq.storage.backup import explained_damage
 from raft_zmq.storage.snapshot_file import verify
@@ -65,9 +66,7 @@ def backup(control: Control, names: tuple[str, ...], keep: int | None, node: str
         raise click.UsageError("Expected `raftctl backup FILE` or `raftctl backup check FILE`.")
     if names[0] == "-" and not keep:
         check_no_terminal(sys.stdout, "(umask 077; kubectl exec POD -- raftctl backup - > FILE)")
-        for part in download(control.client(), node):
-            sys.stdout.buffer.write(part.data)
-            sys.stdout.buffer.flush()  # before the backup counts as saved
+        _print_backup(control.client(), node)
         return
     file = Path(names[0])
     if keep:
@@ -75,6 +74,14 @@ def backup(control: Control, names: tuple[str, ...], keep: int | None, node: str
     else:
         meta = save(control.client(), file, node)
     click.echo(f"Saved {file}: all data{f' from {node}' if node else ''} up to entry {meta.index:,}, {_size(file)}.")
+
+
+def _print_backup(client: RaftClient, node: str) -> None:
+    written_bytes = 0
+    for part in download(client, node):
+        written_bytes += sys.stdout.buffer.write(part.data)
+        if written_bytes >= part.total_bytes:
+            sync_output()  # before the backup counts as saved
 
 
 @click.command()

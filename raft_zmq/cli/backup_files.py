@@ -18,7 +18,7 @@ from raft_zmq.cli.backup_source import SNAPSHOT_S as SNAPSHOT_S
 from raft_zmq.cli.backup_source import confirm_saved, receive, verified_parts
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import SettingsError, StorageError
-from raft_zmq.own_files import check_target, replacing
+from raft_zmq.own_files import check_target, replacing, sync_name
 from raft_zmq.storage.backup import explained_damage
 from raft_zmq.storage.disk import Disk, is_out_of_space
 from raft_zmq.storage.snapshot_file import META, SnapshotMeta, SnapshotReader, meta_in, verify
@@ -59,7 +59,8 @@ def save(
 def save_to_folder(client: RaftClient, folder: Path, keep: int, node: str = "") -> tuple[Path, SnapshotMeta]:
     """Write a backup named by its timestamp, and delete the oldest ones."""
     try:
-        folder.mkdir(exist_ok=True)
+        folder.mkdir(exist_ok=True)  # without its parents, which may be an unmounted disk
+        sync_name(folder)
     except OSError as error:
         raise SettingsError(f"Cannot create the directory {folder}: {str(error.strerror).lower()}.") from error
     _delete_interrupted(folder)
@@ -86,14 +87,12 @@ def download(client: RaftClient, node: str = "") -> Iterator[SnapshotPart]:
 
 
 def _write(file: Path, make_space: MakeSpace, parts: Iterable[SnapshotPart]) -> None:
-    """Replace the file's contents with the parts, and sync it."""
+    """Replace the file's contents with the parts."""
     with file.open("w+b") as output:
         for part in parts:
             if not output.tell():
                 _allocate(output, part.total_bytes, partial(make_space, meta_in(part.data)))
             output.write(part.data)
-        output.flush()
-        os.fsync(output.fileno())
 
 
 def _allocate(output: BinaryIO, size_bytes: int, make_space: Callable[[int], bool]) -> None:

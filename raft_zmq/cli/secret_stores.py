@@ -39,8 +39,6 @@ class SecretFile:
                 os.chown(new, before.st_uid, before.st_gid)
                 new.chmod(stat.S_IMODE(before.st_mode))
                 stream.write(rotation.to_text(secrets))
-                stream.flush()
-                os.fsync(stream.fileno())
         except OSError as error:
             raise SettingsError(f"Cannot write {self.path}: {error.strerror}. {fix_access(error)}") from error
         click.echo(f"Changed {self.path}. Copy it to every other node now.", err=True)

@@ -21,7 +21,7 @@ import yaml
 
 from raft_zmq.errors import SettingsError, fix_access
 from raft_zmq.keys.pairs import NODE, ClientKeys, ClientUser, NodeKeys, Role, checked_name, client_pair, node_pair
-from raft_zmq.own_files import replacing
+from raft_zmq.own_files import make_directory, replacing, sync, sync_name
 from raft_zmq.text_file import read_text
 from raft_zmq.yaml_file import parse_yaml, read_yaml
 
@@ -112,13 +112,15 @@ def generate(folder: Path, clients: Mapping[str, Role]) -> list[str]:
     roles = {name: record.role for name, record in listed.items()} | dict(clients)
     records = {checked_name(name): {"role": str(role)} for name, role in roles.items()}
     try:
-        folder.mkdir(parents=True, exist_ok=True, mode=0o700)
+        make_directory(folder, 0o700)
         before = read_text(clients_file) if clients_file.exists() else ""
         with replacing(clients_file) as new:
             new.write_text(_with_comments(before, records), encoding="utf-8")
         # Write the secret last: if this is interrupted, the command can run again.
         with os.fdopen(os.open(secret_file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
             file.write(f"{secrets.token_hex(32)}\n")
+        sync(secret_file)
+        sync_name(secret_file)
     except OSError as error:
         raise SettingsError(f"Cannot write keys to {folder}: {error.strerror}. Choose another directory.") from error
     return list(records)

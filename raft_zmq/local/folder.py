@@ -13,7 +13,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.keys import key_folder
 from raft_zmq.keys.pairs import Role
 from raft_zmq.local.ports import HOST, free_ports
-from raft_zmq.own_files import replacing
+from raft_zmq.own_files import make_directory, replacing
 from raft_zmq.yaml_file import read_yaml
 
 Setting: TypeAlias = str | int | float | bool
@@ -63,7 +63,7 @@ def new_nodes(names: Sequence[str], others: Iterable[LocalNode] = ()) -> list[Lo
 def create(directory: Path, names: Sequence[str]) -> LocalCluster:
     """Write the files of a new cluster. Raises SettingsError if that would overwrite existing files."""
     try:
-        directory.mkdir(parents=True, exist_ok=True)
+        make_directory(directory)
     except OSError as error:
         raise SettingsError(
             f"Cannot create the directory {directory}: {error.strerror}. Choose another one."

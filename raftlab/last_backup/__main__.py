@@ -15,6 +15,7 @@ import click
 from raft_zmq.client import command_line
 from raft_zmq.errors import RaftLabError, SettingsError
 from raft_zmq.local import cluster
+from raft_zmq.own_files import make_directory
 from raftlab.last_backup import online, selection, volumes
 from raftlab.remote.kubernetes.objects import Object, name_of
 from raftlab.remote.kubernetes.pods import name_of_release
@@ -158,7 +159,7 @@ def last_backup(directory: str, kind: str, context: str, namespace: str, release
     """Save data in files whose paths start with PREFIX. An empty namespace or release means all."""
     saver, scope = Saver(**options), Release(context, namespace, release)
     try:
-        saver.prefix.parent.mkdir(parents=True, exist_ok=True)
+        make_directory(saver.prefix.parent)
         if directory:
             saver.local(Path(directory))
         elif kind:

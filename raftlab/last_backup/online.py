@@ -46,7 +46,6 @@ class Nodes:
             if done.returncode:
                 raise RaftLabError(done.stderr.strip())
 
-            os.fsync(output.fileno())
             check_file(new)
 
 

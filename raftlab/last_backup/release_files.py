@@ -15,7 +15,7 @@ import yaml
 from raft_zmq.cli.backup_files import MODE
 from raft_zmq.client import command_line
 from raft_zmq.errors import RaftLabError, SettingsError
-from raft_zmq.own_files import replacing
+from raft_zmq.own_files import replacing, sync_name
 from raftlab import portable_yaml
 from raftlab.remote import programs
 from raftlab.remote.kubernetes.pods import find_nodes
@@ -152,6 +152,7 @@ def _set_aside(file: Path) -> list[str]:
     prefixes = itertools.chain(["earlier"], (f"earlier-{number}" for number in itertools.count(2)))
     names = (file.with_name(f"{prefix}.{file.name}") for prefix in prefixes)
     earlier = file.replace(next(name for name in names if not name.exists()))
+    sync_name(earlier)
     return [f"Moved the file of an earlier backup to {earlier}.{_git_warning(earlier)}"]
 
 

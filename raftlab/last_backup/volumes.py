@@ -1,6 +1,5 @@
 """Copies of a kind cluster's volumes. They need only Docker, so the cluster may be stopped, paused or broken."""
 
-import os
 import re
 import subprocess
 import tarfile
@@ -79,12 +78,8 @@ def new_archive(file: Path) -> Iterator[tarfile.TarFile]:
 
     The file gets its name once it is complete. Compression removes the preallocated space of the logs.
     """
-    with replacing(file, MODE) as new, new.open("wb") as output:
-        with tarfile.open(fileobj=output, mode="w:gz", compresslevel=1) as archive:
-            yield archive
-
-        output.flush()
-        os.fsync(output.fileno())
+    with replacing(file, MODE) as new, tarfile.open(new, "w:gz", compresslevel=1) as archive:
+        yield archive
 
 
 def _read_volumes(node: str) -> Iterator[tuple[tarfile.TarInfo, IO[bytes] | None]]:

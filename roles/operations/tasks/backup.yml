@@ -2,7 +2,7 @@
 - name: Find the release
   ansible.builtin.import_tasks: check_exists.yml
 
-# A script, because only its trap removes a partial file after Ctrl-C, and no module renames a file atomically.
+# A script, because only its trap removes a partial file after Ctrl-C, and no module renames a file durably.
 - name: Take a backup, check that it can be restored, and save the values and the Secret beside it
   ansible.builtin.shell:
     cmd: |
@@ -12,7 +12,8 @@
       trap 'rm -f "$new"' EXIT
       {{ (operations_exec + ['raftctl', '--timeout-s=60', 'backup', '-']) | map('quote') | join(' ') }} > "$new"
       {{ ansible_playbook_python | quote }} -m raft_zmq.cli.ctl backup check "$new"
-      mv "$new" "$file"
+      {{ ansible_playbook_python | quote }} -c 'import pathlib, sys; from raft_zmq import own_files
+      own_files.move(*map(pathlib.Path, sys.argv[1:]))' "$new" "$file"
       {{ operations_release_files | map('quote') | join(' ') }} save "$file"
   register: operations_checked
   changed_when: true

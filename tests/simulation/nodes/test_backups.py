@@ -57,6 +57,18 @@ def test_one_faulty_node_does_not_prevent_a_backup(simulate, tmp_path, fault, na
     assert len(replica.store) == KEYS
 
 
+def test_older_backup_is_deleted_only_after_the_new_name_is_synced(simulate, tmp_path, monkeypatch):
+    client = simulate().client()
+    old, _ = save_to_folder(client, tmp_path, keep=1)
+    synced = {}
+    monkeypatch.setattr("raft_zmq.own_files.sync", lambda path: synced.update({path: set(path.glob("*"))}))
+
+    new, _ = save_to_folder(client, tmp_path, keep=1)
+
+    assert synced[tmp_path] == {old, new}
+    assert not old.exists()
+
+
 def test_snapshot_that_was_already_being_written_is_not_used(simulate, tmp_path):
     cluster = simulate()
     client = cluster.client()
