@@ -1,4 +1,4 @@
-"""A section for each name that `raft_zmq` exports.
+"""A section for each class and function that `raft_zmq` exports.
 
 Signatures come from the source, because `inspect.signature` prints them differently in each version of Python.
 """
@@ -13,10 +13,25 @@ import raft_zmq
 from tools.reference.markdown import table
 
 _FUNCTIONS: Final = (ast.FunctionDef, ast.AsyncFunctionDef)
+_IN_INTRODUCTION: Final = {  # the page's table of types describes them
+    "ClientKeys",
+    "ConfigSource",
+    "Endpoint",
+    "LogEntry",
+    "Member",
+    "NodeSettings",
+    "NodeStatus",
+    "Surveyed",
+}
+_LOW_LEVEL: Final = {  # their types are internal
+    f"RaftClient.{name}" for name in ("ask", "engine", "open_session", "query", "send_command", "write")
+}
+_HOST_PARAMETER: Final = ", host: Host=REAL_HOST"  # only the simulator passes it
 
 
 def reference() -> str:
-    names = sorted(vars(raft_zmq)["__all__"], key=_clients_first_and_errors_last)
+    names = [name for name in vars(raft_zmq)["__all__"] if name not in _IN_INTRODUCTION]
+    names.sort(key=_clients_first_and_errors_last)
     parts = [" ·\n".join(f"[{name}](#{name.lower()})" for name in names) + "\n"]
     for name in names:
         parts += _section(name)
@@ -46,7 +61,7 @@ def _class(definition: ast.ClassDef, lines: list[str]) -> Iterator[str]:
         yield table(("field", "type", "notes"), fields)
 
     for member in definition.body:
-        if not isinstance(member, _FUNCTIONS):
+        if not isinstance(member, _FUNCTIONS) or f"{definition.name}.{member.name}" in _LOW_LEVEL:
             continue
         if member.name == "__init__" and definition.name.endswith("Client"):  # the library creates the other objects
             yield from _function(member, definition.name)
@@ -71,15 +86,18 @@ def _function(definition: ast.FunctionDef | ast.AsyncFunctionDef, name: str) -> 
 def _signature(definition: ast.FunctionDef | ast.AsyncFunctionDef, name: str) -> str:
     decorators = [ast.unparse(decorator).rpartition(".")[2] for decorator in definition.decorator_list]
     result = ast.unparse(definition.returns) if definition.returns else "None"
+    result = result.replace("wire.", "")  # users import these types from `raft_zmq`
     if "property" in decorators:
         return f"{name}: {result}"
 
-    parameters = re.sub(r"^(self|cls)\b(, )?", "", ast.unparse(definition.args))
+    parameters = re.sub(r"^(self|cls)\b(, )?", "", ast.unparse(definition.args)).replace(_HOST_PARAMETER, "")
     call = f"{name}({parameters.replace('=', ' = ')})"
     if definition.name == "__init__":
         return call
     if "asynccontextmanager" in decorators or result == "AsyncLockBlock":
         return f"async with {call}"
+    if result == "LockBlock":
+        return f"with {call}"
     if isinstance(definition, ast.AsyncFunctionDef):
         return f"async {call} -> {result}"
     return f"{call} -> {result}"
