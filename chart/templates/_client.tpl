@@ -6,9 +6,9 @@ because the client would write its own keys to the restored data.
 {{- define "raft.clientRuns" -}}
 {{- $pod := lookup "v1" "Pod" .Release.Namespace (include "raft.clientName" .) -}}
 {{- $service := lookup "v1" "Service" .Release.Namespace (include "raft.clientName" .) -}}
-{{- $first := ternary (include "raft.startsCluster" .) (not (or $pod $service)) .Release.IsInstall -}}
+{{- $first := ternary .Values.startCluster (not (or $pod $service)) .Release.IsInstall -}}
 {{- $ours := eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" ($pod | default dict)) .Release.Name -}}
-{{- $retries := and $ours (include "raft.neverRan" $pod) (include "raft.startsCluster" .) (include "raft.clientIsHook" .) -}}
+{{- $retries := and $ours (include "raft.neverRan" $pod) .Values.startCluster (include "raft.clientIsHook" .) -}}
 {{- if and .Values.client.enabled (or $first $retries) -}}
 {{- /* Helm deletes whatever has the name of a hook, without checking its owner. */ -}}
 {{- if and $pod (not $ours) -}}

@@ -5,7 +5,7 @@ reports at once for the client pod.
 */}}
 {{- define "raft.imageCheck" -}}
 {{- $default := eq (toString .Values.image.registry) "localhost:5001" -}}
-{{- $customized := or .Values.priorityClassName (not (dig "create" true (.Values.serviceAccount | default dict))) -}}
+{{- $customized := or .Values.priorityClassName (not .Values.serviceAccount.create) -}}
 {{- if and $default .Chart.IsRoot (not $customized) (include "raft.clientIsHook" .) (include "raft.clientRuns" .) -}}
 {{- if not (include "raft.live" . | fromJson) }}{{ include "raft.fullname" . }}-pull-images{{ end -}}
 {{- end -}}

@@ -12,5 +12,5 @@ data:
     {{- include "raft.settings" . | nindent 4 }}
   {{- if eq .Values.auth.mode "curve" }}
   clients.yaml: |
-    {{- include "raft.clients" . | nindent 4 }}
+    {{- .Values.auth.clients | default dict | toYaml | nindent 4 }}
   {{- end }}

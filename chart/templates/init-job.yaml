@@ -1,4 +1,4 @@
-{{- if and (include "raft.startsCluster" .) (or .Release.IsInstall (not (include "raft.formed" .))) }}
+{{- if and .Values.startCluster (or .Release.IsInstall (not (include "raft.formed" .))) }}
 {{- $pod := include "raft.initPod" . }}
 # Bootstraps the Raft cluster once. Jobs are immutable, so an upgrade before it succeeds creates a new Job.
 apiVersion: batch/v1

@@ -1,7 +1,5 @@
-{{- /* The defaults are repeated here, because older releases' values lack them. */ -}}
-{{- $budget := .Values.podDisruptionBudget | default dict }}
-{{- if dig "enabled" true $budget }}
-{{- $unavailable := dig "maxUnavailable" 1 $budget | int }}
+{{- if .Values.podDisruptionBudget.enabled }}
+{{- $unavailable := int .Values.podDisruptionBudget.maxUnavailable }}
 {{- $nodes := include "raft.replicas" . | int | default .Values.replicas | int }}
 {{- $limit := div (sub $nodes 1) 2 | max 1 }}
 {{- if gt $unavailable $limit }}

@@ -67,7 +67,7 @@ A user's own Secret of this name, in auth.existingSecret, was never part of it.
 {{- fail (printf "auth.existingSecret: expected auth.mode=curve, found %s. Remove one of the two values." .Values.auth.mode) -}}
 {{- end -}}
 {{- if and .Values.client.enabled (eq .Values.auth.mode "curve") -}}
-{{- $client := get (include "raft.clients" . | fromYaml) .Values.client.keyName -}}
+{{- $client := get (.Values.auth.clients | default dict) .Values.client.keyName -}}
 {{- if or (not $client) (eq (dig "role" "" $client) "none") -}}
 {{- fail (printf "client.keyName: %s is not an authorized client in auth.clients. Choose another client or set client.enabled=false." .Values.client.keyName) -}}
 {{- end -}}

@@ -99,13 +99,3 @@ def test_policies_can_open_the_port_of_a_service_mesh(render):
     assert tunnel in manifests["NetworkPolicy", "raft"]["spec"]["ingress"]
     assert tunnel in manifests["NetworkPolicy", "raft"]["spec"]["egress"]
     assert tunnel in manifests["NetworkPolicy", "raft-clients"]["spec"]["egress"]
-
-
-def test_older_values_get_the_same_defaults(render):
-    """With --reuse-values, the new keys are missing. null has the same effect."""
-    older = render(
-        dict.fromkeys(["serviceAccount", "commonLabels", "topologySpreadConstraints", "podDisruptionBudget"])
-    )
-
-    for kind in ("StatefulSet", "ServiceAccount", "PodDisruptionBudget"):
-        assert older[kind, "raft"] == render()[kind, "raft"]
