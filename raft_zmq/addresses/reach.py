@@ -2,12 +2,11 @@
 
 An address can briefly point to the wrong node, for example because two pods have swapped their IP addresses. libzmq
 resolves a host name only when it connects, so the connection would stay with the wrong node. Each connection therefore
-begins with a greeting, and the node at the other end answers with its name. Older versions do not answer.
+begins with a greeting, and the node at the other end answers with its name.
 """
 
 import enum
 
-ANSWER_S = 0.5  # no answer within this time means that the node runs an older version
 RETRY_S = 0.5  # delay before reconnecting after the wrong node answered
 
 
@@ -38,11 +37,8 @@ class Reach:
 
     def has_failed(self, now_s: float, try_s: float) -> bool:
         """Whether to reconnect: the wrong node answered, or the connection was not accepted within `try_s`."""
-        waited_s = now_s - self._since_s
-        if self.stage is Stage.GREETED and waited_s >= ANSWER_S:
-            self._enter(Stage.REACHED, now_s)
         limits_s = {Stage.MISLED: RETRY_S, Stage.CONNECTING: try_s}
-        return waited_s >= limits_s.get(self.stage, float("inf"))
+        return now_s - self._since_s >= limits_s.get(self.stage, float("inf"))
 
     def _enter(self, stage: Stage, now_s: float) -> None:
         self.stage, self._since_s = stage, now_s

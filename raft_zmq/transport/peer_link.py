@@ -40,7 +40,7 @@ class PeerLink(Connection):
         self.is_reported = False  # whether the caller has announced this connection
         self.largest_bytes = 0  # of the messages sent so far
         self.reach = Reach(self._clock())
-        self._answered_s = math.inf  # infinity until the first answer, because older versions never answer
+        self._answered_s = math.inf  # time of the last answer on this connection
         self._unanswered_s = math.inf  # time of the oldest greeting since then
 
     @property
@@ -61,7 +61,7 @@ class PeerLink(Connection):
 
     def greet(self, greeting: bytes) -> None:
         self.send_frames([greeting])
-        if self._answered_s < math.inf:
+        if self.connected:
             self._unanswered_s = min(self._unanswered_s, self._clock())
 
     def answered(self, *, by_right_node: bool) -> None:

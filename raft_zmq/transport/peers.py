@@ -29,8 +29,7 @@ from raft_zmq.wire.node_messages import NodeMessage
 
 Delivery = tuple[PeerHeader, NodeMessage]
 
-# Queued messages per connection: about two hours of Raft heartbeats. Raft's flow control bounds the bytes. Older nodes
-# send ZeroMQ heartbeats, which can abort libzmq if this queue is full (see sockets.py).
+# Queued messages per connection: about two hours of Raft heartbeats. Raft's flow control bounds the bytes.
 _QUEUED_MAX = 100_000
 _BATCH_BYTES_MAX = 256 << 10  # a peer receives no frame of a ZeroMQ message before the last one has arrived
 _LINKS_MAX = 100  # above this number, do not connect to senders that are not members

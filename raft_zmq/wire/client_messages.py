@@ -368,15 +368,9 @@ class NodeStatus(msgspec.Struct, frozen=True):
     clients_with_old_keys: tuple[str, ...] = ()  # during a rotation, those that have used one in the last 30 s
 
     def stuck_voters(self) -> list[str]:
-        """The voters that reply to this leader, but could not acknowledge a write if the majority needed them.
-
-        Leaders before version 0.6.0 report only the other three signs.
-        """
-        voters = [peer for peer in self.peers if peer.active and peer.node_id in self.every_voter()]
+        """The voters that reply to this leader, but could not acknowledge a write if the majority needed them."""
         return [
-            peer.node_id
-            for peer in voters
-            if peer.stuck or peer.state == "snapshot" or peer.disk_full or peer.bottleneck == "memory_full"
+            peer.node_id for peer in self.peers if peer.active and peer.stuck and peer.node_id in self.every_voter()
         ]
 
     def is_bootstrapping(self) -> bool:

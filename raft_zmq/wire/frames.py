@@ -55,7 +55,7 @@ class PeerHeader(msgspec.Struct, frozen=True, array_like=True, gc=False):
     address: Address = ""
     bootstrap_id: BootstrapId = ""  # identifies the sender's cluster; "" before it has joined one
     version_max: ProtocolVersion = 1  # the newest version that the sender supports
-    receiver: str = ""  # the node that the sender wants to reach; "" in an answer, and from older versions
+    receiver: str = ""  # the node that the sender wants to reach; "" in an answer
     receiver_address: Address = ""  # the address at which the sender has reached it
     contacts: Annotated[tuple[Contact, ...], msgspec.Meta(max_length=CONTACTS_MAX)] = ()  # the sender and all others
     predecessors: tuple[BootstrapId, ...] = ()  # ids of the clusters that the sender's cluster was recovered from

@@ -1,7 +1,7 @@
 """Read a node's journal, which is the copy of its recent log lines that it keeps on its volume.
 
 Processes that held entries before the release was installed are left out. The result is empty if the journal cannot be
-read, as with an older release or a missing permission.
+read, as with a missing permission.
 """
 
 from contextlib import suppress

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.node.reconnection import Reconnection
 from raft_zmq.observability.probe import ReadinessProbe
-from raft_zmq.transport.peer_link import PeerLink
 
 DNS_CACHE_S = 30.0
 SILENCE_S = 6.0
@@ -99,14 +98,6 @@ def test_voter_that_is_down_delays_readiness_only_briefly(cluster, followers, st
     other.kill()
 
     wait_until_ready(cluster, node, within_s=SILENCE_S + 0.5)
-
-
-def test_old_version_that_never_greets_delays_readiness_only_briefly(cluster, followers, monkeypatch):
-    monkeypatch.setattr(PeerLink, "greet", lambda *_: None)
-
-    restart(cluster, followers[0])
-
-    wait_until_ready(cluster, followers[0], within_s=SILENCE_S + 0.5)
 
 
 def test_ready_node_stays_ready_while_the_next_one_reconnects(cluster, followers):

@@ -45,12 +45,13 @@ def test_stalled_node_survives_the_heartbeats_of_an_older_version(node: Node, po
 
 
 def test_link_fails_when_its_greetings_stay_unanswered(node: Node) -> None:
-    """As behind a proxy that keeps the connection open. Older versions never answer, and keep their connections."""
+    """As behind a proxy that keeps the connection open."""
     now_s = 0.0
     with contextlib.closing(PeerLink(node.context, node.member.peer_address, None, lambda: now_s)) as link:
         until(lambda: Change.CONNECTED in link.changes())
         link.greet(b"")
-        assert not link.has_failed(2 * SILENCE_S, 1.0)
+        assert [link.has_failed(waited_s, 1.0) for waited_s in (SILENCE_S - 1, SILENCE_S)] == [False, True]
+        assert not link.reaches_node
         link.answered(by_right_node=True)
         assert [link.is_due_for_greeting(at_s) for at_s in (0.0, GREETING_INTERVAL_S)] == [False, True]
         now_s = 1000.0  # this node was paused

@@ -13,10 +13,9 @@ from raft_zmq.core.log import ENTRY_BYTES
 from raft_zmq.core.messages import AppendEntries, Entry, EntryKind, TimeoutNow
 from raft_zmq.errors import PeerError
 from raft_zmq.wire import codec
-from raft_zmq.wire.client_messages import NodeStatus, Rejected, Request, Response, Status, Write
+from raft_zmq.wire.client_messages import Rejected, Request, Response, Status, Write
 from raft_zmq.wire.frames import CLIENT_BATCH_MAX, COMMAND_BYTES_MAX, FRAME_BYTES_MAX, ClientHeader, PeerHeader
 from raft_zmq.wire.node_messages import NodeMessage
-from tests.unit.node_status import STATUS
 
 HIGHEST = 2**63 - 1
 
@@ -186,10 +185,3 @@ def test_entry_overhead_stays_within_its_limit(data):
     )
     assert (all_of_them - one) / 99 <= len(data) + ENTRY_BYTES
     assert one - len(data) <= FRAME_BYTES_MAX - COMMAND_BYTES_MAX
-
-
-def test_status_of_an_older_node_is_readable() -> None:
-    """During an upgrade, `raftctl status` asks nodes of both versions. These are the fields of version 0.1.0."""
-    peer = {"node_id": "n2", "state": "replicate", "match_index": 1, "next_index": 2, "active": True}
-    older = {**msgspec.to_builtins(STATUS), "peers": [peer]}
-    assert msgspec.convert(older, NodeStatus).peers[0].node_id == "n2"
