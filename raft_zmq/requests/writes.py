@@ -21,7 +21,7 @@ from raft_zmq.wire.commands import (
     decode_operation,
     frees_memory,
 )
-from raft_zmq.wire.frames import COMMAND_BYTES_MAX, VERSION_1_COMMAND_BYTES_MAX
+from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 
 _OPENING_BYTES = 128  # fits any valid OpenSession; urgent commands have no limit in bytes
 
@@ -91,9 +91,6 @@ class Writes:
         elif len(command) > COMMAND_BYTES_MAX:
             message = f"expected a command of at most {COMMAND_BYTES_MAX} bytes, found {len(command)}"
             self._responses.reject(pending, "invalid", message)
-        elif len(command) > VERSION_1_COMMAND_BYTES_MAX and self._protocol_version() == 1:
-            message = f"expected a command of at most {VERSION_1_COMMAND_BYTES_MAX} bytes until all nodes are upgraded"
-            self._responses.reject(pending, "not_ready", f"{message}, found {len(command)}. Try again later")
         elif memory_full and not frees_memory(decoded):
             self._responses.reject(pending, "memory_full", memory_full)
         elif kind is ClaimLock or kind is ReleaseLock or (kind is OpenSession and len(command) <= _OPENING_BYTES):

@@ -1,8 +1,7 @@
 """The value size limit that applies while the cluster uses node protocol version 1.
 
-Version 0.1.0 nodes skip any operation that would store a larger value. Because all nodes must reach the same state,
-newer nodes follow the same rule until all members are upgraded, and whenever they replay entries from that period. The
-first release, whose clusters have no bootstrap ID, had no such rule.
+Version 0.1.0 skipped any operation that would store a larger value. A replay of its entries must reach the same state,
+so it follows the same rule. The first release, whose clusters have no bootstrap ID, had no such rule.
 """
 
 from typing import assert_never

@@ -17,7 +17,7 @@ from raft_zmq.storage.errors import CorruptionError, DataDirectoryError, NewerFo
 from raft_zmq.storage.record import UNREADABLE
 
 FORMAT_VERSION = 3  # applies to all files in the directory; follows the cluster's protocol version
-FIRST_FORMAT = 1  # format of a new directory until its cluster uses a newer one; 0.1.0 can read it
+FIRST_FORMAT = 1  # format of a new directory until its cluster uses a newer one
 IDENTITY_FILE = "identity.json"
 LOCK_FILE = "LOCK"
 

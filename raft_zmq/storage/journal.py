@@ -12,7 +12,7 @@ from typing import Final
 
 from raft_zmq.storage.disk import REAL_DISK, Disk, opened, write_all
 
-JOURNAL_FILE: Final = "journal/events.jsonl"  # older versions ignore a subdirectory
+JOURNAL_FILE: Final = "journal/events.jsonl"
 QUEUED_BYTES_MAX: Final = 1 << 20
 
 

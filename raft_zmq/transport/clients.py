@@ -17,8 +17,7 @@ from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire import codec
 from raft_zmq.wire.frames import CLIENT_BATCH_MAX, PROTOCOL_VERSION, ClientHeader, batches
 
-# Queued messages per connection, each up to FRAME_BYTES_MAX. A longer queue uses more memory. A shorter one is filled
-# sooner by a 0.2.0 client, whose ZeroMQ heartbeats can then abort libzmq (see sockets.py). Never lower it on an open
+# Queued messages per connection, each up to FRAME_BYTES_MAX. A longer queue uses more memory. Never lower it on an open
 # socket, or libzmq stops reading from existing connections.
 _QUEUED_REQUESTS_MAX = 128
 _QUEUED_RESPONSES_MAX = 64

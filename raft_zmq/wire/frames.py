@@ -21,7 +21,6 @@ CONTACTS_MAX = 100  # nodes whose addresses a node remembers
 CLIENT_BATCH_MAX = 4096  # requests or responses in one frame
 FRAME_BYTES_MAX = 20 << 20  # the node closes a connection that sends a larger frame
 COMMAND_BYTES_MAX = FRAME_BYTES_MAX - (64 << 10)  # a command must fit into a frame between nodes
-VERSION_1_COMMAND_BYTES_MAX = (4 << 20) - (64 << 10)  # the same for nodes that only support version 1
 
 _T = TypeVar("_T")
 

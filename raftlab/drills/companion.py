@@ -4,7 +4,7 @@ import os
 import time
 from pathlib import Path
 
-from raft_zmq.cli.keys import config_beside_node
+from raft_zmq.cli.node_config import config_beside_node
 from raft_zmq.client import config
 from raft_zmq.client.config import ClientConfig
 

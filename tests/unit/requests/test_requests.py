@@ -33,7 +33,7 @@ from raft_zmq.wire.client_messages import (
 )
 from raft_zmq.wire.client_messages import Rejected as RejectedResponse
 from raft_zmq.wire.commands import Delete, Increment, OpenSession, Operation, Put, SessionCommand
-from raft_zmq.wire.frames import COMMAND_BYTES_MAX, VERSION_1_COMMAND_BYTES_MAX
+from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 from tests.unit.raft_server import Server
 
 CLIENT = b"routing id"
@@ -249,22 +249,6 @@ def test_invalid_request_is_rejected_at_once(world, request_, expected):
     (response,) = world.take_responses()
     assert (response.kind, world.stepped) == ("invalid", [])
     assert expected in response.message
-
-
-@pytest.mark.parametrize(
-    ("membership", "is_accepted"),
-    [({"bootstrap_id": "b"}, False), ({"bootstrap_id": "b", "protocol_version": 2}, True), ({}, True)],
-    ids=["older", "upgraded", "first release"],
-)
-def test_large_command_waits_for_upgraded_members(membership, is_accepted):
-    """Nodes of version 0.1.0 close the connection to a leader that sends such an entry."""
-    world = World(waiting_bytes_max=COMMAND_BYTES_MAX)
-    world.state.role, first = Role.LEADER, Membership(voters=(Member("n2"),))
-    world.state.memberships = [(0, msgspec.structs.replace(first, **membership))]
-    world.ask(Write(1, command(Put(b"k", bytes(VERSION_1_COMMAND_BYTES_MAX)))))
-    assert len(world.stepped) == is_accepted
-    rejections = [(response.kind, "are upgraded" in response.message) for response in world.take_responses()]
-    assert rejections == ([] if is_accepted else [("not_ready", True)])
 
 
 def test_too_many_requests_of_one_client_are_rejected(world):
