@@ -8,11 +8,12 @@ import msgspec
 from raft_zmq.errors import SettingsError
 from raft_zmq.node import status
 from raft_zmq.node.parts import Parts
-from raft_zmq.node.reports import Reports
+from raft_zmq.node.reports import REPLY_TIMEOUT_S, Reports
 from raft_zmq.observability.http import MemberReport
 from raft_zmq.observability.metrics import Metrics
 from raft_zmq.requests.fair_queue import FairQueue
 from raft_zmq.requests.responses import Pending
+from raft_zmq.waiting import wait
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire.node_messages import Report
 
@@ -26,13 +27,17 @@ class OwnRequests:
     def __init__(self, parts: Parts) -> None:
         self._parts = parts
         self.queue = FairQueue(self._respond, parts.now_s)
-        self.reports = Reports(lambda: Report(self.status(), parts.log.recent()), parts.network.to_peer)
+        self.reports = Reports(
+            own=lambda: Report(self.status(), parts.log.recent()),
+            members=lambda: parts.raft.status().membership.node_ids(),
+            to_peer=parts.network.to_peer,
+            now_s=parts.now_s,
+        )
 
     def serve_pages(self) -> None:
         """Start the HTTP server. It has its own thread, and reaches the loop through the mailbox."""
         parts = self._parts
         ask_status = partial(parts.mailbox.call, self.status)
-        ask_reports = partial(parts.mailbox.call, self._member_reports)
         metrics = Metrics(
             parts.measures,
             ask_status,
@@ -40,7 +45,7 @@ class OwnRequests:
             parts.requests.levels,
             parts.settings.data_dir,
         )
-        parts.closers.callback(parts.host.serve_pages(parts.settings, ask_status, metrics.render, ask_reports))
+        parts.closers.callback(parts.host.serve_pages(parts.settings, ask_status, metrics.render, self._ask_members))
 
     def status(self) -> wire.NodeStatus:
         """Return the node's state. Call this only from the loop's thread."""
@@ -60,6 +65,7 @@ class OwnRequests:
             slow_leader=parts.pace.slow,
             snapshot_failed=parts.compaction.has_failed,
             other_keys=parts.network.peers.with_other_keys(),
+            duplicates=parts.network.peers.duplicates.addresses(parts.now_s()),
             invalid_keys=parts.network.has_invalid_keys(),
             secret_ids=parts.network.secret_ids,
             clients_with_old_keys=parts.network.clients_with_old_keys(),
@@ -67,8 +73,12 @@ class OwnRequests:
             core=core,
         )
 
-    def _member_reports(self) -> list[MemberReport]:
-        return self.reports.refresh(self._parts.now_s(), self._parts.raft.status().membership.node_ids())
+    def _ask_members(self) -> list[MemberReport]:
+        """Get a new report from each member that replies in time. This waits, so the loop must not call it."""
+        in_loop = self._parts.mailbox.call
+        since_s = self._parts.now_s()
+        wait(lambda: in_loop(partial(self.reports.collect, since_s)), REPLY_TIMEOUT_S, 0.02)
+        return in_loop(partial(self.reports.latest, since_s))
 
     def _respond(self, pending: Pending) -> int:
         """Handle a node-local request. Its response counts as 0 bytes, because the time budget is enough."""

@@ -1,9 +1,10 @@
 """Data for the cluster page: each member's state and recent events.
 
-A node knows only its own state. Each time its page refreshes, the node requests new reports from the other members and
-returns the latest ones it has received. No such messages are sent unless someone is viewing the page.
+A node knows only its own state. For each request of the page, it asks the other members for reports and waits for
+their replies. No such messages are sent unless someone is viewing the page.
 """
 
+import math
 from collections.abc import Callable, Iterable
 
 import msgspec
@@ -12,38 +13,52 @@ from raft_zmq.observability.http import MemberReport
 from raft_zmq.wire.node_messages import NodeMessage, Report, ReportRequest
 
 REQUEST_INTERVAL_S = 0.1  # minimum, so that more viewers do not cause more messages
+REPLY_TIMEOUT_S = 1.0
 
 
 class Reports(msgspec.Struct, eq=False):
-    """The latest reports of the other members. `own` returns this node's report."""
+    """The latest reports of the other members. `own` returns this node's report, and `members` all members' names."""
 
     own: Callable[[], Report]
+    members: Callable[[], Iterable[str]]
     to_peer: Callable[[str, NodeMessage], bool]
+    now_s: Callable[[], float]
     _latest: dict[str, Report] = {}
-    _requested_s: float = -REQUEST_INTERVAL_S
-    _waiting_since_s: dict[str, float] = {}  # time of the first request without a reply
+    _received_s: dict[str, float] = {}
+    _requested_s: float = -math.inf
+    _asked: list[str] = []  # the members that were connected at that time
 
-    def refresh(self, now_s: float, members: Iterable[str]) -> list[MemberReport]:
-        """Ask the members for new reports, and return the latest known ones and this node's own."""
+    def collect(self, since_s: float) -> bool:
+        """Ask the members for reports, once after that time. Returns whether all that are connected have replied."""
+        if self._requested_s < since_s:
+            if self.now_s() < self._requested_s + REQUEST_INTERVAL_S:
+                return False
+            self._requested_s = self.now_s()
+            self._asked = [member for member in self.members() if self.to_peer(member, ReportRequest())]
+        return all(self._has_replied(member, since_s) for member in self._asked)
+
+    def latest(self, since_s: float) -> list[MemberReport]:
+        """Return the latest report of each member, and this node's own."""
         own = self.own()
-        others = [member for member in members if member != own.status.node_id]
-        if now_s >= self._requested_s + REQUEST_INTERVAL_S:
-            self._requested_s = now_s
-            for member in others:
-                self._waiting_since_s.setdefault(member, now_s)
-                self.to_peer(member, ReportRequest())
-        reports = [MemberReport(own.status.node_id, 0.0, own.status, own.events)]
-        reports += [self._latest_of(member, now_s) for member in others]
+        reports = [MemberReport(own.status.node_id, own.status, own.events, responds=True, silent_s=0.0)]
+        reports += [self._latest_of(member, since_s) for member in self.members() if member != own.status.node_id]
         return sorted(reports, key=lambda report: report.node_id)
-
-    def _latest_of(self, member: str, now_s: float) -> MemberReport:
-        silent_s = now_s - self._waiting_since_s.get(member, now_s)
-        report = self._latest.get(member)
-        return MemberReport(member, silent_s, report.status if report else None, report.events if report else ())
 
     def receive(self, sender: str, message: ReportRequest | Report) -> None:
         if isinstance(message, Report):
-            self._latest[sender] = message
-            self._waiting_since_s.pop(sender, None)
+            self._latest[sender], self._received_s[sender] = message, self.now_s()
         else:
             self.to_peer(sender, self.own())
+
+    def _has_replied(self, member: str, since_s: float) -> bool:
+        return self._received_s.get(member, -math.inf) >= since_s
+
+    def _latest_of(self, member: str, since_s: float) -> MemberReport:
+        report = self._latest.get(member)
+        return MemberReport(
+            member,
+            report.status if report else None,
+            report.events if report else (),
+            responds=self._has_replied(member, since_s),
+            silent_s=self.now_s() - self._received_s.get(member, since_s),
+        )

@@ -30,6 +30,7 @@ def node_status(
     *,
     ready: bool,
     other_keys: tuple[str, ...],
+    duplicates: dict[str, tuple[str, ...]],
     invalid_keys: bool = False,
     secret_ids: tuple[str, ...] = (),
     clients_with_old_keys: tuple[str, ...] = (),
@@ -47,6 +48,7 @@ def node_status(
     core, log = core or raft.status(), raft.log
     membership = core.membership
     addresses = {node_id: address_of(node_id) for node_id in membership.node_ids()}
+    voters = membership.outgoing + membership.voters
     is_built_in = isinstance(raft, Raft)
     return NodeStatus(
         node_id=storage.identity.node_id,
@@ -80,6 +82,8 @@ def node_status(
         memory_limit_bytes=memory.limit_bytes,
         bootstrap_id=core.bootstrap_id,
         other_keys=other_keys,
+        duplicates=duplicates,
+        voter_incarnations={voter.node_id: voter.incarnation for voter in voters} if is_built_in else {},
         invalid_keys=invalid_keys,
         secret_ids=secret_ids,
         clients_with_old_keys=clients_with_old_keys,

@@ -61,13 +61,20 @@ def _health(statuses: Sequence[NodeStatus], misconfigured: Collection[str]) -> l
     others = [status.node_id for status in statuses if status.bootstrap_id not in ("", newest.bootstrap_id)]
     explained = {*others, *newest.other_keys, *misconfigured}
     deleted = [status.node_id for status in statuses if status.disk == "deleted"]
-    unreliable = [*deleted, *(status.node_id for status in statuses if status.awaited_voters)]
-    lines = [_majority(newest, running, cut_off, without_data, explained, unreliable)] if newest.voters else []
+    duplicates = {name: addresses for status in statuses for name, addresses in status.duplicates.items()}
+    unreliable = [*deleted, *duplicates, *(status.node_id for status in statuses if status.awaited_voters)]
+    unrecorded = _with_unrecorded_disk(newest, statuses).difference(without_data, others)
+    without_vote = [*without_data, *unrecorded]
+    lines = (
+        [_majority(newest, running, cut_off | {*others}, without_vote, explained, unreliable)] if newest.voters else []
+    )
     return [
         *lines,
         *_deleted(newest, running.difference(without_data, deleted), deleted),
         *_other_keys([name for name in newest.other_keys if name not in misconfigured]),
         *_without_data(newest, without_data),
+        *_unrecorded(unrecorded.difference(duplicates)),
+        *_duplicates(duplicates),
         *_outside(newest, [status for status in statuses if status.node_id not in misconfigured]),
         *_second_cluster(newest, others),
         *_different_data(newest, statuses),
@@ -79,6 +86,27 @@ def _health(statuses: Sequence[NodeStatus], misconfigured: Collection[str]) -> l
         *_full(statuses),
         *_invalid_keys(statuses),
     ]
+
+
+def _with_unrecorded_disk(newest: NodeStatus, statuses: Sequence[NodeStatus]) -> set[str]:
+    """Return the voters whose votes do not count, because the configuration records another data directory."""
+    recorded = newest.voter_incarnations
+    found = {node.node_id for node in statuses if recorded.get(node.node_id, node.incarnation) != node.incarnation}
+    confirmed = {peer.node_id for peer in newest.peers if peer.can_lead}  # the leader may reach another process
+    return (found - confirmed).union(newest.unrecorded_voters())
+
+
+def _unrecorded(names: set[str]) -> Iterator[str]:
+    if names:
+        yield f"New disk: {', '.join(sorted(names))}. The node cannot vote until a leader has made it a voter again."
+
+
+def _duplicates(duplicates: dict[str, tuple[str, ...]]) -> Iterator[str]:
+    for name, addresses in sorted(duplicates.items()):
+        yield (
+            f"Duplicate node: {name} runs at {' and at '.join(addresses)}. The other nodes switch between these "
+            "processes, so it is not a reliable voter. Stop the process that you no longer need."
+        )
 
 
 def _other_keys(names: list[str]) -> Iterator[str]:
@@ -153,7 +181,7 @@ def _majority(
     newest: NodeStatus,
     running: set[str],
     cut_off: set[str],
-    without_data: list[str],
+    without_vote: list[str],
     explained: set[str],
     unreliable: list[str],
 ) -> str:
@@ -165,10 +193,10 @@ def _majority(
     responding = running - cut_off
     silent = [name for name in voters if name not in responding]
     unexplained = [name for name in silent if name not in explained]
-    spare = newest.spare_voters(responding.difference(without_data))
+    spare = newest.spare_voters(responding.difference(without_vote))
     found = f"{len(voters) - len(silent)} of {len(voters)} voters responding"
     if spare < 0 and not silent:
-        lost = [name for name in voters if name in without_data]
+        lost = [name for name in voters if name in without_vote]
         return f"No majority: {', '.join(lost)} lost their data. To continue, {RESTORE_DATA}."
     if spare < 0:
         fix = f" Start {' or '.join(unexplained)}, or repair the network." if unexplained else ""
@@ -176,7 +204,7 @@ def _majority(
     if not newest.leader_id:
         return f"No leader ({found}). If this persists, check that the nodes can reach each other on their peer ports."
 
-    intact = responding.difference(without_data, unreliable)
+    intact = responding.difference(without_vote, unreliable)
     stuck = [name for name in newest.stuck_voters() if name in intact]
     spare = max(0, newest.spare_voters(intact.difference(stuck)))
     lines = [f"{found}. The cluster tolerates {spare or 'no'} {'failure' if spare == 1 else 'failures'}."]

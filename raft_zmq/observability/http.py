@@ -15,7 +15,6 @@ from raft_zmq.wire.client_messages import NodeStatus
 from raft_zmq.wire.node_messages import LoggedEvent
 
 CLUSTER_PAGE: Final = Path(__file__).with_name("cluster.html")  # polls GET /cluster every second
-REPLY_TIMEOUT_S: Final = 1.5  # longer than the page's refresh interval
 _PORT_FIX: Final = "Set RAFT_HTTP_PORT to a free port, or stop the other program."
 
 
@@ -23,9 +22,10 @@ class MemberReport(msgspec.Struct, frozen=True):
     """The latest known state and events of a member."""
 
     node_id: str
-    silent_s: float  # time since the first request without a reply
     status: NodeStatus | None  # None before the first reply
     events: tuple[LoggedEvent, ...]
+    responds: bool  # it has replied during this HTTP request
+    silent_s: float  # time since its last reply
 
 
 class HttpServer(PageServer):
@@ -69,7 +69,7 @@ def _alive(_: NodeStatus) -> Response:
 
 def cluster_data(members: Sequence[MemberReport]) -> bytes:
     """Return the data of the cluster page as JSON."""
-    responding = [member.status for member in members if member.status and member.silent_s < REPLY_TIMEOUT_S]
+    responding = [member.status for member in members if member.status and member.responds]
     return msgspec.json.encode(
         {"health": health(responding), "responding": [status.node_id for status in responding], "members": members}
     )

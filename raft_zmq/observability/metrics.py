@@ -130,12 +130,13 @@ def _of_status(status: NodeStatus) -> Iterator[Metric]:
         running = {status.node_id, *(peer.node_id for peer in status.peers if peer.active)}
         voters = status.every_voter()
         silent = sum(name not in running for name in voters)
+        reliable = running.difference(status.stuck_voters(), status.unrecorded_voters(), status.duplicates)
         yield GaugeMetricFamily("raft_voters", "Voters in the configuration (on the leader)", value=len(voters))
         yield GaugeMetricFamily("raft_voters_silent", "Voters that are not responding to the leader", value=silent)
         yield GaugeMetricFamily(
             "raft_failures_tolerated",
             "Number of additional voters that can fail without an outage (on the leader)",
-            value=max(0, status.spare_voters(running.difference(status.stuck_voters()))),
+            value=max(0, status.spare_voters(reliable)),
         )
 
 

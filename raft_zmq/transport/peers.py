@@ -12,6 +12,7 @@ import msgspec
 import zmq
 
 from raft_zmq.addresses.book import AddressBook
+from raft_zmq.addresses.duplicates import Duplicates
 from raft_zmq.core.membership import Member
 from raft_zmq.errors import PeerError, RaftLabError, SettingsError
 from raft_zmq.keys.key_folder import KeyRing
@@ -71,6 +72,7 @@ class PeerTransport:
         self._rejections = rejections
         self._on_connection = on_connection
         self.addresses = addresses
+        self.duplicates = Duplicates()
         self._members: set[str] = set()  # excludes this node, includes members being removed
         self._leaving: set[str] = set()  # members being removed
         self._away_since_s: dict[str, float] = {}  # lost nodes that are not members of the cluster
@@ -264,6 +266,8 @@ class PeerTransport:
     def _learn(self, header: PeerHeader) -> None:
         """Learn node addresses from a greeting or reply, and detect whether this cluster was recovered elsewhere."""
         self.addresses.learn(header.contacts)
+        if header.sender in self._members:
+            self.duplicates.heard(header.sender, header.address, self._clock())
         if self._bootstrap_id and self._bootstrap_id in header.predecessors:
             self.successor = header.bootstrap_id
 

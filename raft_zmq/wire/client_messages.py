@@ -366,11 +366,21 @@ class NodeStatus(msgspec.Struct, frozen=True):
     awaited_voters: tuple[str, ...] = ()  # not yet connected in both directions, which keeps a starting node unready
     secret_ids: tuple[str, ...] = ()  # short hashes of the accepted cluster secrets, the used one first
     clients_with_old_keys: tuple[str, ...] = ()  # during a rotation, those that have used one in the last 30 s
+    voter_incarnations: dict[str, str] = {}  # the data directory with which each voter may vote; "" if none yet
+    duplicates: dict[str, tuple[str, ...]] = {}  # members that run as several processes, with their peer addresses
 
     def stuck_voters(self) -> list[str]:
         """The voters that reply to this leader, but could not acknowledge a write if the majority needed them."""
         return [
             peer.node_id for peer in self.peers if peer.active and peer.stuck and peer.node_id in self.every_voter()
+        ]
+
+    def unrecorded_voters(self) -> list[str]:
+        """The voters that reply to this leader, but not from the data directory that the configuration records."""
+        if not self.data_format:  # another Raft implementation, which need not report `can_lead`
+            return []
+        return [
+            peer.node_id for peer in self.peers if peer.active and not peer.can_lead and peer.node_id in self.voters
         ]
 
     def is_bootstrapping(self) -> bool:

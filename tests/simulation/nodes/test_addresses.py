@@ -3,6 +3,7 @@
 import pytest
 
 from raft_zmq import events
+from raft_zmq.addresses import duplicates
 from raft_zmq.cli.backup_files import save
 from raftlab.node_simulator.cluster import CLIENTS
 
@@ -54,6 +55,40 @@ def test_replaced_machine_joins_by_itself(simulate):
         wait_for_addresses(cluster)
     cluster.kill("n1")
     cluster.put(b"key", b"after")
+
+
+def test_status_does_not_count_a_node_whose_old_process_still_runs(simulate):
+    cluster = simulate()
+    cluster.transfer("n1")
+    moved = cluster.add_node("moved")
+    moved.settings |= {"node_id": "n2", "address": moved.ip}
+    moved.observers.clear()  # the invariants assume one process per name
+    moved.start()
+    cluster.run_for(10)
+
+    for _ in range(20):  # the others use either process for ever longer periods
+        cluster.run_for(3.3)
+        shown = cluster.succeed("status")
+        assert "tolerates no failures" in shown
+        assert f"Duplicate node: n2 runs at {cluster['n2'].ip}:6001 and at {moved.ip}:6001." in shown
+
+    moved.kill()
+    cluster.run_for(duplicates.WINDOW_S)
+    assert "3 of 3 voters responding. The cluster tolerates 1 failure. Data" in cluster.succeed("status")
+
+
+def test_restart_with_an_outdated_address_is_no_duplicate(simulate):
+    cluster = simulate()
+    cluster.kill("n3")
+    cluster.move("n3")
+    name_new_addresses(cluster, "n1", "n2")
+    cluster.kill("n1", "n2")
+    for _ in range(2):
+        cluster.start(*cluster.nodes)
+        wait_for_addresses(cluster)
+        assert [node.status.duplicates for node in cluster] == [{}] * 3
+        cluster.run_for(duplicates.WINDOW_S)
+        cluster.kill("n3")
 
 
 def test_other_nodes_join_a_recovered_cluster(simulate):

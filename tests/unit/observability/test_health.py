@@ -130,6 +130,34 @@ def test_member_with_an_empty_disk_has_no_vote():
     assert disks.startswith("Empty disk: n1, n2.")
 
 
+NEW_DISK_OF_N2 = {"n1": STATUS.incarnation, "n2": "lost", "n3": STATUS.incarnation}
+
+
+def test_member_that_has_received_data_on_a_new_disk_has_no_vote_yet():
+    majority, disks = health(survey(voter_incarnations=NEW_DISK_OF_N2))
+    assert majority == "3 of 3 voters responding. The cluster tolerates no failures."
+    assert disks.startswith("New disk: n2.")
+
+    majority, _ = health(survey(("n3",), voter_incarnations=NEW_DISK_OF_N2, leader_id=""))
+    assert majority.startswith("No majority")
+
+
+@pytest.mark.parametrize(
+    ("can_lead", "recorded", "tolerated"), [(False, {}, "no failures"), (True, NEW_DISK_OF_N2, "1 failure")]
+)
+def test_leader_knows_best_which_disk_replies(can_lead, recorded, tolerated):
+    leader, *others = survey(voter_incarnations=recorded, data_format=3)
+    peer = msgspec.structs.replace(STATUS.peers[0], can_lead=can_lead)
+    leader = msgspec.structs.replace(leader, role="leader", peers=(peer,))
+    assert health([leader, *others])[0].endswith(f"tolerates {tolerated}.")
+
+
+def test_node_of_another_cluster_makes_no_majority():
+    first, second = survey(("n3",), leader_id="", bootstrap_id="b")
+    second = msgspec.structs.replace(second, bootstrap_id="other", term=1)
+    assert health([first, second])[0].startswith("No majority")
+
+
 def test_removed_nodes_with_empty_disks_lost_no_data():
     """n3 was removed, then all nodes got empty disks except n4, which still knows the voters."""
     *wiped, last = (msgspec.structs.replace(status, leader_id="") for status in survey(names=("n1", "n2", "n3", "n4")))

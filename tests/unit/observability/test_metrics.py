@@ -65,6 +65,15 @@ def test_leader_counts_silent_voters():
     assert not any((name, ()) in follower for name in names), "a follower does not know which nodes run"
 
 
+@pytest.mark.parametrize(
+    ("can_lead", "duplicates", "tolerated"), [(True, {}, 1), (False, {}, 0), (True, {"n3": ("a:1", "b:1")}, 0)]
+)
+def test_only_reliable_voters_add_to_the_tolerated_failures(can_lead, duplicates, tolerated):
+    peers = (STATUS.peers[0], msgspec.structs.replace(STATUS.peers[1], active=True, can_lead=can_lead))
+    status = msgspec.structs.replace(STATUS, peers=peers, duplicates=duplicates, data_format=3)
+    assert samples(Metrics(Measures(), lambda: status, dict))["raft_failures_tolerated", ()] == tolerated
+
+
 def test_counters_show_the_events_of_the_loop():
     measures = Measures()
     metrics = Metrics(measures, lambda: STATUS, lambda: TRANSPORT)
