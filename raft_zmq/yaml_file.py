@@ -2,18 +2,18 @@
 
 import contextlib
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
 from raft_zmq.errors import SettingsError, fix_access
-from raft_zmq.text_file import find_wrong_space, read_text
+from raft_zmq.text_file import read_text
 
 _JSON_KEY = re.compile(r'"(?:[^"\\]|\\.)*"\s*(:?)')
-_CURLY_QUOTES = {"\N{LEFT DOUBLE QUOTATION MARK}": "\N{RIGHT DOUBLE QUOTATION MARK}"}
-_CURLY_QUOTES["\N{LEFT SINGLE QUOTATION MARK}"] = "\N{RIGHT SINGLE QUOTATION MARK}"
+_CURLY_QUOTED = re.compile("[\u201c\u2018][^\u201d\u2019]*[\u201d\u2019]?")
+_OCTAL = re.compile(r"[-+]?0+[1-7][0-7]+")  # a single digit is the same in decimal
 
 
 def read_yaml(file: Path, kind: Any, name: str, fix: str) -> Any:
@@ -29,43 +29,61 @@ def read_yaml(file: Path, kind: Any, name: str, fix: str) -> Any:
         ) from error
     except (msgspec.ValidationError, RecursionError) as error:  # RecursionError: a list that contains itself
         problem = " ".join(str(error).split()) if text.strip() else "the file is empty"
-        hint = find_wrong_space(text) or quotes_hint(problem)
+        hint = _find_wrong_space(text) or quotes_hint(problem)
         raise SettingsError(f"{name} {file}: {problem}.{hint} {fix}") from error
 
 
 def parse_yaml(text: str, place: object) -> Any:
     """Return the value of a YAML document. Raises SettingsError with the `place` and the line."""
-    with contextlib.suppress(msgspec.DecodeError, RecursionError):  # JSON is also YAML, and needs no slow import
+    # client.yaml is JSON, because importing PyYAML would add a tenth to the time that raftctl takes to start.
+    with contextlib.suppress(msgspec.DecodeError, RecursionError):
         value = msgspec.json.decode(text)
-        if _count_keys(value) == sum(key[1] == ":" for key in _JSON_KEY.finditer(text)):
+        if _count_keys(value) == sum(key[1] == ":" for key in _JSON_KEY.finditer(text)):  # no duplicate keys
             return value
-        text = text.replace("\t", " ")  # JSON may contain tabs
+    with _loader(text, place) as loader:
+        root = loader.get_single_node()
+        for node in _nodes(root):
+            _check_keys(node)
+            _check_unquoted(node)
+        return loader.construct_document(root) if root else None
+
+
+def parse_manifests(text: str, place: object, *, unique_keys: bool = False) -> list[Any]:
+    """Return each document as kubectl reads it, for which 0644 is an octal file mode. Raises SettingsError."""
+    documents = []
+    with _loader(text, place) as loader:
+        while loader.check_node():
+            root = loader.get_node()
+            for node in _nodes(root) if unique_keys else ():
+                _check_keys(node)
+            documents.append(loader.construct_document(root))
+    return documents
+
+
+def compose_yaml(text: str, place: object) -> Any:
+    """Return the root of the document's nodes, which have line numbers. Raises SettingsError."""
+    with _loader(text, place) as loader:
+        return loader.get_single_node()
+
+
+@contextlib.contextmanager
+def _loader(text: str, place: object) -> Iterator[Any]:
+    """Yield PyYAML's loader, and turn its errors into a SettingsError."""
     import yaml
 
     try:
-        try:
-            return _load(text, getattr(yaml, "CSafeLoader", yaml.SafeLoader))
-        except yaml.YAMLError:
-            return _load(text, yaml.SafeLoader)  # ten times slower, with clearer errors
+        yield getattr(yaml, "CSafeLoader", yaml.SafeLoader)(text)  # PyYAML can be built without libyaml
+        return
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 1
         problem = str(error.problem)
     except yaml.reader.ReaderError as error:
-        line, problem = 1 + text.count("\n", 0, error.position), f"found the character U+{error.character:04X}"
+        line = 1 + text.count("\n", 0, text.find(chr(error.character)))
+        problem = f"found the character U+{error.character:04X}"
     except (ValueError, RecursionError) as error:  # for example, a date with the month 13
         line, problem = 1, str(error)
-    hint = find_wrong_space(text) or _find_curly_quote(text.splitlines()[line - 1 : line])
-    if not hint and problem.endswith("got '{'"):
-        hint = " Quote strings that contain braces."
-    raise SettingsError(f"{place}:{line}: not valid YAML: {problem}.{hint}")
-
-
-def parse_documents(text: str, place: object) -> Iterator[Any]:
-    """Yield the value of each document, as `parse_yaml` does."""
-    lines = 0
-    for document in re.split(r"(?m)^(?=---(?:\s|$))", text):
-        yield parse_yaml("\n" * lines + document, place)  # keep line numbers relative to the whole file
-        lines += document.count("\n")
+    hint = " Put strings that contain braces in straight quotes." if "expected ',' or '}'" in problem else ""
+    raise SettingsError(f"{place}:{line}: not valid YAML: {problem}.{_find_wrong_space(text) or hint}")
 
 
 def quotes_hint(problem: str) -> str:
@@ -74,10 +92,14 @@ def quotes_hint(problem: str) -> str:
     return " Quote this string." if is_unquoted else ""
 
 
-def _find_curly_quote(lines: Sequence[str]) -> str:
-    """Report the first curly quote in these lines, which YAML treats as part of the string."""
-    found = next((char for line in lines for char in line if char in _CURLY_QUOTES), "")
-    return f" Replace the curly quotes {found} and {_CURLY_QUOTES[found]} with straight ones." if found else ""
+def _find_wrong_space(text: str) -> str:
+    """Report the first line with a character that looks like a space but is not one in YAML."""
+    for number, line in enumerate(text.splitlines(), start=1):
+        if "\N{NO-BREAK SPACE}" in line:
+            return f" Line {number} contains a no-break space (U+00A0). Replace it with a space."
+        if line.lstrip(" ").startswith("\t"):
+            return f" Line {number} begins with a tab. Replace it with spaces."
+    return ""
 
 
 def _count_keys(value: Any) -> int:
@@ -86,26 +108,9 @@ def _count_keys(value: Any) -> int:
     return sum(map(_count_keys, value)) if isinstance(value, list) else 0
 
 
-def _load(text: str, kind: Any) -> Any:
-    """Parse with a PyYAML loader, adding a check for duplicate keys, which PyYAML ignores. Raises YAMLError."""
-    loader = kind(text)
-    try:
-        root = loader.get_single_node()
-        if root is None:
-            return None
-        nodes = list(_nodes(root))
-        for node in nodes:
-            _correct_scalar(loader, node)
-        for node in nodes:
-            _check_keys(node)
-        return loader.construct_document(root)
-    finally:
-        loader.dispose()
-
-
 def _nodes(root: Any) -> Iterator[Any]:
     """Yield each node of the document once."""
-    seen, waiting = {id(root)}, [root]
+    seen, waiting = {id(root)}, [root] if root else []
     while waiting:
         node = waiting.pop()
         yield node
@@ -117,18 +122,16 @@ def _nodes(root: Any) -> Iterator[Any]:
             waiting += new
 
 
-def _correct_scalar(loader: Any, node: Any) -> None:
-    """Accept what word processors and web pages put around a value: no-break spaces and curly quotes."""
+def _check_unquoted(node: Any) -> None:
+    """Raise an error if an unquoted value does not mean what it appears to."""
     if node.id != "scalar" or node.style:  # unquoted scalars have no style
         return
-    value = node.value.strip()
-    if value != node.value:
-        node.value, node.tag = value, loader.resolve(type(node), value, (True, False))
-    closing = _CURLY_QUOTES.get(value[:1])
-    if closing and value.find(closing) == len(value) - 1:
-        node.value = value[1:-1]
-    elif closing and closing not in value:
-        _fail(node, f"found the curly quote {value[0]}, which becomes part of the string. Use straight quotes")
+    if _OCTAL.fullmatch(node.value):
+        _fail(node, f"{node.value} would be an octal number. Remove the leading zero, or quote it if it is a string")
+    if _CURLY_QUOTED.fullmatch(node.value):
+        _fail(node, f"found the curly quote {node.value[0]}, which becomes part of the string. Use straight quotes")
+    if node.value != node.value.strip():
+        _fail(node, "found an invisible character, which becomes part of the string")
 
 
 def _check_keys(node: Any) -> None:

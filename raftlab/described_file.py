@@ -13,7 +13,7 @@ import yaml
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
-from raft_zmq.yaml_file import parse_yaml
+from raft_zmq.yaml_file import compose_yaml, parse_yaml
 
 Structs = Mapping[str, type]  # keyed by the field that holds the mapping; "" is the top level
 
@@ -33,7 +33,7 @@ def read_file(path: Path, kind: type, structs: Structs, example: str) -> Any:
     try:
         return msgspec.convert(value, kind, strict=False)  # accepts quoted numbers
     except msgspec.ValidationError as error:
-        raise SettingsError(f"{path}:{_explain(text, str(error), structs)}") from None
+        raise SettingsError(f"{path}:{_explain(compose_yaml(text, path), str(error), structs)}") from None
 
 
 def to_yaml(value: msgspec.Struct) -> str:
@@ -50,18 +50,17 @@ def _plain(value: Any) -> Any:
 
 def value_line(path: Path, field: str) -> int:
     """The line number of a field in a valid file."""
-    return _line(_fields(yaml.compose(read_text(path)))[field][0])
+    return _line(_fields(compose_yaml(read_text(path), path))[field][0])
 
 
 def item_line(path: Path, field: str, number: int) -> int:
     """The line number of a list item in a valid file."""
-    return _line(_fields(yaml.compose(read_text(path)))[field][1].value[number])
+    return _line(_fields(compose_yaml(read_text(path), path))[field][1].value[number])
 
 
-def _explain(text: str, error: str, structs: Structs) -> str:
+def _explain(node: Any, error: str, structs: Structs) -> str:
     """Convert msgspec's "what - at `$.steps[0].action`" into a line number and a message."""
     what, _, place = error.partition(" - at `$")
-    node: Any = yaml.compose(text)
     field = ""
     for name, index in re.findall(r"\.(\w+)|\[(\d+|\.\.\.)\]", place):
         field = name or field

@@ -1,6 +1,5 @@
 """The `raftctl local` commands."""
 
-import contextlib
 import shlex
 from collections.abc import Callable
 from functools import partial
@@ -11,7 +10,6 @@ import click
 from raft_zmq.cli.backup import check_file, restore_file
 from raft_zmq.cli.plugins import plugin
 from raft_zmq.client.command_line import CommandGroup
-from raft_zmq.errors import SettingsError
 from raft_zmq.local import cluster as local_cluster
 from raft_zmq.local.folder import numbered
 from raft_zmq.local.ports import HOST
@@ -152,9 +150,7 @@ _add_command(local_cluster.resume, "Resumed {node}.", "Resume a paused NODE (SIG
 def _parse_setting(text: str) -> tuple[str, str | int | float | bool]:
     """Parse NAME=VALUE; the node validates the name."""
     name, equals, value = text.partition("=")
-    parsed = None
-    with contextlib.suppress(SettingsError):
-        parsed = parse_yaml(value, "--set") if equals else None
+    parsed = parse_yaml(value, f"--set {name}") if equals else None
     if not name or not isinstance(parsed, str | int | float | bool):
         raise click.UsageError(f"--set: expected NAME=VALUE, found {text!r}. `raft-node --help` lists the settings.")
     return name.replace("-", "_"), parsed

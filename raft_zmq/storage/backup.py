@@ -16,13 +16,19 @@ from raft_zmq.storage.disk import REAL_DISK, Disk, opened, rename_durably, stora
 from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.snapshot_file import META, verify
 from raft_zmq.storage.snapshots import TemporaryFile
-from raft_zmq.text_file import UNPACK
 
 BACKUP_FILE = "BACKUP"  # in an empty node's directory, makes the next start bootstrap a cluster from it
 
 _HEAD_BYTES = 1 << 20
 _TAR_AT = 257  # offset of the magic string in a tar archive
 _UTF_16 = META.decode().encode("utf-16-le")
+_UNPACK = {  # magic numbers of compressed files, and the commands that decompress them to stdout
+    b"\x1f\x8b": "gzip -dc",
+    b"\xfd7zXZ\0": "xz -dc",
+    b"\x28\xb5\x2f\xfd": "zstd -dc",
+    b"BZh": "bzip2 -dc",
+    b"PK\x03\x04": "unzip -p",
+}
 _QUOTED_CHARACTERS = 60
 _USERS_FILE = "FILE"  # placeholder, because a node does not know the user's file name
 _ANOTHER = "Use another backup, or take a new one."
@@ -56,7 +62,7 @@ def _explain(head: bytes, file: str, error: CorruptionError) -> str:
     """Describe what the file is, and what to do next."""
     if not head:
         return f"is empty, because the backup command failed. {_ANOTHER}"
-    for magic, unpack in UNPACK.items():
+    for magic, unpack in _UNPACK.items():
         if head.startswith(magic):
             return f"is compressed. Decompress it first: `{unpack} {file} > {_output_for(file, 'unpacked')}`."
     if head[_TAR_AT:].startswith(b"ustar"):

@@ -9,6 +9,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.learning.classroom.archives import is_archive
 from raftlab.learning.classroom.class_table import grade_class, page_of
 from raftlab.learning.classroom.course_file import NAME, course_in, read_course
+from raftlab.learning.classroom.encoding_option import encoding_option
 from raftlab.learning.classroom.platforms import PLATFORMS
 from raftlab.learning.classroom.submissions import are_services, is_service
 from raftlab.learning.classroom.terminal import say
@@ -65,6 +66,7 @@ def _lessons(_context: click.Context, _option: click.Parameter, ranges: Sequence
         "submissions."
     ),
 )
+@encoding_option
 @click.option(
     "--jobs", type=click.IntRange(min=1), help="Number of submissions to grade in parallel (default: one per core)."
 )
@@ -82,6 +84,7 @@ def grade(
     course_file: Path | None,
     secret: str,
     table: Path | None,
+    encoding: str,
     jobs: int | None,
     platform: str | None,
 ) -> None:
@@ -99,7 +102,7 @@ def grade(
     if table:
         if only or as_json or platform:
             raise click.UsageError("--table cannot be combined with --only, --json or --platform.")
-        _grade_class(file, table, course, secret, jobs or cores())
+        _grade_class(file, table, course, secret, jobs or cores(), encoding)
         return
     if only:
         course = Course([each for each in course.lessons if any(each.scenarios(only=only))], language=course.language)
@@ -123,10 +126,10 @@ def _for_file(course: Course, file: Path, *, is_chosen: bool) -> Course:
     return course if lessons == list(course.lessons) else Course(lessons, language=course.language)
 
 
-def _grade_class(export: Path, table: Path, course: Course, secret: str, jobs: int) -> None:
+def _grade_class(export: Path, table: Path, course: Course, secret: str, jobs: int, encoding: str) -> None:
     if not export.exists():
         raise SettingsError(f"Cannot read {export}: no such file. --table requires an LMS export or a folder.")
     if SERVICE_LESSON not in course.lessons and are_services(export):
         raise SettingsError(f"The submissions in {export} are services. Add: --lesson {SERVICE_LESSON.number}")
-    grade_class(export, table, course, secret, say, jobs)
+    grade_class(export, table, course, secret, say, jobs, encoding)
     say(f"\nThe grades are in {table}. Open {page_of(table)} to see the most common mistakes.")

@@ -62,10 +62,10 @@ def chosen(submission, folder):
         return " ".join([str(error).replace(str(folder), "…"), *problems])
 
 
-def read(files, tmp_path):
+def read(files, tmp_path, encoding=""):
     """The students with their IDs, and the file of each."""
     write(tmp_path / "export", files)
-    export = read_export(tmp_path / "export", tmp_path / "scratch")
+    export = read_export(tmp_path / "export", tmp_path / "scratch", encoding=encoding)
     return {
         (each.name, each.id): chosen(each, tmp_path / f"submission {number}")
         for number, each in enumerate(export.submissions)
@@ -155,9 +155,14 @@ def test_roster_that_a_spreadsheet_has_saved_names_the_students(delimiter, encod
     rows = "identifier,github_username,github_id,name\r\n00123,Nowak-E,1,Ewa Peña\r\n\r\n00124,e\r\n"
     roster = (first_line + rows.replace(",", delimiter)).encode(encoding)
 
-    found, _ = read(GITHUB | {"classroom_roster.csv": roster, "empty.csv": ""}, tmp_path)
+    found, _ = read(GITHUB | {"classroom_roster.csv": roster, "empty.csv": ""}, tmp_path, encoding)
 
     assert found.keys() == {("Ewa Peña", "00123"), ("00124", "00124")}
+
+
+def test_roster_in_a_code_page_is_not_skipped(tmp_path):
+    with pytest.raises(SettingsError, match=r"classroom_roster\.csv:2: expected UTF-8 text, .* --encoding"):
+        read(GITHUB | {"classroom_roster.csv": "github_username,name\nNowak-E,Peña".encode("cp1252")}, tmp_path)
 
 
 def test_files_of_a_student_stay_together(tmp_path):

@@ -50,10 +50,10 @@ class Class:
         self.graded.append(file.read_text())
         yield from (Result(lesson=1, scenario=each.name) for each in LESSON.scenarios())
 
-    def grade(self, secret=""):
+    def grade(self, secret="", encoding=""):
         self.reports.clear()
         with patch.object(grading, "run", self.run):
-            grade_class(self.folder, self.table, self.course, secret, self.reports.append)
+            grade_class(self.folder, self.table, self.course, secret, self.reports.append, encoding=encoding)
 
     def rows(self, file=None, encoding="utf-8-sig", delimiter=","):
         text = (file or self.table).read_text(encoding)
@@ -99,7 +99,7 @@ def test_correction_survives_spreadsheets(delimiter, encoding, line_end, title, 
     output = io.StringIO()
     csv.writer(output, delimiter=delimiter, lineterminator=line_end).writerows(rows)
     school.table.write_bytes((title + output.getvalue()).encode(encoding))
-    school.grade()
+    school.grade(encoding=encoding)
     assert len(school.graded) == len(NAMES), "all submissions are unchanged"
     text = school.table.read_bytes().decode(encoding)
     assert text.startswith(title)
@@ -116,15 +116,6 @@ def test_student_id_keeps_its_zeros(tmp_path):
     school.table.write_text(school.table.read_text("utf-8-sig").replace("id\n", "ID\n").replace(",0042", ",42"))
     school.grade()
     assert [(row["ID"], len(row)) for row in school.rows(encoding="utf-8")] == [("0042", 11)]
-
-
-def test_accents_are_repaired(school):
-    """Excel reads a file without a byte-order mark in the code page of Windows."""
-    text = school.table.read_text("utf-8-sig").replace("digest\n", "digest,remark\n").replace("Núñez", "Núñez Ávila")
-    school.table.write_text(text.encode().decode("latin-1"), encoding="utf-8-sig")
-    school.grade()
-    assert len(school.graded) == len(NAMES)
-    assert [row["submission"] for row in school.rows()][-1] == "José Núñez Ávila"
 
 
 @pytest.mark.slow
@@ -298,19 +289,9 @@ def test_marks_have_the_decimal_sign_of_the_table(school):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("encoding", "comment"),
-    [
-        ("cp1252", "solo mayúsculas"),
-        nightly("cp1252", "¡Bien! ¿Y el 2º caso? 5 € «más»"),
-        nightly("mac_roman", "solo mayúsculas"),
-        nightly("cp1251", "очень хорошо"),
-        nightly("cp1253", "πολύ καλά"),
-        nightly("cp932", "よくできました"),
-    ],
-)
+@pytest.mark.parametrize(("encoding", "comment"), [("cp1252", "solo mayúsculas"), nightly("cp932", "よくできました")])
 def test_comment_in_a_code_page_stays(encoding, comment, tmp_path):
-    """No name tells the code page, and the next run must save the table as UTF-8."""
+    """The code page lacks the new name, so the table becomes UTF-8 in the middle of the run."""
     school = Class(tmp_path)
     school.run = fail_one
     school.write("ana")
@@ -318,7 +299,12 @@ def test_comment_in_a_code_page_stays(encoding, comment, tmp_path):
     header, row = school.table.read_text("utf-8-sig").splitlines()
     school.table.write_bytes(f"{header},remark\r\n{row},{comment}\r\n".encode(encoding))
     school.write("한")
-    school.grade("secret")
+    saved = school.table.read_bytes()
+    with pytest.raises(SettingsError, match=r"csv:2: expected UTF-8 text, .* --encoding"):
+        school.grade("secret")
+    assert school.table.read_bytes() == saved
+
+    school.grade("secret", encoding)
     assert (school.rows()[0]["remark"], school.rows()[0]["first problem"]) == (comment, "NewerTerm: §5.2")
 
 
@@ -354,7 +340,7 @@ def test_edits_during_a_run_stay(school):
 )
 def test_other_table_is_kept(text, school):
     school.table.write_text(text)
-    with pytest.raises(SettingsError, match="Choose another name"):
+    with pytest.raises(SettingsError, match=r"Choose another name|expected UTF-8 text"):
         school.grade()
     assert school.table.read_text() == text
 

@@ -40,12 +40,26 @@ BLACKBOARD = """"Last Name","First Name","Username","Raft [Total Pts: 83 Score] 
 
 def copied(folder, marks, file, column):
     (folder / "marks.csv").write_text(MARKS + marks, encoding="utf-8")
-    (folder / "Grades.csv").write_text(file, encoding="utf-16")
+    (folder / "Grades.csv").write_text(file, encoding="utf-8")
     done = CliRunner().invoke(course, ["grades", str(folder / "marks.csv"), str(folder / "Grades.csv"), column])
     if done.exception:
         raise done.exception
-    assert (folder / "Grades.csv").read_text(encoding="utf-16") == file
-    return (folder / "Grades-filled.csv").read_text(encoding="utf-16").splitlines(), " ".join(done.output.split())
+    assert (folder / "Grades.csv").read_text(encoding="utf-8-sig") == file
+    return (folder / "Grades-filled.csv").read_text(encoding="utf-8-sig").splitlines(), " ".join(done.output.split())
+
+
+@pytest.mark.parametrize(("of_marks", "of_gradebook"), [("cp1250", "utf-8"), ("utf-8-sig", "cp1250")])
+def test_encoding_applies_only_to_the_table_that_is_not_utf_8(of_marks, of_gradebook, tmp_path):
+    (tmp_path / "marks.csv").write_text(f"{MARKS}Łucja,80,83,x,\n", encoding=of_marks)
+    (tmp_path / "Grades.csv").write_text("Name,Grade\nŁucja,\n", encoding=of_gradebook)
+    command = ["grades", str(tmp_path / "marks.csv"), str(tmp_path / "Grades.csv"), "Grade"]
+
+    assert "--encoding" in str(CliRunner().invoke(course, command).exception)
+    assert "found 'excel'" in CliRunner().invoke(course, [*command, "--encoding", "excel"]).output
+    assert not (tmp_path / "Grades-filled.csv").exists()
+
+    CliRunner().invoke(course, [*command, "--encoding", "cp1250"])
+    assert (tmp_path / "Grades-filled.csv").read_text(encoding=of_gradebook) == "Name,Grade\nŁucja,80\n"
 
 
 # `marks` has the columns of MARKS: "Ana,80,83,x,55" gives 80 of 83 points to the student with the ID 55.

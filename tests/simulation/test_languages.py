@@ -53,17 +53,16 @@ def test_template_can_hold_a_whole_raft(suffix):
 @pytest.mark.java
 @pytest.mark.nightly
 def test_java_under_other_machines_and_locales(monkeypatch):
-    """The heap of a large machine begins above the limit, and Windows saves the source with other characters."""
+    """The heap of a large machine begins above the limit, and Windows saves the source with a byte-order mark."""
     monkeypatch.setenv("JAVA_TOOL_OPTIONS", "-XX:MaxRAM=128g")
     monkeypatch.setenv("LC_ALL", "C")
     text = (TEMPLATES / "my_raft.java").read_text(encoding="utf-8")
     text = f"package lab;  // cañón\n{text}".replace("\nclass MyRaft", "\npublic class MyRaft")
-    for encoding in ("utf-8-sig", "cp1252", "utf-16"):
-        file = Path(encoding, "lab", "my raft (1).java")
-        file.parent.mkdir(parents=True)
-        file.write_text(text, encoding=encoding)
-        (result,) = results_of(file, LESSONS[0])
-        assert result.failure.problem == "current_term is 3; expected 5, because the message has term 5."
+    file = Path("lab", "my raft (1).java")
+    file.parent.mkdir()
+    file.write_text(text, encoding="utf-8-sig")
+    (result,) = results_of(file, LESSONS[0])
+    assert result.failure.problem == "current_term is 3; expected 5, because the message has term 5."
 
 
 @pytest.mark.parametrize(

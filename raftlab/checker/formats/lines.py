@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import SettingsError
-from raft_zmq.text_file import HEAD_BYTES, check_unpacked, encoding_of, not_text, read_text
+from raft_zmq.text_file import START_CHARACTERS, UTF_8, is_binary, not_text, read_text
 from raftlab.checker.formats.timestamps import in_utc
 
 # `kubectl logs --timestamps` adds this prefix to each line: RFC 3339, then a space.
@@ -23,13 +23,13 @@ TextLine = tuple[str, str]  # the location, such as "raft-0.log:12", and the tex
 def read_lines(path: Path, blank: bool = False) -> Iterator[TextLine]:
     """Yield the lines without kubectl's prefixes. With `blank`, empty lines are included.
 
-    Bytes that are not UTF-8 become surrogates, which `text_problem` finds. Raises SettingsError for a compressed file.
+    A crash can leave any bytes in a log, so those that are not UTF-8 become surrogates, which `text_problem` finds.
+    Raises SettingsError if the file does not even begin as text.
     """
-    with path.open("rb") as file:
-        head = file.read(HEAD_BYTES)
-    check_unpacked(path, head)
-    encoding = encoding_of(head)
-    with path.open(encoding=encoding, errors="surrogateescape" if encoding == "utf-8-sig" else "replace") as file:
+    with path.open(encoding=UTF_8, errors="surrogateescape") as file:
+        if is_binary(file.read(START_CHARACTERS)):
+            raise SettingsError(not_text(f"{path}:1", 0))
+        file.seek(0)
         name = path.name
         for number, line in enumerate(file, start=1):
             text = _without_prefixes(line).rstrip()

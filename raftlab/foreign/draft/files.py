@@ -4,7 +4,7 @@ import os
 from collections import deque
 from pathlib import Path
 
-from raft_zmq.text_file import encoding_of
+from raft_zmq.text_file import UTF_8
 from raftlab.foreign.manifests.rendering import CHART_FILE
 
 SKIPPED = ("vendor", "node_modules", "__pycache__", "venv", "testdata")
@@ -42,7 +42,7 @@ def text_of(file: Path) -> str:
             content = stream.read(TEXT_BYTES_MAX)
     except OSError:
         return ""
-    return content.decode(encoding_of(content), "replace").replace("\r\n", "\n")
+    return content.decode(UTF_8, "replace").replace("\r\n", "\n")
 
 
 def join(directory: Path, name: str) -> Path:

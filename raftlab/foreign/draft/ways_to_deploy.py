@@ -9,6 +9,7 @@ from pathlib import Path
 import yaml
 
 from raft_zmq.errors import SettingsError
+from raft_zmq.text_file import is_binary
 from raftlab.foreign.description.server_format import Chart
 from raftlab.foreign.draft.addresses import selects_nodes
 from raftlab.foreign.draft.compose import command_advice, is_compose_file
@@ -79,7 +80,7 @@ class Manifests:
             directory = self._name(file.parent)
             entry = Chart(chart=directory, release=_chart_name(file)) if file.name == CHART_FILE else directory
             self._rendered[file] = entry, objects_of(render(entry, self._root))
-        elif file.suffix.lower() in SUFFIXES and IS_MANIFEST.match(text_of(file)):
+        elif file.suffix.lower() in SUFFIXES and _may_be_manifest(text_of(file)):
             self._plain[file] = objects_of(render(self._name(file), self._root))
 
     def choose(self) -> Choice:
@@ -230,8 +231,14 @@ def _is_template(file: Path) -> bool:
     return bool(re.search(r"\{[{%]", text_of(file)))
 
 
+def _may_be_manifest(text: str) -> bool:
+    return bool(IS_MANIFEST.match(text)) or is_binary(text)
+
+
 def _may_have_nodes(file: Path) -> bool:
-    return _is_rendered(file) or (bool(re.search("StatefulSet|Deployment", text_of(file))) and not _is_template(file))
+    text = text_of(file)
+    names_workload = bool(re.search("StatefulSet|Deployment", text))
+    return _is_rendered(file) or is_binary(text) or (names_workload and not _is_template(file))
 
 
 def _is_needed(found: Object, nodes: Nodes) -> bool:

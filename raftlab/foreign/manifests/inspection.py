@@ -7,7 +7,7 @@ from typing import Any
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
-from raft_zmq.yaml_file import parse_documents
+from raft_zmq.yaml_file import parse_manifests
 from raftlab.remote.kubernetes.objects import Object, field_of, name_of
 
 DEFAULT_NAMESPACE = "default"
@@ -142,10 +142,10 @@ def count_nodes(workloads: Sequence[Object]) -> int:
 def read_settings(path: Path) -> tuple[Object, Object]:
     """The settings of the manifest's first pod and of its first container. Raises SettingsError."""
     try:
-        objects = [document for document in parse_documents(read_text(path), path) if isinstance(document, dict)]
+        documents = parse_manifests(read_text(path), path, unique_keys=True)
     except OSError as error:
         raise SettingsError(f"Cannot read the manifest {path}: {error.strerror}.") from None
-    for item in objects:
+    for item in (document for document in documents if isinstance(document, dict)):
         spec = item.get("spec") or {}
         pod = spec if item.get("kind") == "Pod" else (spec.get("template") or {}).get("spec") or {}
         if containers := pod.get("containers"):

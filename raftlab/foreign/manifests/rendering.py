@@ -5,11 +5,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-import yaml
-
 from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
-from raft_zmq.yaml_file import parse_documents
+from raft_zmq.yaml_file import parse_manifests
 from raftlab.foreign.description.server_format import Chart, RunningServer
 from raftlab.foreign.manifests.capabilities import Kind, kinds_defined_by, kinds_in_crds, template_options
 from raftlab.foreign.manifests.inspection import DEFAULT_NAMESPACE
@@ -113,11 +111,7 @@ def _read(file: Path, source: str) -> Manifest:
 
 
 def _parse(text: str, place: object) -> list[Object]:
-    try:
-        documents = list(yaml.safe_load_all(text))  # like Helm and kubectl, it accepts duplicate keys
-    except (yaml.YAMLError, ValueError, RecursionError):
-        documents = list(parse_documents(text, place))  # it also reads JSON with tabs, and explains an error
-    return list(_objects_in(documents, place))
+    return list(_objects_in(parse_manifests(text, place), place))
 
 
 def _objects_in(documents: Iterable[object], place: object) -> Iterator[Object]:

@@ -2,7 +2,7 @@
 
 import hashlib
 import os
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
@@ -52,13 +52,11 @@ def digest_of(submission: Submission, rules: str) -> str:
 class ClassRows:
     """Adds rows to the table, rereading it before each change in case the teacher has edited it."""
 
-    def __init__(
-        self, table: Path, columns: Sequence[str], submissions: Iterable[Submission], report: Callable[[str], None]
-    ) -> None:
+    def __init__(self, table: Path, columns: Sequence[str], encoding: str, report: Callable[[str], None]) -> None:
         self.by_digest: dict[str, Row] = {}
         self._submissions: dict[str, Submission] = {}  # by digest
         self._file, self._columns, self._report = table, columns, report
-        self._texts = [printable(name) for each in submissions for name in (each.name, each.entry)]
+        self._encoding = encoding
         self._replaced: list[tuple[Row, Row]] = []  # each row before and after
         self._is_reported = False  # whether a write error has already been reported
         saved, unsaved = (self._read(file).rows for file in (table, unsaved_of(table)))
@@ -92,7 +90,7 @@ class ClassRows:
         try:
             table = self._save(cells)
         except SettingsError as error:
-            unsaved = MarkTable(other, self._columns)
+            unsaved = self._read(other)
             unsaved.rows = list(self.by_digest.values())
             unsaved.save()
             raise SettingsError(f"{error} Then run the command again to recover the grades from {other}.") from error
@@ -107,7 +105,7 @@ class ClassRows:
         self._submissions[digest] = submission
 
     def _read(self, file: Path) -> MarkTable:
-        return MarkTable(file, self._columns, self._texts)
+        return MarkTable(file, self._columns, self._encoding)
 
     def _save(self, cells: Mapping[str, Row]) -> MarkTable:
         table = self._read(self._file)

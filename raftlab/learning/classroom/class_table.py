@@ -55,11 +55,13 @@ Report = Callable[[str], None]
 Job = tuple[Submission, str, bool]  # with its digest, and whether the table already has its row
 
 
-def grade_class(export: Path, table: Path, course: Course, secret: str, report: Report, jobs: int = 1) -> None:
+def grade_class(
+    export: Path, table: Path, course: Course, secret: str, report: Report, jobs: int = 1, encoding: str = ""
+) -> None:
     """Grade all submissions in a folder or an archive. Unchanged submissions keep their rows. Raises SettingsError."""
     own = (table, page_of(table), earlier_of(table), unsaved_of(table), PROGRAMS.parent, Path(COURSE_FILE))
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
-        found = read_export(export, Path(scratch), own)
+        found = read_export(export, Path(scratch), own, encoding)
         if not found.submissions:
             raise SettingsError(f"{export} contains no submissions. Expected source files, programs or folders.")
         check_closed(table)
@@ -68,7 +70,7 @@ def grade_class(export: Path, table: Path, course: Course, secret: str, report: 
         )
         for warning in newer_copies(table):
             report(warning)
-        rows = ClassRows(table, columns(course.lessons), found.submissions, report)
+        rows = ClassRows(table, columns(course.lessons), encoding, report)
         compared = _grade_all(rows, found.submissions, course, secret, report, jobs)
     remarks = similar([(name, runs) for _, name, runs in compared])
     rows.finish({digest: {SIMILAR: text_cell(text)} for (digest, _, _), text in zip(compared, remarks, strict=True)})

@@ -27,16 +27,16 @@ NOT_IN_NAMES = str.maketrans("_", " ", "&<>\"`|':\\/")  # as in Moodle's exporte
 Column = list[tuple[str, list[Row]]]  # each cell, with our rows for that student
 
 
-def fill(marks: Path, grades: Path, column: str, feedback: str = "") -> tuple[Path, list[str]]:
+def fill(marks: Path, grades: Path, column: str, feedback: str = "", encoding: str = "") -> tuple[Path, list[str]]:
     """Write a copy of `grades` with this column filled in. Return its path and any notes. Raises SettingsError.
 
     `feedback` names the feedback column, in case the LMS's own column is not recognized.
     """
-    submitted = MarkTable(marks, mark_table.columns(ALL_LESSONS), calculated=True).rows
+    submitted = MarkTable(marks, mark_table.columns(ALL_LESSONS), encoding, calculated=True).rows
     rows = [row for row in submitted if row[POINTS]]
     if not rows or not grades.exists():
         raise SettingsError(f"{grades if rows else marks} does not exist or is empty. Check the file name.")
-    sheet = Worksheet(grades, column, feedback, [row[NAME] for row in rows])
+    sheet = Worksheet(grades, column, feedback, encoding)
     students, are_groups = _students(rows, sheet.people, sheet.target)
     if not students:
         raise SettingsError(f"{grades} lists none of the students in {marks}. {_why_unmatched(rows, sheet.people)}")

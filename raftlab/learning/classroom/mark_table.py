@@ -45,13 +45,11 @@ class MarkTable:
     Row and column order is preserved.
     """
 
-    def __init__(
-        self, file: Path, columns: Sequence[str], names: Iterable[str] = (), *, calculated: bool = False
-    ) -> None:
-        """Read the file, if it exists. `names` are strings it probably contains. Raises SettingsError."""
+    def __init__(self, file: Path, columns: Sequence[str], encoding: str, *, calculated: bool = False) -> None:
+        """Read the file, if it exists. Raises SettingsError."""
         self._file = file
-        self._sheet = read_sheet(file, HEADER, [*names, "§"], calculated=calculated)
-        cells = [[_repaired(cell) for cell in row] for row in self._sheet.cells]
+        self._sheet = read_sheet(file, HEADER, encoding, calculated=calculated)
+        cells = [list(row) for row in self._sheet.cells]
         keys = {_key(column): column for column in (*columns, ID, PREVIOUS)}
         starts = (place for place, row in enumerate(cells) if len(set(HEADER) & set(map(_key, row))) > 1)
         start = next(starts, None)
@@ -105,17 +103,6 @@ def _key(text: str) -> str:
     text = " ".join(text.split()).casefold()
     lesson = LESSON.match(text)
     return lesson[1] if lesson else text
-
-
-def _repaired(text: str) -> str:
-    """Repair UTF-8 that was misread as Windows-1252, which turns José into JosÃ©."""
-    if text.isascii():
-        return text
-    try:
-        content = b"".join(each.encode("latin-1" if "\x80" <= each < "\xa0" else "cp1252") for each in text)
-        return content.decode("utf-8-sig")
-    except UnicodeError:
-        return text
 
 
 def printable(name: str) -> str:

@@ -1,32 +1,22 @@
 """Read and write tables, preserving the format in which a spreadsheet program saved them."""
 
+import codecs
 import contextlib
 import csv
 import io
 import re
 import shutil
-import unicodedata
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
-from itertools import pairwise
 from pathlib import Path
 from typing import Any
 from zipfile import ZipFile
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.own_files import new_beside, replacing
-from raft_zmq.text_file import HEAD_BYTES, encoding_of
+from raft_zmq.text_file import UTF_8, decode_text
 
 DELIMITERS = ",;\t|"
-BYTE_ORDER_MARK = b"\xef\xbb\xbf"
-# Excel saves CSV files in the system's code page, and does not record which one it used.
-CODE_PAGES = (
-    *("cp1252", "cp1250", "cp1251", "cp1253", "cp1254", "cp1255", "cp1256", "cp1257", "cp1258", "cp874"),
-    *("cp932", "cp936", "cp949", "cp950", "mac_roman", "mac_latin2", "cp437", "cp850", "latin-1"),
-)
-STRAY = re.compile("[\udc80-\udcff]")  # surrogate escapes for bytes that are not valid UTF-8
-INNER_SYMBOL = re.compile(r"[^\W\d][^\w\x00-\x7f\u2019\u3000-\u303f\uff00-\uff20]+[^\W\d]")  # but no apostrophe
-ACCENTS = re.compile("[\xc0-\u024f]{4}")
 LOCKS = (".~lock.{}#", "~${}")  # lock files of LibreOffice and Excel
 PLAIN_NUMBER = re.compile(r"(0|[1-9][0-9]{0,11})(\.[0-9]?[1-9])?")
 EXCEL = ".xlsx"
@@ -35,26 +25,42 @@ Cells = list[list[str]]
 
 
 def read_sheet(
-    file: Path, header: Iterable[str], names: Iterable[str], *, calculated: bool = False
+    file: Path, header: Iterable[str], encoding: str, *, calculated: bool = False
 ) -> "TextSheet | ExcelSheet":
     """Read a table, which need not exist yet. Raises SettingsError.
 
-    `header` lists lowercase words expected in the header row, and `names` lists strings that the table probably
-    contains. With `calculated`, formulas are replaced by their cached values where available.
+    `header` lists lowercase words expected in the header row. `encoding` is the value of --encoding, or "". With
+    `calculated`, formulas are replaced by their cached values where available.
     """
-    suffix = file.suffix.lower()
     try:
         content = file.read_bytes() if file.exists() else b""
-        if suffix == EXCEL:
-            return ExcelSheet(content, tuple(header), calculated)
-        if suffix in (".csv", ".tsv", ".txt") or (suffix == ".xls" and encoding_of(content) == "utf-16"):  # Blackboard
-            return TextSheet(content, tuple(header), names)
     except OSError as error:
         raise SettingsError(f"Cannot read {file}: {error.strerror}. Close it if it is open elsewhere.") from error
+    decoded = None if file.suffix.lower() == EXCEL else _decode(file, content, encoding)
+    try:
+        return TextSheet(*decoded, tuple(header)) if decoded else ExcelSheet(content, tuple(header), calculated)
     except Exception as error:  # a damaged file can raise anything
         reason = str(error) if isinstance(error, SettingsError) else f"it is not a table ({error})."
         raise SettingsError(f"Cannot read {file}: {reason} Choose another name, or save the table again.") from error
-    raise SettingsError(f"{file}: expected a .csv or {EXCEL} file. Save the table in one of these formats.")
+
+
+def _decode(file: Path, content: bytes, encoding: str) -> tuple[str, str]:
+    """Return the text of a table, and the encoding to save it in. Raises SettingsError."""
+    suffix = file.suffix.lower()
+    if suffix == ".xls" and content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):  # from Blackboard
+        return decode_text(content, file, "utf-16"), "utf-16"
+    if suffix not in (".csv", ".tsv", ".txt"):
+        raise SettingsError(f"{file}: expected a .csv or {EXCEL} file. Save the table in one of these formats.")
+    try:
+        text = decode_text(content, file)
+    except SettingsError as error:
+        if encoding:  # one command reads several tables, and the others are usually UTF-8
+            return decode_text(content, file, encoding), encoding
+        raise SettingsError(
+            f'{error} In Excel, choose "CSV UTF-8". Or name its encoding, such as: --encoding cp1252'
+        ) from None
+    needs_mark = content.isascii() or content.startswith(codecs.BOM_UTF8)  # Excel recognizes UTF-8 only by the mark
+    return text, UTF_8 if needs_mark else "utf-8"
 
 
 def newer_copies(file: Path) -> list[str]:
@@ -98,17 +104,8 @@ def _writing(file: Path) -> Iterator[None]:
 class TextSheet:
     """A delimited text file, such as CSV or TSV."""
 
-    def __init__(self, content: bytes, header: Sequence[str], names: Iterable[str]) -> None:
-        self._encoding = encoding_of(content[:HEAD_BYTES])
-        try:
-            text = content.decode(self._encoding)
-            if not content.isascii() and not content.startswith(BYTE_ORDER_MARK) and self._encoding == "utf-8-sig":
-                self._encoding = "utf-8"
-        except UnicodeDecodeError:
-            if content.startswith(BYTE_ORDER_MARK):  # a few characters come from another program
-                text = STRAY.sub(_from_windows, content.decode(self._encoding, "surrogateescape"))
-            else:
-                self._encoding, text = _decode(content, names)
+    def __init__(self, text: str, encoding: str, header: Sequence[str]) -> None:
+        self._encoding = encoding
         self._line_end = "\r\n" if "\r\n" in text else "\n"
         lines = text.replace("\r\n", "\n").replace("\r", "\n")
         first = max(lines.split("\n"), key=partial(_resembles_header, header))
@@ -123,7 +120,7 @@ class TextSheet:
         try:
             return output.getvalue().encode(self._encoding)
         except UnicodeEncodeError:
-            return output.getvalue().encode("utf-8-sig")
+            return output.getvalue().encode(UTF_8)
 
 
 def _resembles_header(header: Sequence[str], line: str) -> tuple[int, int]:
@@ -134,41 +131,6 @@ def _resembles_header(header: Sequence[str], line: str) -> tuple[int, int]:
 
 def _words_in(header: Sequence[str], line: str) -> int:
     return sum(word in line.casefold() for word in header)
-
-
-def _from_windows(stray: re.Match[str]) -> str:
-    return bytes([ord(stray[0]) - 0xDC00]).decode("cp1252", errors="replace")
-
-
-def _decode(content: bytes, names: Iterable[str]) -> tuple[str, str]:
-    """Guess the code page that yields the most known names and the fewest garbled words. Return it and the text."""
-    texts = {}
-    for page in CODE_PAGES:
-        with contextlib.suppress(UnicodeDecodeError):
-            texts[page] = content.decode(page)
-    names = [name for name in names if not name.isascii()]
-
-    def evidence(page: str) -> tuple[int, int]:
-        text = texts[page]
-        return sum(name in text for name in names), -sum(map(_is_garbled, text.split()))
-
-    best = max(texts, key=evidence)
-    return best, texts[best]
-
-
-def _is_garbled(word: str) -> bool:
-    """Whether a word mixes scripts, contains a stray symbol or capital, or has a long run of accented Latin letters."""
-    if word.isascii():
-        return False
-    if INNER_SYMBOL.search(word) or ACCENTS.search(word) or not word.isprintable():
-        return True
-    letters = [pair for pair in pairwise(word) if "".join(pair).isalpha() and not "".join(pair).isascii()]
-    return any((left.islower() and right.isupper()) or _script(left) != _script(right) for left, right in letters)
-
-
-def _script(letter: str) -> str:
-    script = unicodedata.name(letter, "").partition(" ")[0]
-    return {"HIRAGANA": "CJK", "KATAKANA": "CJK", "MASCULINE": "LATIN", "FEMININE": "LATIN"}.get(script, script)
 
 
 class ExcelSheet:

@@ -1,7 +1,7 @@
 """A gradebook file exported from an LMS: its grade column, feedback column and maximum grade."""
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
@@ -23,13 +23,10 @@ CANVAS_TOTAL = "(read only)"  # only in the row of maxima, which it identifies i
 class Worksheet:
     """A gradebook to fill in. `people` are the rows below the header; `target` and `feedback` are positions in them."""
 
-    def __init__(self, file: Path, column: str, feedback: str, names: Iterable[str]) -> None:
-        """Read the gradebook, and find its grade and feedback columns.
-
-        `names` are strings that the file probably contains. Raises SettingsError.
-        """
+    def __init__(self, file: Path, column: str, feedback: str, encoding: str) -> None:
+        """Read the gradebook, and find its grade and feedback columns. Raises SettingsError."""
         self._file = file
-        self._sheet = read_sheet(file, [column.casefold()], [*names, column])
+        self._sheet = read_sheet(file, [column.casefold()], encoding)
         width = max(map(len, self._sheet.cells), default=0)
         rows = [[*cells, *[""] * (width - len(cells))] for cells in self._sheet.cells or [[]]]
         start = max(range(len(rows)), key=lambda place: _resembles_header(rows[place], column))

@@ -12,7 +12,7 @@ from pathlib import Path
 import msgspec
 
 from raft_zmq.errors import SettingsError
-from raft_zmq.text_file import HEAD_BYTES, encoding_of
+from raft_zmq.text_file import read_text
 from raftlab.learning.runtime.limits import BUILD_S_MAX, PROCESS_LIMITS, environment, limit_process
 from raftlab.learning.runtime.other_interfaces import reject_go_rpc_build, reject_go_rpc_project
 from raftlab.remote.linux.process_group import run
@@ -107,11 +107,7 @@ def _java_main_class(text: str) -> str | None:
 
 def _java_text(source: Path) -> tuple[str, str]:
     """The source, and its package name with a trailing dot, or ""."""
-    content = source.read_bytes()
-    try:
-        text = content.decode(encoding_of(content[:HEAD_BYTES]))
-    except UnicodeDecodeError:
-        text = content.decode("latin-1")  # only comments and strings contain such characters
+    text = read_text(source)
     package = re.search(r"^[ \t]*package[ \t]+([\w.]+)\s*;", text, re.MULTILINE)
     return text, f"{package[1]}." if package else ""
 
@@ -157,7 +153,7 @@ def is_program_file(file: Path) -> bool:
     if file.suffix.lower() not in PROGRAM_SUFFIXES or not file.is_file():
         return False
     with file.open("rb") as content:
-        return content.read(HEAD_BYTES).startswith(PROGRAM_HEADS)
+        return content.read(max(map(len, PROGRAM_HEADS))).startswith(PROGRAM_HEADS)
 
 
 def _cached(source: Path, write: Callable[[Path, Path], None]) -> Path:

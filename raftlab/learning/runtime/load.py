@@ -14,7 +14,7 @@ from typing import Any
 
 from raft_zmq.core.interface import RaftFactory
 from raft_zmq.errors import SettingsError
-from raft_zmq.text_file import HEAD_BYTES, encoding_of, read_text
+from raft_zmq.text_file import read_text
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.languages import LANGUAGES, built
@@ -107,14 +107,10 @@ def import_class(file: Path, method: str) -> type:
 def _check_encoding(file: Path) -> None:
     """Raise SettingsError if the file is not UTF-8 and does not declare another encoding."""
     with file.open("rb") as content:
-        is_utf_16 = encoding_of(content.read(HEAD_BYTES)).startswith("utf-16")
-        content.seek(0)
         try:
             is_declared = not tokenize.detect_encoding(content.readline)[0].startswith("utf-8")
         except SyntaxError:
             is_declared = False
-    if is_utf_16:
-        raise SettingsError(Text("{0}: expected UTF-8 text, found UTF-16. Save the file as UTF-8.", file))
     if not is_declared:
         read_text(file)
 

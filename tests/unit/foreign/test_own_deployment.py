@@ -435,7 +435,7 @@ def test_directory_of_deployments_counts_as_nodes():
     Path("k8s").mkdir()
     for name in "abc":
         deployment = nodes(1) | {"kind": "Deployment", "metadata": {"name": name}}
-        Path(f"k8s/{name}.YML").write_text(f"kind: twice\n{yaml.safe_dump(deployment)}", encoding="utf-16")
+        Path(f"k8s/{name}.YML").write_text(f"kind: twice\n{yaml.safe_dump(deployment)}", encoding="utf-8")
     Path("server.yaml").write_text(SERVER.replace("raft.yaml", "k8s"), encoding="utf-8")
 
     deployment = read_deployment(Path("server.yaml"))

@@ -278,14 +278,17 @@ def test_home_and_this_repository_are_not_deployments(tmp_path, monkeypatch):
             describe_folder(folder)
 
 
-@pytest.mark.parametrize(
-    ("name", "encoding"),
-    [("deploy/k8s/base/kv.yml", "utf-8"), ("raft.YAML", "utf-8-sig"), ("kv.yaml", "utf-16"), ("kv.yaml", "utf-16-be")],
-)
-def test_manifest_is_found_at_any_depth_and_in_any_encoding(name, encoding):
+@pytest.mark.parametrize(("name", "encoding"), [("deploy/k8s/base/kv.yml", "utf-8"), ("raft.YAML", "utf-8-sig")])
+def test_manifest_is_found_at_any_depth(name, encoding):
     write({name: ""})
     Path(name).write_text(yaml.safe_dump(json.loads(nodes())), encoding=encoding, newline="\r\n")
     assert drafted({})[0].manifests == (name,)
+
+
+def test_manifest_in_utf_16_is_not_overlooked():
+    Path("kv.yaml").write_text(nodes(), encoding="utf-16")
+    with pytest.raises(SettingsError, match=r"kv\.yaml:1: expected UTF-8 text"):
+        drafted({})
 
 
 def test_other_directories_contribute_only_what_the_nodes_need():

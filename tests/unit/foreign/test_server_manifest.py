@@ -74,7 +74,7 @@ def test_a_restricted_namespace_accepts_all_pods():
 )
 def test_unusable_manifest_is_explained(tmp_path, text, error):
     if text:
-        (tmp_path / "raft.yaml").write_text(text, encoding="utf-16")
+        (tmp_path / "raft.yaml").write_text(text, encoding="utf-8")
     with pytest.raises(SettingsError, match=error):
         read_settings(tmp_path / "raft.yaml")
 

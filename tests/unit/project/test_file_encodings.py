@@ -12,6 +12,7 @@ import pytest
 from raft_zmq import settings
 from raft_zmq.client import config
 from raft_zmq.errors import SettingsError
+from raft_zmq.yaml_file import parse_manifests, parse_yaml
 from raftlab.checker.reading.gather import gather
 from raftlab.experiments.plan import catalog
 from raftlab.learning.runtime.load import load
@@ -92,27 +93,24 @@ def save(folder: Path, name: str, text: str, encoding: str = "utf-8") -> Path:
 
 
 @every_file
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
 @pytest.mark.parametrize("newline", ["\n", "\r\n"])
-def test_content_is_the_same(tmp_path: Path, name: str, encoding: str, newline: str) -> None:
+def test_byte_order_mark_and_line_endings_change_nothing(tmp_path: Path, name: str, newline: str) -> None:
     text, reader = FILES[name]
     wanted = reader(save(tmp_path / "original", name, text))
-    saved = save(tmp_path / "saved", name, text.replace("\n", newline) + newline, encoding)
-    if name.endswith(".py") and encoding.startswith("utf-16"):  # Python reads no UTF-16
-        with pytest.raises(SettingsError, match=r"my_raft\.py: expected UTF-8 text, found UTF-16"):
-            reader(saved)
-    else:
-        assert reader(saved) == wanted
+    assert reader(save(tmp_path / "saved", name, text.replace("\n", newline) + newline, "utf-8-sig")) == wanted
 
 
 @every_file
-def test_packed_file_is_called_so(tmp_path: Path, name: str) -> None:
-    """As downloads often are."""
+@pytest.mark.parametrize("form", ["utf-16", "utf-16-le", "utf-16-be", "gzip"])
+def test_other_forms_get_one_message(tmp_path: Path, name: str, form: str) -> None:
+    """Without accents or a byte-order mark, UTF-16 is also valid UTF-8."""
     text, reader = FILES[name]
-    file = save(tmp_path / "saved", name, "")
-    file.write_bytes(gzip.compress(text.encode()))
-    with pytest.raises(SettingsError, match=rf"{re.escape(name)} is compressed. Decompress it first"):
-        reader(file)
+    plain = text.encode("ascii", "ignore")
+    content = gzip.compress(plain) if form == "gzip" else plain.decode().encode(form)
+    (tmp_path / name).write_bytes(content)
+    with pytest.raises(SettingsError, match=rf"{re.escape(name)}:1: expected UTF-8 text, .* Save it as UTF-8 text"):
+        reader(tmp_path / name)
+    assert (tmp_path / name).read_bytes() == content
 
 
 @every_file
@@ -140,7 +138,7 @@ def test_declared_encoding_of_a_class_is_used(tmp_path: Path) -> None:
         ),
         ("history.jsonl", '"put"', '"PUT"', "Invalid enum value 'PUT' - at `$.op`"),
         ("experiment.yaml", "steps:", "Steps:", "experiment.yaml:4: unknown field Steps. Allowed: name, lesson, "),
-        ("experiment.yaml", "  - ", "\t- ", r"experiment.yaml:5: not valid YAML: found character '\t'"),
+        ("experiment.yaml", "  - ", "\t- ", "experiment.yaml:5: not valid YAML: found character that cannot"),
         ("experiment.yaml", "name: ", "name:\u00a0", "Line 2 contains a no-break space (U+00A0). Replace it"),
         ("raft-node.yaml", "auth:", "Auth:", "'Auth' (file"),
         ("raft-node.yaml", "auth: ", "auth:\u00a0", "Line 5 contains a no-break space"),
@@ -158,6 +156,15 @@ def test_declared_encoding_of_a_class_is_used(tmp_path: Path) -> None:
             "raft-node.yaml:5: not valid YAML: 'cluster_id' appears",
         ),
         ("raft-node.yaml", "auth: none", "auth: “none", "raft-node.yaml:5: not valid YAML: found the curly quote “"),
+        ("client.yaml", "auth: none", "auth: \u2018none\u2019", "client.yaml:3: not valid YAML: found the curly quote"),
+        ("client.yaml", "id: práctica", "id: práctica\u00a0", "Line 2 contains a no-break space"),
+        ("client.yaml", "auth: none", "auth: \x01", "client.yaml:3: not valid YAML: found the character U+0001"),
+        (
+            "raft-node.yaml",
+            "auth:",
+            "client_port: 07070\nauth:",
+            "yaml:5: not valid YAML: 07070 would be an octal number",
+        ),
         ("raft-node.yaml", "práctica", "2026", "found 2026 (Expected `str`, got `int`). Quote this string."),
         (
             "my_raft.py",
@@ -174,13 +181,16 @@ def test_error_names_the_cause(tmp_path: Path, name: str, old: str, new: str, me
     assert message in str(raised.value)
 
 
-@pytest.mark.parametrize("name", ["raft-node.yaml", "client.yaml"])
-@pytest.mark.parametrize("quoted", ["\u201cpráctica\u201d", "\u2018práctica\u2019", "\u00a0práctica\u00a0"])
-def test_marks_around_a_value_are_ignored(tmp_path: Path, name: str, quoted: str) -> None:
-    """Word processors and web pages put them there."""
-    text, reader = FILES[name]
-    wanted = reader(save(tmp_path / "original", name, text))
-    assert reader(save(tmp_path / "saved", name, text.replace("práctica\n", f"{quoted}\n"))) == wanted
+@pytest.mark.parametrize(
+    ("text", "value"),
+    [("off", False), ("07", 7), ("'07070'", "07070"), ("“Split brain” explained", "“Split brain” explained")],
+)
+def test_unambiguous_value_is_accepted(text: str, value: object) -> None:
+    assert parse_yaml(f"name:\t{text}", "file") == {"name": value}
+
+
+def test_file_mode_in_a_manifest_is_octal() -> None:
+    assert parse_manifests("defaultMode: 0400", "file") == [{"defaultMode": 0o400}]
 
 
 def test_key_of_json_that_appears_twice_is_an_error(tmp_path: Path) -> None:
