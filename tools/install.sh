@@ -8,10 +8,9 @@
 # macOS has bash 3.2, so this file uses nothing newer.
 set -eu -o pipefail
 
-PIP_OPTIONS=(--disable-pip-version-check --no-compile)
+PIP_OPTIONS=(--disable-pip-version-check --no-compile --quiet)
 TESTED_PYTHONS=(python3.15 python3.14 python3.13 python3.12 python3.11)
 OPTIONAL_PINS='^psycopg' # psycopg-binary has no source distribution, so it fails wherever it has no wheel
-CLEAR_LINE=$'\r\033[K'
 
 is_recent() { # PYTHON
   "$1" -c 'import sys; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1
@@ -49,56 +48,18 @@ find_python() { # CHOSEN
   return 2
 }
 
-# venv spends 10 s on compiling pip and setuptools. This is faster, but needs a Python with a recent pip.
-create_venv_quickly() { # PYTHON
-  "$1" -m venv --clear --without-pip .venv &&
-    "$1" -m pip --python .venv/bin/python install "${PIP_OPTIONS[@]}" --retries=0 pip
-}
-
+# Debian ships pip and ensurepip as separate packages, and a user without root cannot add the one that is missing.
 create_venv() { # PYTHON
-  if ! create_venv_quickly "$1" </dev/null >/dev/null 2>&1; then
-    "$1" -m venv --clear .venv
-  fi
-}
-
-count_words() {
-  echo $#
-}
-
-# Reads pip's output. Prints one updating line on a terminal, otherwise one line per phase. Not awk, because Debian's
-# awk buffers its input.
-show_progress() {
-  local first second packages phase detail
-  local last_phase=
-
-  while read -r first second _ packages; do
-    case "$first $second" in
-      Collecting*)
-        phase=Downloading
-        detail=$second
-        ;;
-      "Installing collected")
-        phase=Unpacking
-        detail="$(count_words $packages) packages"
-        ;;
-      *) continue ;;
-    esac
-
-    if [ -t 1 ]; then
-      printf '%s' "$CLEAR_LINE  $phase $detail"
-    elif [ "$phase" != "$last_phase" ]; then
-      echo "  $phase"
-    fi
-    last_phase=$phase
-  done
-
-  if [ -t 1 ]; then
-    printf '%s' "$CLEAR_LINE"
-  fi
+  "$1" -m venv --clear --without-pip .venv
+  "$1" -m pip --python .venv/bin/python install "${PIP_OPTIONS[@]}" --retries=0 pip </dev/null >/dev/null 2>&1 ||
+    .venv/bin/python -Im ensurepip --default-pip >/dev/null || {
+    echo "make: $1 cannot install pip into .venv. On Debian or Ubuntu, install the package python3-venv." >&2
+    return 2
+  }
 }
 
 pip_install() {
-  PYTHONUNBUFFERED=1 .venv/bin/python -m pip install "${PIP_OPTIONS[@]}" "$@"
+  .venv/bin/python -m pip install "${PIP_OPTIONS[@]}" "$@"
 }
 
 install_optional_pins() {
@@ -110,20 +71,22 @@ install_optional_pins() {
 
 install_lab() {
   grep -v -e '^--editable' -e "$OPTIONAL_PINS" requirements.txt >.venv/requirements.txt
-  pip_install --requirement .venv/requirements.txt | show_progress
+  pip_install --requirement .venv/requirements.txt
 
   # Write byte code on a second processor meanwhile. Tests and local nodes would otherwise wait for it.
   local modules="raft_zmq.cli.node, raft_zmq.cli.ctl, ansible.cli.playbook, rich.progress"
   .venv/bin/python -c "import $modules" >/dev/null 2>&1 &
   install_optional_pins
-  pip_install --quiet --no-build-isolation --editable .
+  pip_install --no-build-isolation --editable .
   wait
 }
 
 case "${1-}" in
   create)
+    venv_bin="$(pwd -P)/.venv/bin:"
+    PATH=${PATH//"$venv_bin"/} # Python locates itself through PATH, and would find the new, empty .venv
     python=$(find_python "${2-}")
-    echo "Installing the lab into .venv."
+    echo "Installing the lab into .venv. This can take a few minutes."
     create_venv "$python"
     install_lab
     ;;
@@ -133,7 +96,7 @@ case "${1-}" in
     ;;
   dev)
     echo "Installing the test tools and linters into .venv."
-    pip_install --requirement requirements-dev.txt | show_progress
+    pip_install --requirement requirements-dev.txt
     ;;
   *)
     echo "install.sh: expected create, update or dev, found '${1-}'. Run \`make .venv\` or \`make dev\`." >&2

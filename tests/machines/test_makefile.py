@@ -63,43 +63,27 @@ def test_unusable_environment_is_replaced(tmp_path: Path) -> None:
     assert "install.sh create" in planned("")
 
 
-PYTHON = """#!/bin/sh
-case "$2" in
-  venv) mkdir -p .venv/bin; for name in python raftctl raft-node; do cp "$0" .venv/bin/$name; done ;;
-  pip)
-    printf 'Collecting a==1 (from -r requirements.txt)\\nCollecting b\\n  Using cached b.whl\\n'
-    read -r seen
-    echo 'Installing collected packages: a, b' ;;
+PYTHON_WITH_ONE_MODULE = """#!/bin/sh
+case "$(command -v "${{0##*/}}") $2" in  # Python locates its packages through PATH
+  *" venv") mkdir -p .venv/bin; cp "$0" .venv/bin/python; cp "$0" .venv/bin/python3 ;;
+  *.venv/bin/*" pip") [ -e .venv/has-pip ] ;;
+  *" {module}") touch .venv/has-pip ;;
+  *" pip" | *" ensurepip") exit 1 ;;
 esac
 """
 
 
-@pytest.mark.parametrize(
-    ("open_output", "first", "second"),
-    [(os.pipe, "  Downloading\n", "  Unpacking\n"), (os.openpty, "  Downloading b", "  Unpacking 2 packages")],
-    ids=["file", "terminal"],
-)
-@pytest.mark.timeout(60)
-def test_installation_shows_at_once_what_it_does(tmp_path: Path, open_output, first: str, second: str) -> None:
-    """It takes minutes. The stand-in for pip goes on only after its first lines were on the screen."""
+@pytest.mark.parametrize(("module", "status"), [("pip", 0), ("ensurepip", 0), ("neither", 2)])
+def test_either_pip_or_ensurepip_is_enough(tmp_path: Path, module: str, status: int) -> None:
     copy_build_files(tmp_path)
-    (tmp_path / "python").write_text(PYTHON)
-    (tmp_path / "python").chmod(0o755)
-    screen, output = open_output()
+    (tmp_path / "python3").write_text(PYTHON_WITH_ONE_MODULE.format(module=module))
+    (tmp_path / "python3").chmod(0o755)
+    environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
 
-    def wait_for(text: str) -> None:
-        shown = b""
-        while text.encode() not in shown:
-            shown += os.read(screen, 1)
+    done = subprocess.run(["make", ".venv"], cwd=tmp_path, env=environment, capture_output=True, text=True)
 
-    command = ["make", ".venv", "PYTHON=./python"]
-    with subprocess.Popen(command, cwd=tmp_path, stdin=subprocess.PIPE, stdout=output) as make:
-        wait_for(first)
-        make.communicate(b"seen\n")
-        wait_for(second)
-    os.close(screen)
-    os.close(output)
-    assert make.returncode == 0
+    assert done.returncode == status
+    assert ("install the package python3-venv" in done.stderr) == bool(status)
 
 
 NEXT_PYTHON = f"3.{int(PYTHONS[-1].removeprefix('3.')) + 1}"
