@@ -25,15 +25,9 @@ the name of a volume claim, which is mounted at /backups.
     {{- end }}
 {{- end -}}
 
-{{/*
-The pod that runs `raftctl init`. If volumes from an earlier installation may exist, all nodes must respond.
-A mere majority could have lost its disks, and a new cluster would hide the other nodes' data.
-*/}}
+{{/* The pod that runs `raftctl init`. It waits for all nodes, because any of them may have data. */}}
 {{- define "raft.initPod" -}}
 {{- $command := list "raftctl" "--timeout-s" "3600" "init" "--yes" -}}
-{{- if or (include "raft.volumes" . | fromJsonArray) (not (include "raft.seesCluster" .)) -}}
-{{- $command = append $command "--all-nodes" -}}
-{{- end -}}
 {{- include "raft.toolPod" (dict "root" . "component" "init" "command" $command) -}}
 {{- end -}}
 

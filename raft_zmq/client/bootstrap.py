@@ -13,11 +13,11 @@ REQUEST_TIMEOUT_S = 5.0
 
 
 def bootstrap(
-    client: RaftClient, timeout_s: float, check: Callable[[], object] = lambda: None, *, all_nodes: bool = False
+    client: RaftClient, timeout_s: float, check: Callable[[], object] = lambda: None, *, all_nodes: bool = True
 ) -> str:
-    """Bootstrap a cluster if a majority of the nodes respond and all of them are empty. Returns the leader's ID.
+    """Bootstrap a cluster if all nodes respond and are empty. Returns the leader's ID.
 
-    With `all_nodes`, every node must respond, because an unresponsive node may hold data from an earlier cluster.
+    An unresponsive node may hold the data of an earlier cluster. Without `all_nodes`, a majority is enough anyway.
 
     Raises NotDoneError if no leader is elected in time. If a node holds data but has no leader, its cluster has lost
     quorum. Bootstrapping would hide that, so it is not attempted. An empty minority is not enough either, because those
@@ -25,6 +25,7 @@ def bootstrap(
     """
     deadline_s = client.host.now_s() + timeout_s
     with_data: set[str] = set()  # including nodes that have stopped since
+    rejection = ""
     while True:
         check()
         known = client.survey()
@@ -36,10 +37,10 @@ def bootstrap(
         left_s = deadline_s - client.host.now_s()
         if left_s <= 0:
             problems = mismatches(client.engine.view)
-            raise NotDoneError(_explain(nodes, silent, problems, timeout_s, all_nodes))
+            raise NotDoneError(_explain(nodes, silent, problems, rejection, timeout_s, all_nodes))
         with_data = with_data.difference(node.node_id for node in nodes).union(_with_data(nodes))
         if _enough(nodes, silent, all_nodes) and not with_data:
-            _request(client, nodes, min(left_s, REQUEST_TIMEOUT_S))
+            rejection = _request(client, nodes, min(left_s, REQUEST_TIMEOUT_S), all_nodes)
         client.host.sleep(POLL_INTERVAL_S)
 
 
@@ -55,17 +56,19 @@ def _leads_a_cluster(status: NodeStatus) -> bool:
     return status.role == "leader" and (status.commit_index > 0 or status.ready)
 
 
-def _request(client: RaftClient, nodes: list[Surveyed], timeout_s: float) -> None:
-    """Ask the first initial member that responds."""
+def _request(client: RaftClient, nodes: list[Surveyed], timeout_s: float, all_nodes: bool) -> str:
+    """Ask the first initial member that responds. Returns what that node waits for, or ""."""
     for node in nodes:
         try:
-            client.bootstrap_cluster(node.address, timeout_s=timeout_s)
+            client.bootstrap_cluster(node.address, majority=not all_nodes, timeout_s=timeout_s)
         except RejectedError as error:
             if error.kind == "invalid":
                 continue  # not an initial member
+            return f"{node.node_id}: {error}" if error.kind == "not_ready" else ""
         except (NotDoneError, OutcomeUnknownError):
             pass  # the next survey shows the result
-        return
+        break
+    return ""
 
 
 def _with_data(nodes: list[Surveyed]) -> list[str]:
@@ -73,7 +76,12 @@ def _with_data(nodes: list[Surveyed]) -> list[str]:
 
 
 def _explain(
-    nodes: list[Surveyed], silent: list[str], problems: dict[str, str], timeout_s: float, all_nodes: bool
+    nodes: list[Surveyed],
+    silent: list[str],
+    problems: dict[str, str],
+    rejection: str,
+    timeout_s: float,
+    all_nodes: bool,
 ) -> str:
     """Say why no cluster formed. `problems` describes the nodes that are running with unexpected settings."""
     within = f"no cluster formed within {timeout_s:g} s"
@@ -94,7 +102,8 @@ def _explain(
     if stopped := [name for name in silent if name not in problems]:
         found += f" {_start_advice(stopped, all_nodes)}"
     if _enough(nodes, silent, all_nodes) and not problems:
-        found += f" Enough nodes respond, so {CHECK_PEERS}."
+        cause = f"{rejection}. If all initial members are running," if rejection else "Enough nodes respond, so"
+        found += f" {cause} {CHECK_PEERS}."
     return " ".join([found, *problems.values()])
 
 

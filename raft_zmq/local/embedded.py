@@ -176,7 +176,7 @@ def _await_leader(config: ClientConfig, check: Callable[[], None]) -> None:
     with RaftClient(config) as client:
         while True:
             try:
-                bootstrap(client, REMINDER_S, check, all_nodes=True)
+                bootstrap(client, REMINDER_S, check)
             except NotDoneError as error:
                 _logger.warning("Waiting for a leader: %s", error)
             else:

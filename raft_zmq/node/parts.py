@@ -141,7 +141,14 @@ class Parts:
             random_bytes=host.random_bytes,
             replica=self.replica,
             are_upgraded=self._are_upgraded,
+            initial_peers=self._initial_peers(),
         )
+
+    def _initial_peers(self) -> list[str]:
+        """The other initial members, if this node is one. Only the built-in Raft asks them whether they have data."""
+        names = [member.node_id for member in self.config.initial_members]
+        own = self.config.node_id
+        return [name for name in names if name != own] if own in names and isinstance(self.raft, Raft) else []
 
     def _manage_snapshots(self) -> None:
         settings, host = self.settings, self.host

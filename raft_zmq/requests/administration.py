@@ -1,16 +1,25 @@
 """Admin requests that go through the core: bootstrap, membership changes and leadership transfer."""
 
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import assert_never
 
 from raft_zmq.core.inputs import Bootstrap, ChangeMembership, CoreInput, TransferLeadership
+from raft_zmq.core.interface import Status
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.errors import SettingsError
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
 BOOTSTRAP_ID_BYTES = 8
+
+
+def reason_to_wait(request: wire.AdminRequest, core: Status, initial_peers: Sequence[str]) -> str:
+    """Say why a bootstrap must wait: an initial member may have the data of an earlier cluster (rule 29). Else ""."""
+    if not isinstance(request, wire.BootstrapCluster) or request.majority or core.membership.voters:
+        return ""
+    unknown = [name for name in initial_peers if name not in core.without_data]
+    return f"no report of an empty disk has arrived from {', '.join(unknown)}" if unknown else ""
 
 
 def core_input(

@@ -82,8 +82,10 @@ class BootstrapCluster(_Request, frozen=True, gc=False):
     """Bootstrap a cluster from the initial members in the connected node's settings. Its disk must be empty.
 
     Response: Done with nil, once a majority has stored the first configuration. Rejected with `already_formed` if one
-    of the initial members already has cluster data.
+    of the initial members already has cluster data, and with `not_ready` until all have reported an empty disk.
     """
+
+    majority: bool = False  # do not wait for all reports, although an absent member may have data
 
 
 class ChangeMembers(_Request, frozen=True):

@@ -56,4 +56,4 @@ def test_helm_install_needs_no_generator(render):
 
 def test_init_waits_for_all_nodes_because_any_of_them_may_have_data(offline):
     """Every new image runs it again, possibly after a majority has lost its disks."""
-    assert job(offline(), "init")["containers"][0]["command"][-1] == "--all-nodes"
+    assert job(offline(), "init")["containers"][0]["command"][-2:] == ["init", "--yes"]

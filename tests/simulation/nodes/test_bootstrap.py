@@ -53,13 +53,13 @@ def test_init_never_replaces_a_cluster_without_majority(simulate):
     assert cluster["n1"].status.voters == cluster["n2"].status.voters == ()
 
 
-def test_init_with_all_nodes_waits_for_the_last_one(simulate):
+def test_init_waits_for_the_last_one(simulate):
     """A reinstalled chart finds two empty disks before the node with data starts."""
     cluster = simulate()
     cluster.kill("n3")
     cluster.wipe("n1", "n2")
     cluster.start("n1", "n2")
-    init = ("init", "--yes", "--all-nodes")
+    init = ("init", "--yes")
     assert cluster.raftctl(*init).failed(3, "Start n3: a node that does not respond may hold")
     cluster.start("n3")
     assert cluster.raftctl(*init).failed(3, "n3 holds data from a cluster")
@@ -69,11 +69,26 @@ def test_init_with_all_nodes_waits_for_the_last_one(simulate):
     cluster.succeed(*init)
 
 
-def test_a_majority_of_the_initial_members_is_enough(simulate):
+@pytest.mark.parametrize("known", [("n1",), ("n1", "n2")], ids=" ".join)
+def test_init_waits_for_a_node_that_the_client_does_not_know(simulate, known):
+    """As through a Service or a forwarded port."""
+    cluster = simulate()
+    cluster.kill("n3")
+    cluster.wipe("n1", "n2")
+    cluster.start("n1", "n2")
+    assert cluster.raftctl("init", "--yes", knows=known).failed(3, "no report of an empty disk has arrived from n3")
+    assert cluster["n1"].status.voters == cluster["n2"].status.voters == ()
+
+    cluster.wipe("n3")
+    cluster.start("n3")
+    cluster.succeed("init", "--yes", knows=known)
+
+
+def test_a_majority_of_the_initial_members_is_enough_on_request(simulate):
     """Rule 30: the third one starts later, and becomes a voter by itself."""
     cluster = simulate(start=False)
     cluster.start("n1", "n2")
-    cluster.succeed("init", "--yes")
+    cluster.succeed("init", "--yes", "--majority")
     cluster.put(b"key", b"value")
     cluster.start("n3")
     cluster.wait_for_voters()
@@ -182,7 +197,7 @@ def test_half_of_the_nodes_are_not_enough(simulate):
     cluster = simulate(2, start=False)
     cluster.start("n1")
 
-    ran = cluster.raftctl("init", "--yes")
+    ran = cluster.raftctl("init", "--yes", "--majority")
 
     assert ran.failed(3, "Start n2")
     assert "Enough nodes respond" not in str(ran)

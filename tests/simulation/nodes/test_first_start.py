@@ -7,6 +7,7 @@ from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.mismatches import left_out
 
 INIT = ("init", "--yes")
+INIT_MAJORITY = (*INIT, "--majority")
 
 
 def started(simulate, **settings_of):
@@ -58,7 +59,8 @@ def test_misconfigured_majority(simulate, settings, cause):
 
 def test_misconfigured_minority(simulate):
     cluster = started(simulate, n3={"node_id": "host"})
-    cluster.succeed(*INIT)
+    assert cluster.raftctl(*INIT).failed(3, "responds as host")
+    cluster.succeed(*INIT_MAJORITY)
     status = cluster.succeed("status")
     assert "responds as host" in status
     assert "Start n3" not in status
@@ -69,7 +71,7 @@ def test_misconfigured_minority(simulate):
 
 def test_copied_id_does_not_hide_the_node_that_owns_it(simulate):
     cluster = started(simulate, n3={"node_id": "n2"})
-    cluster.succeed(*INIT)
+    cluster.succeed(*INIT_MAJORITY)
 
     status = cluster.succeed("status")
 
@@ -81,7 +83,8 @@ def test_one_closed_peer_port(simulate):
     cluster = simulate(start=False)
     cluster.partition(["n1", "n2"], ["n3"])
     cluster.start(*cluster.nodes)
-    cluster.succeed(*INIT)
+    assert cluster.raftctl(*INIT).failed(3, "from n3. If all initial members are running, check")
+    cluster.succeed(*INIT_MAJORITY)
     cluster.run_for(1)
 
     assert "peer ports" in cluster.succeed("status")
