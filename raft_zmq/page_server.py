@@ -1,10 +1,11 @@
 """A small HTTP server for probes, Prometheus and browsers, used by the nodes and by the lab's client."""
 
 import contextlib
+import ipaddress
 import socket
 import sys
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container, Mapping
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler
 from socketserver import ThreadingTCPServer
@@ -17,6 +18,10 @@ REQUEST_TIMEOUT_S: Final = 5.0  # for a client that sends or reads too slowly
 POLL_S: Final = 1.0  # only macOS waits this long to stop the server
 TEXT: Final = "text/plain; charset=utf-8"
 JSON: Final = "application/json"
+_ONLY_ON_LOOPBACK: Final = (
+    "This page is served only on loopback. Use `kubectl port-forward` or an SSH tunnel, or open it to everyone with "
+    "the node setting public_status=true."
+)
 
 Response = tuple[HTTPStatus, str, bytes]  # status, content type and body
 Page = Callable[[str], Response]  # receives the query string
@@ -31,18 +36,20 @@ class PageServer(ThreadingTCPServer):
     daemon_threads = True
     allow_reuse_address = True
 
-    def __init__(self, host: str, port: int, pages: Mapping[str, Page], fix: str) -> None:
+    def __init__(self, host: str, port: int, pages: Mapping[str, Page], fix: str, private: Container[str] = ()) -> None:
         """Bind the port. Host "*" means all interfaces, port 0 any free port.
 
-        If that fails, raises a SettingsError whose message ends with `fix`.
+        If that fails, raises a SettingsError whose message ends with `fix`. The `private` paths are served only on
+        loopback.
         """
         self._pages = pages
+        self._private = private
         self._open: dict[Any, None] = {}  # the sockets of pending requests, the oldest first
         everywhere = host == "*"
         ipv6 = socket.has_dualstack_ipv6() if everywhere else ":" in host
         self.address_family = socket.AF_INET6 if ipv6 else socket.AF_INET
         try:
-            super().__init__(("" if everywhere else host, port), _Handler)
+            super().__init__(("" if everywhere else host.strip("[]"), port), _Handler)
         except OSError as error:
             raise SettingsError(f"Cannot listen on {host}:{port} for HTTP: {error.strerror or error}. {fix}") from error
         self.port: int = self.server_address[1]
@@ -55,11 +62,15 @@ class PageServer(ThreadingTCPServer):
         self.shutdown()
         self.server_close()
 
-    def respond(self, path: str) -> Response:
+    def respond(self, path: str, source: str, destination: str) -> Response:
+        """Return the page for a connection between these IP addresses."""
         name, _, query = path.partition("?")
         page = self._pages.get(name)
         if page is None:
             return text_response(HTTPStatus.NOT_FOUND, f"Not found. Available pages: {' '.join(self._pages)}")
+        # Both ends count, because Istio's proxy forwards other pods' requests from 127.0.0.6 to the pod's address.
+        if name in self._private and not (_is_loopback(source) and _is_loopback(destination)):
+            return text_response(HTTPStatus.FORBIDDEN, _ONLY_ON_LOOPBACK)
         try:
             return page(query)
         except TimeoutError:
@@ -101,7 +112,8 @@ class _Handler(BaseHTTPRequestHandler):
     sys_version = ""
 
     def do_GET(self) -> None:
-        code, content_type, body = self.server.respond(self.path)
+        source, destination = self.client_address[0], self.connection.getsockname()[0]
+        code, content_type, body = self.server.respond(self.path, source, destination)
         self.send_response(code)
         self.send_header("Content-Type", content_type)
         self.send_header("Content-Length", str(len(body)))
@@ -110,6 +122,10 @@ class _Handler(BaseHTTPRequestHandler):
 
     def log_message(self, format: str, *args: object) -> None:
         """Log nothing: standard output is for events, and probes send requests every few seconds."""
+
+
+def _is_loopback(host: str) -> bool:
+    return ipaddress.ip_address(host.removeprefix("::ffff:")).is_loopback  # an IPv6 socket adds this to IPv4 addresses
 
 
 def text_response(code: HTTPStatus, line: str) -> Response:

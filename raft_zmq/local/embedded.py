@@ -44,6 +44,7 @@ class NodeSettings(TypedDict, total=False):
     client_port: int
     peer_port: int
     http_port: int
+    public_status: bool
     log_level: str
     journal_bytes: int
     auth: str
@@ -71,10 +72,9 @@ async def embedded_node(
 ) -> AsyncIterator[AsyncClient]:
     """Run a node for the duration of the block, yielding a client as soon as the cluster has a leader.
 
-    `settings` are the same as for `raft-node`. The ports default to those in `members`, a loopback address there is
-    also used as `bind_host`, and the HTTP server runs only if `http_port` is given. Once all members are running with
-    empty data directories, they bootstrap the cluster. If the node fails, the block is cancelled and raises the node's
-    error.
+    `settings` are the same as for `raft-node`. The ports default to those in `members`, and the HTTP server runs only
+    if `http_port` is given. Once all members are running with empty data directories, they bootstrap the cluster. If
+    the node fails, the block is cancelled and raises the node's error.
 
     The node always runs the built-in Raft. It ignores `implementation` with a warning.
     """
@@ -157,10 +157,8 @@ def _load(given: Mapping[str, Any]) -> Settings:
     settings = load(given, {})
     for member in parse_members(settings.members):
         if member.node_id == settings.node_id:
-            host, _, peer_port = member.peer_address.rpartition(":")
+            peer_port = member.peer_address.rpartition(":")[2]
             own = {"peer_port": peer_port, "client_port": member.client_address.rpartition(":")[2]}
-            if host.startswith("127."):
-                own["bind_host"] = host
             return load(own | given, {})
     return settings
 

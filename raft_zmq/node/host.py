@@ -57,7 +57,8 @@ class NodeHost(Host):
         reports: Callable[[], list[MemberReport]],
     ) -> Callable[[], None]:
         """Start the HTTP server, and return the function that stops it. Raises SettingsError."""
-        return HttpServer(settings.bind_host, settings.http_port, status, metrics, reports).close
+        host, port = settings.listening_host(), settings.http_port
+        return HttpServer(host, port, status, metrics, reports, public_status=settings.public_status).close
 
     def inject_process_fault(
         self, fault: InjectFault, discard_data: Callable[[], None], lose_unsynced: Callable[[], int]

@@ -15,6 +15,7 @@ from raft_zmq.wire.client_messages import NodeStatus
 from raft_zmq.wire.node_messages import LoggedEvent
 
 CLUSTER_PAGE: Final = Path(__file__).with_name("cluster.html")  # polls GET /cluster every second
+PRIVATE_PAGES: Final = ("/", "/cluster", "/status")  # they show members, sizes and the names of clients
 _PORT_FIX: Final = "Set RAFT_HTTP_PORT to a free port, or stop the other program."
 
 
@@ -42,6 +43,8 @@ class HttpServer(PageServer):
         status: Callable[[], NodeStatus],
         metrics: Callable[[], bytes],
         reports: Callable[[], list[MemberReport]],
+        *,
+        public_status: bool = False,
     ) -> None:
         """Bind the port. Raises SettingsError if that is not possible."""
         pages: dict[str, Page] = {
@@ -52,13 +55,13 @@ class HttpServer(PageServer):
             "/metrics": lambda _: (HTTPStatus.OK, CONTENT_TYPE_PLAIN_0_0_4, metrics()),
             "/status": lambda _: (HTTPStatus.OK, JSON, msgspec.json.format(msgspec.json.encode(status())) + b"\n"),
         }
-        super().__init__(bind_host, http_port, pages, _PORT_FIX)
+        super().__init__(bind_host, http_port, pages, _PORT_FIX, () if public_status else PRIVATE_PAGES)
 
 
 def starting_pages(bind_host: str, http_port: int) -> PageServer:
     """Serve the endpoints of a node that is alive but still rebuilding its data. Raises SettingsError."""
     busy = text_response(HTTPStatus.SERVICE_UNAVAILABLE, "not ready: the node is restoring its data")
-    pages: dict[str, Page] = dict.fromkeys(("/", "/cluster", "/readyz", "/metrics", "/status"), lambda _: busy)
+    pages: dict[str, Page] = dict.fromkeys((*PRIVATE_PAGES, "/readyz", "/metrics"), lambda _: busy)
     pages["/livez"] = lambda _: text_response(HTTPStatus.OK, "ok")
     return PageServer(bind_host, http_port, pages, _PORT_FIX)
 

@@ -63,7 +63,7 @@ class ClientPort:
         self.socket.set(zmq.SNDHWM, _QUEUED_RESPONSES_MAX)
         if keys is not None:
             sockets.serve_curve(self.socket, keys.current.own, CLIENTS)
-        sockets.bind(self.socket, settings.bind_host, settings.client_port, "client_port")
+        sockets.bind(self.socket, settings.listening_host(), settings.client_port, "client_port")
         self.reader = MessageReader(self.socket, frames_max=_FRAMES, clock=clock)
 
     def receive(self) -> list[wire.Batch]:

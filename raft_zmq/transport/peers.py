@@ -90,7 +90,7 @@ class PeerTransport:
         self.socket.set(zmq.RCVHWM, _QUEUED_MAX)
         if keys is not None:
             sockets.serve_curve(self.socket, keys.current.own, PEERS)
-        sockets.bind(self.socket, settings.bind_host, settings.peer_port, "peer_port")
+        sockets.bind(self.socket, settings.listening_host(), settings.peer_port, "peer_port")
         self.reader = MessageReader(self.socket, frames_max=1 + PEER_MESSAGES_MAX, clock=clock)
 
     def set_members(

@@ -16,10 +16,10 @@ from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.objects import Object, name_of
 from raftlab.remote.kubernetes.release import Release
 
-# It runs in the node's container, so that neither a NetworkPolicy nor a partition is in its way.
+# It runs in the node's container, because /status is served only on loopback.
 _PRINT_STATUS = f"""
 import socket
-connection = socket.create_connection((socket.gethostname(), 8080), {RESPONSE_S})
+connection = socket.create_connection(("127.0.0.1", 8080), {RESPONSE_S})
 connection.sendall(b"GET /status HTTP/1.0\\r\\n\\r\\n")
 print(connection.makefile().read().partition("\\n\\n")[2])
 """

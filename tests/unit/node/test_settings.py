@@ -130,3 +130,21 @@ def test_variables_of_kubernetes_services_are_ignored(tmp_path):
     assert load(flags, {**injected, "RAFT_CLIENT_PORT": "7000"}).client_port == 7000
     with pytest.raises(SettingsError, match="client_prot"):
         load(flags, {**injected, "RAFT_CLIENT_PROT": "7000"})
+
+
+@pytest.mark.parametrize(
+    ("own", "options", "host"),
+    [
+        ("127.0.0.2", {}, "127.0.0.2"),
+        ("LocalHost", {}, "127.0.0.1"),
+        ("[::1]", {}, "[::1]"),
+        ("192.0.2.1", {}, "*"),
+        ("127.example.org", {}, "*"),
+        ("127.0.0.1", {"bind_host": "*"}, "*"),
+        ("127.0.0.1", {"node_id": "joining", "address": "192.0.2.1"}, "*"),
+        ("192.0.2.1", {"node_id": "joining", "address": "127.0.0.1"}, "127.0.0.1"),
+    ],
+)
+def test_node_on_loopback_listens_only_there(own, options, host):
+    given = {"node_id": "n2", "members": f"n1=127.0.0.1:7001:7000,n2={own}:7011:7010", "auth": "none"}
+    assert load(given | options, {}).listening_host() == host

@@ -4,14 +4,17 @@ import http.client
 import socket
 import threading
 import time
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 
 import msgspec
 import pytest
 
 from raft_zmq import page_server
 from raft_zmq.errors import SettingsError
+from raft_zmq.node.host import NodeHost
 from raft_zmq.observability.http import HttpServer
+from raft_zmq.settings import Settings
+from tests.ports import free_port
 from tests.unit.node_status import STATUS
 from tests.waiting import TIMEOUT_S
 
@@ -79,6 +82,32 @@ def test_metrics_come_as_they_are():
     assert content_type.startswith("text/plain; version=0.0.4")
     with serving(metrics=blocked_loop) as port:
         assert get(port, "/metrics")[0] == 503
+
+
+@pytest.mark.parametrize(("options", "code"), [({}, 403), ({"public_status": True}, 200)])
+def test_other_machines_get_only_probes_and_metrics_by_default(monkeypatch, options, code):
+    monkeypatch.setattr(HttpServer, "get_request", lambda server: (server.socket.accept()[0], ("192.0.2.7", 40000)))
+    settings = Settings(bind_host="127.0.0.1", http_port=free_port(), **options)
+    close = NodeHost().serve_pages(settings, lambda: STATUS, lambda: b"", list)
+    try:
+        assert {get(settings.http_port, path)[0] for path in ("/livez", "/readyz", "/metrics")} == {200}
+        assert {get(settings.http_port, path)[0] for path in ("/", "/cluster", "/status", "/status?x")} == {code}
+    finally:
+        close()
+
+
+@pytest.mark.parametrize(
+    ("source", "destination", "code"),
+    [
+        pytest.param("::ffff:127.0.0.1", "::ffff:127.0.0.1", 200, id="forwarded port"),
+        pytest.param("::1", "::1", 200, id="IPv6"),
+        pytest.param("::ffff:127.0.0.6", "::ffff:192.0.2.1", 403, id="proxy of a service mesh"),
+        pytest.param("fe80::1%eth0", "fe80::2%eth0", 403, id="link-local"),
+    ],
+)
+def test_status_needs_loopback_at_both_ends(source, destination, code):
+    with closing(HttpServer("127.0.0.1", 0, lambda: STATUS, lambda: b"", list)) as server:
+        assert server.respond("/status", source, destination)[0] == code
 
 
 def test_an_unknown_path_names_the_known_ones():
