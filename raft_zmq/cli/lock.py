@@ -6,8 +6,8 @@ import os
 import select
 import subprocess
 import sys
-import time
 from functools import partial
+from pathlib import Path
 
 import click
 
@@ -16,8 +16,14 @@ from raft_zmq.cli.context import Control, pass_control
 from raft_zmq.client.lock import DEFAULT_TTL_S, VALID_SHARE, Lock
 from raft_zmq.errors import LockBusyError, LockLostError, SettingsError
 from raft_zmq.monotonic import monotonic_s
+from raft_zmq.processes import adopt_orphans, descendants
+from raft_zmq.waiting import wait
 
 CHECK_S = 0.1  # polling interval
+
+# Without its site module, Python starts sooner, but must be told where this package is.
+_ROOT = str(Path(__file__).parents[2])
+_SUPERVISOR = f"import sys; sys.path.append({_ROOT!a}); from {supervisor.__name__} import main; main(*sys.argv[1:])"
 
 _exit_code_option = partial(click.option, type=click.IntRange(0, 255), default=1)
 
@@ -52,8 +58,8 @@ def lock(
     """Run COMMAND while holding the lock NAME.
 
     COMMAND receives the fencing token in RAFTCTL_LOCK_TOKEN. raftctl forwards signals to COMMAND, and exits with its
-    exit code. If the lock may have been lost, or raftctl is killed, COMMAND and its child processes are killed. Without
-    COMMAND, raftctl prints the token and holds the lock until interrupted.
+    exit code once its background processes have ended too. If the lock may have been lost, or raftctl is killed, they
+    are all killed. Without COMMAND, raftctl prints the token and holds the lock until interrupted.
     """
     supervisor.handle_signals(lambda number: sys.exit(128 + number))  # an exception releases the lock
     wait_s = math.inf if wait_s is None else wait_s
@@ -68,15 +74,14 @@ def lock(
 
 def _hold(held: Lock) -> int:
     click.echo(held.token)
-    while held.held:
-        time.sleep(CHECK_S)
+    wait(lambda: not held.held, math.inf, CHECK_S)
     return 1
 
 
 def _run(command: tuple[str, ...], held: Lock) -> int:
     """Run the command and return its exit code."""
-    inherited = supervisor.descendants()  # from a shell that ran `exec raftctl`
-    supervisor.adopt_orphans()
+    inherited = descendants()  # from a shell that ran `exec raftctl`
+    adopt_orphans()
     process, updates, results = _start_supervisor(command, held)
 
     def update(signal_number: int = 0) -> None:
@@ -90,7 +95,7 @@ def _run(command: tuple[str, ...], held: Lock) -> int:
     result = os.read(results, 4096).decode()
     process.wait()
     if not result:  # the supervisor was killed
-        supervisor.kill_all(lambda: supervisor.descendants() - inherited)
+        supervisor.kill_all(lambda: descendants() - inherited)
         return 128 + abs(process.wait())
     if result == supervisor.LOST:
         raise LockLostError(held.name)
@@ -110,7 +115,7 @@ def _start_supervisor(command: tuple[str, ...], held: Lock) -> "tuple[subprocess
         os.set_inheritable(pipe, True)
 
     process = subprocess.Popen(
-        [sys.executable, "-IS", supervisor.__file__, *map(str, arguments), *command],
+        [sys.executable, "-ISc", _SUPERVISOR, *map(str, arguments), *command],
         env={**os.environ, "RAFTCTL_LOCK_TOKEN": str(held.token)},
         close_fds=False,  # the command gets the descriptors that raftctl inherited, as in `cat <(date)`
         process_group=0,

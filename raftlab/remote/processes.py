@@ -20,16 +20,17 @@ from typing import Protocol
 
 import msgspec
 
+from raft_zmq.processes import adopt_orphans
 from raftlab import steady_clock
 from raftlab.checker.reading.gather import OUTPUT
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
 from raftlab.remote.calls import open_input, open_pipe, serve
-from raftlab.remote.linux.children import adopt_orphans, environment, kill_children
 from raftlab.remote.linux.disk_faults import Disk, Loss
 from raftlab.remote.linux.own_stalls import Lateness
-from raftlab.remote.linux.process_tree import MARKER, ProcessTree
+from raftlab.remote.linux.process_tree import MARKER, ProcessTree, kill_children
 from raftlab.remote.linux.sockets import Connection, connections_of, is_possible
+from raftlab.remote.programs import environment
 
 OUTPUT_BYTES_MAX = 64 << 20  # per node
 OUTPUT_LINE_BYTES_MAX = 64 << 10

@@ -1,5 +1,6 @@
 """The programs that the lab needs besides Python: docker, go, helm and kubectl."""
 
+import os
 import subprocess
 import sys
 from collections.abc import Sequence
@@ -46,3 +47,8 @@ def end_of_build_log(lines: Sequence[str]) -> str:
     if len(lines) > BUILD_LINES_MAX:
         lines = [f"(the last {BUILD_LINES_MAX} of {len(lines)} lines)", *lines[-BUILD_LINES_MAX:]]
     return "\n".join(lines)
+
+
+def environment() -> dict[str, str]:
+    """The environment for the user's programs, with Python's output buffering disabled."""
+    return {"PYTHONUNBUFFERED": "1", **os.environ}

@@ -24,8 +24,9 @@ from raft_zmq import *
 client, raft = (kind(sys.argv[1], timeout_s=60) for kind in (RaftClient, AsyncClient))
 name = sys.argv[2].encode()
 """
-# A grandchild that ignores SIGTERM. On Linux, it also leaves the process group.
-STUBBORN = f"""{"setsid" * (sys.platform == "linux")} sh -c "trap '' TERM; echo $PPID; exec sleep 200" & wait"""
+SETSID = "setsid" * (sys.platform == "linux")  # leaves the process group
+# A grandchild that ignores SIGTERM
+STUBBORN = f"""{SETSID} sh -c "trap '' TERM; echo $PPID; exec sleep 200" & wait"""
 
 
 @pytest.fixture
@@ -283,10 +284,29 @@ def test_command_uses_the_terminal(locked):
         assert process.wait(TIMEOUT_S) == 130
 
 
-def test_command_may_start_a_service(locked):
-    process = locked("exec 3<&0; cat <&3 & echo", stdin=subprocess.PIPE)
-    assert process.wait(TIMEOUT_S) == 0
+# It runs until its input closes, and prints its PID once the command's first process is gone.
+BACKGROUND_JOB = f"""exec 3<&0; {SETSID} sh -c "while kill -0 $$; do sleep 0.01; done; echo \\$$; exec cat" <&3 &"""
+
+
+def test_background_job_keeps_the_lock(locked, client, name):
+    process = locked(f"{BACKGROUND_JOB} exit 7", stdin=subprocess.PIPE)
+    with pytest.raises(subprocess.TimeoutExpired):
+        process.wait(1)
+    assert client.holder(name)
     assert process.communicate(b"alive", TIMEOUT_S)[0] == b"alive"
+    assert process.returncode == 7
+    assert not client.holder(name)
+
+
+@pytest.mark.parametrize(("ending", "exit_code"), [("SIGTERM", 143), ("SIGINT", 130), ("SIGSTOP", 76)])
+def test_background_job_ends_with_a_signal_or_the_lock(locked, client, name, ending, exit_code):
+    """The shell makes the job ignore SIGINT. A job that was cut short is no success."""
+    process = locked(BACKGROUND_JOB, "--ttl-s=3", "--lost-exit-code=76", stdin=subprocess.PIPE)
+    process.send_signal(getattr(signal, ending))
+    with client.lock(name, ttl_s=3600), pytest.raises(ProcessLookupError):
+        os.kill(int(process.first_line), 0)
+    process.send_signal(signal.SIGCONT)
+    assert process.wait(TIMEOUT_S) == exit_code
 
 
 def test_exit_codes(shared_node, client, name):
@@ -337,12 +357,10 @@ time.clock_gettime = lambda clock: read_clock(clock) + (0 if clock == time.CLOCK
 def test_lock_is_lost_after_a_suspend(run):
     code = """
         from contextlib import suppress
-        from raft_zmq.cli import supervisor
 
         with suppress(LockLostError), client.lock(name, ttl_s=3600) as lock:
             suspended_s += 3600
             assert not lock.held
-        assert client.host.now_s() <= supervisor._now_s() <= client.host.now_s()
 
         async def main():
             global suspended_s

@@ -18,8 +18,8 @@ import msgspec
 from raftlab.foreign.clients import certificates
 from raftlab.foreign.clients.responses import TEXT_MAX, Answer, Response, fill, is_done, is_integer, understand
 from raftlab.foreign.description.server_format import HttpClient, Request
-from raftlab.remote.linux.children import environment
 from raftlab.remote.linux.process_group import run, send_signal
+from raftlab.remote.programs import environment
 
 REFUSED = "connection refused"
 ERRORS = "client.err"  # receives the client programs' stderr

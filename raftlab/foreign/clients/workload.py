@@ -24,14 +24,15 @@ from typing import Any
 
 import msgspec
 
+from raft_zmq.processes import adopt_orphans
 from raftlab.foreign.clients.client import AWAY_S, HOME_S, Client, History, Setup
 from raftlab.foreign.clients.drivers import STARTING, Driver, Http, run_check
 from raftlab.foreign.clients.final_reads import read_everything
 from raftlab.foreign.clients.operations import Keys
 from raftlab.foreign.description.server_format import Behavior, HttpClient
 from raftlab.remote.calls import open_input, serve
-from raftlab.remote.linux.children import adopt_orphans, kill_children
 from raftlab.remote.linux.own_stalls import Lateness
+from raftlab.remote.linux.process_tree import kill_children
 from raftlab.remote.tail import lines_since
 
 __all__ = ["Clients", "Setup", "setup_for"]

@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
+from raft_zmq.processes import adopt_orphans
 from raftlab.foreign.description.command_files import find_files
 from raftlab.foreign.description.node_commands import POD_DATA
 from raftlab.remote.calls import open_input, serve
-from raftlab.remote.linux.children import adopt_orphans
 from raftlab.remote.linux.sockets import Connection
 from raftlab.remote.processes import Nodes
 

@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import TypeVar
 
+from raft_zmq.processes import PROC, running
 from raftlab.remote.calls import open_input, serve
 from raftlab.remote.linux import routes, sockets
 
@@ -107,11 +108,12 @@ class Machine:
 
 def _processes(pod: str) -> Iterator[tuple[int, str]]:
     """A pod's processes and their names, found by the pod's UID in their cgroup paths."""
-    for folder in Path("/proc").glob("[0-9]*"):
+    for process in running():
+        folder = Path(PROC, str(process.pid))
         with contextlib.suppress(OSError):  # it has just exited
             groups = (folder / "cgroup").read_text(encoding="utf-8")
             if (pod in groups or pod.replace("-", "_") in groups) and MONITOR not in groups:
-                yield int(folder.name), (folder / "comm").read_text(encoding="utf-8").strip()
+                yield process.pid, (folder / "comm").read_text(encoding="utf-8").strip()
 
 
 def _first(pod: str) -> int:

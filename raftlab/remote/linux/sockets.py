@@ -10,7 +10,7 @@ from ipaddress import ip_address
 from pathlib import Path
 from typing import NamedTuple
 
-from raftlab.remote.linux.process_tree import running, with_descendants
+from raft_zmq.processes import running, with_descendants
 
 TABLES = (Path("/proc/net/tcp"), Path("/proc/net/tcp6"))
 LOCAL, REMOTE, STATE, INODE = 1, 2, 3, 9  # columns of these tables

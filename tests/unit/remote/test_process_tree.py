@@ -1,6 +1,5 @@
 """A signal for a node reaches all its processes, and no others."""
 
-import os
 import sys
 from pathlib import Path
 
@@ -8,7 +7,6 @@ import pytest
 
 from raftlab.remote import processes
 from raftlab.remote.connection import start_process
-from raftlab.remote.linux import process_tree
 from tests.waiting import wait_until
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="reads the states of processes from /proc")
@@ -73,10 +71,3 @@ def test_no_process_survives_the_end_of_its_node(nodes, clean):
     control.end(["n1"], clean=clean, delete_data=False)
     assert states(own) == {"gone"}
     assert states(others) <= {"R", "S", "D"}
-
-
-def test_ps_lists_the_processes_where_there_is_no_proc(monkeypatch, tmp_path):
-    monkeypatch.setattr(process_tree, "PROC", tmp_path)
-    entries = process_tree.running()
-    parent = [entry for entry in entries if entry.pid == os.getppid()]
-    assert os.getpid() in {entry.pid for entry in process_tree.with_descendants(parent, entries)}
