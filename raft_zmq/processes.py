@@ -3,7 +3,7 @@
 It needs only the standard library, because it also runs in other people's pods and at each start of `raftctl lock`.
 """
 
-# ruff: noqa: PTH  # importing pathlib would slow down that start
+# ruff: noqa: PTH110, PTH123, PTH208  # importing pathlib would slow down that start
 
 import ctypes
 import os

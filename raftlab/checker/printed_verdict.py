@@ -4,12 +4,12 @@ import datetime
 import os
 import re
 import sys
-import textwrap
 from collections.abc import Iterator
 
 from rich.console import Console
 from rich.text import Text
 
+from raft_zmq.wrapping import GLUE, wrap
 from raftlab.checker.explaining.broken_rules import broken_rules, is_of_the_lab
 from raftlab.checker.node_logs.gaps import describe_gap
 from raftlab.checker.reading.gather import REPORT_FILE
@@ -31,9 +31,7 @@ STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
 RESULT_STYLES = {"passed": "green", "failed": "bold red", "inconclusive": "bold yellow"}
 PLAIN_WIDTH = 80  # columns, if the output is not a terminal
 TEXT_WIDTH_MIN = 20  # next to a label, in a very narrow terminal
-UNIT = re.compile(r"(?<=\d) s\b")  # keeps a unit on the same line as its number
 QUOTED = re.compile("'[^']*'|\"[^\"]*\"")
-GLUE = "\N{NO-BREAK SPACE}"
 CONTINUED = " \\"
 
 
@@ -45,13 +43,11 @@ def new_console(*, soft_wrap: bool = False) -> Console:
 
 def print_wrapped(console: Console, text: str, label: Text | str = "", style: str = "") -> None:
     """Print the text next to the label. Lines break only between words, so paths and URLs stay intact."""
-    _print_lines(console, wrap(text, console.width - len(label)), label, style)
+    _print_lines(console, _wrap(text, console.width - len(label)), label, style)
 
 
-def wrap(text: str, width: int) -> list[str]:
-    glued = UNIT.sub(f"{GLUE}s", text)
-    lines = textwrap.wrap(glued, max(width, TEXT_WIDTH_MIN), break_long_words=False, break_on_hyphens=False)
-    return [line.replace(GLUE, " ") for line in lines]
+def _wrap(text: str, width: int) -> list[str]:
+    return wrap(text, max(width, TEXT_WIDTH_MIN))
 
 
 def _print_lines(console: Console, lines: list[str], label: Text | str, style: str = "") -> None:
@@ -207,7 +203,7 @@ def wrap_command(command: str, width: int) -> list[str]:
         return [command]
 
     glued = QUOTED.sub(lambda quoted: quoted[0].replace(" ", GLUE), command)
-    *first, last = wrap(glued, width - len(CONTINUED))
+    *first, last = _wrap(glued, width - len(CONTINUED))
     return [*(line + CONTINUED for line in first), last]
 
 

@@ -1,7 +1,6 @@
 """The `raftlab drill` commands."""
 
 import shlex
-import textwrap
 import time
 from pathlib import Path
 
@@ -9,6 +8,7 @@ import click
 
 from raft_zmq.client.command_line import CommandGroup
 from raft_zmq.errors import RaftLabError, SettingsError
+from raft_zmq.wrapping import wrap_lines
 from raftlab.drills.companion import STATE
 from raftlab.drills.kubernetes import RELEASE, KubernetesDrillCluster
 from raftlab.drills.local import LocalDrillCluster
@@ -162,8 +162,7 @@ def _fill(text: str, cluster: DrillCluster) -> str:
 
 def _wrap(text: str) -> str:
     """Wrap prose to 80 columns. Solutions are not wrapped, so that their commands can be copied."""
-    wrapper = textwrap.TextWrapper(80, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False)
-    return "\n".join(map(wrapper.fill, text.splitlines()))
+    return wrap_lines(text, 80)
 
 
 def _option(directory: Path) -> str:

@@ -6,7 +6,6 @@ import os
 import re
 import shutil
 import sys
-import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import zip_longest
 from typing import Any
@@ -15,6 +14,7 @@ import click
 
 from raft_zmq.events import event_name
 from raft_zmq.sentences import sentence as describe_event
+from raft_zmq.wrapping import wrap
 from raftlab.checker.times import seconds, to_unix_s, with_run_times
 from raftlab.checker.words import clock
 
@@ -71,7 +71,7 @@ class Columns:
 
     def heading(self, situation: Event) -> Iterator[str]:
         width = self.time + GAP + self.whole
-        for line in textwrap.wrap(f"== {situation['text']}", width):
+        for line in _wrap(f"== {situation['text']}", width):
             yield click.style(f"{line} ".ljust(width, "=")[:width], bold=True)
         yield from _wrap(
             with_run_times(situation["about"].strip(), situation["ts"], self._run_time_s(situation)), width
@@ -117,9 +117,7 @@ def _strip_end(line: str) -> str:
 
 
 def _wrap(text: str, width: int) -> list[str]:
-    """Keep a node's name, and a time with its unit, on one line."""
-    glued = re.sub(r"(?<=\d) (?=s\b)", "\N{NO-BREAK SPACE}", text)
-    return [line.replace("\N{NO-BREAK SPACE}", " ") for line in textwrap.wrap(glued, width, break_on_hyphens=False)]
+    return wrap(text, width, break_long_words=True)  # a long word would shift the next column
 
 
 def show(nodes: Sequence[str], events: Iterable[Event]) -> None:

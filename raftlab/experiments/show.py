@@ -3,7 +3,6 @@
 import contextlib
 import re
 import sys
-import textwrap
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
@@ -13,6 +12,7 @@ from rich.console import Console
 from rich.text import Text
 
 from raft_zmq.errors import RaftLabError
+from raft_zmq.wrapping import wrap
 from raftlab.checker import printed_verdict as verdict_table
 from raftlab.checker.explaining.finding_text import by_severity
 from raftlab.checker.facts import Run
@@ -85,9 +85,7 @@ def wrapped(head: str, text: str, indent: int) -> str:
 def fill(text: str, first: str = "", indent: int = 0) -> str:
     rest = " " * (indent or len(first))
     width = max(new_console().width, len(first) + TEXT_WIDTH_MIN)
-    return textwrap.fill(
-        text, width, initial_indent=first, subsequent_indent=rest, break_long_words=False, break_on_hyphens=False
-    )
+    return "\n".join(wrap(text, width, first, rest))
 
 
 def show_results(results: Sequence[Result], console: Console) -> None:

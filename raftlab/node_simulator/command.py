@@ -1,11 +1,11 @@
 """The command `raftlab simulate`."""
 
-import textwrap
 import time
 from collections import Counter
 
 import click
 
+from raft_zmq.wrapping import wrap_lines
 from raftlab.node_simulator.faults import KINDS
 from raftlab.node_simulator.minority import LASTING_KINDS
 from raftlab.node_simulator.run import Result, draw, run_plan, run_seed
@@ -47,7 +47,7 @@ def simulate(seeds: int, first_seed: int, jobs: int, core: bool) -> None:
     for result in failed[:FAILURES_SHOWN]:
         _explain(result, shows_events=seeds > 1)
     if len(failed) > FAILURES_SHOWN:
-        click.echo("\n" + textwrap.fill(f"Failed seeds: {' '.join(str(result.seed) for result in failed)}", COLUMNS))
+        click.echo(wrap_lines(f"\nFailed seeds: {' '.join(str(result.seed) for result in failed)}", COLUMNS))
 
     simulated_s = sum(result.simulated_s for result in results)
     real_s = time.monotonic() - began_s
@@ -56,7 +56,7 @@ def simulate(seeds: int, first_seed: int, jobs: int, core: bool) -> None:
 
     is_inconclusive = bool(missing) and seeds >= LARGE_BATCH
     if is_inconclusive:
-        click.echo(textwrap.fill(f"Inconclusive. Never occurred: {'; '.join(missing)}.", COLUMNS))
+        click.echo(wrap_lines(f"Inconclusive. Never occurred: {'; '.join(missing)}.", COLUMNS))
     if failed or is_inconclusive:
         raise SystemExit(1)
 
@@ -91,6 +91,5 @@ def _explain(result: Result, shows_events: bool) -> None:
         click.echo("\n".join(as_text(trace[-LAST_EVENTS:])))
 
     click.echo(f"\nSeed {result.seed} FAILED:")
-    for line in result.failure.splitlines():
-        click.echo(textwrap.fill(line, COLUMNS, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False))
+    click.echo(wrap_lines(result.failure, COLUMNS))
     click.echo(f"Replay it with: raftlab simulate --seeds 1 --first-seed {result.seed}")

@@ -1,9 +1,10 @@
 """The text of a draft, with what it assumed and what is left for the user to do."""
 
 import re
-import textwrap
 
 import yaml
+
+from raft_zmq.wrapping import wrap
 
 PLAIN = re.compile(r"[\w.][\w ./=&:@-]*(?<![ :])", re.ASCII)
 WIDTH = 120
@@ -39,7 +40,7 @@ class Draft:
 
     def comment(self, text: str, indent: str = "") -> str:
         line = printable(text)
-        for part in textwrap.wrap(line, WIDTH - len(indent) - 2, break_long_words=False, break_on_hyphens=False):
+        for part in wrap(line, WIDTH - len(indent) - 2):
             self.add(f"{indent}# {part}")
         return line
 

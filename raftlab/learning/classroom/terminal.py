@@ -1,13 +1,12 @@
 """Word-wrapped terminal output for the teacher's commands."""
 
-import textwrap
-
 import click
+
+from raft_zmq.wrapping import wrap_lines
 
 WIDTH = 80
 
 
 def say(text: str) -> None:
     """Print the text, wrapped at word boundaries."""
-    for line in text.split("\n"):
-        click.echo(textwrap.fill(line, WIDTH, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False))
+    click.echo(wrap_lines(text, WIDTH))

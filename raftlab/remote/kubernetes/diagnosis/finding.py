@@ -1,11 +1,11 @@
 """What is known about an object that does not work, and how it is shown."""
 
 import math
-import textwrap
 from collections.abc import Sequence
 
 import msgspec
 
+from raft_zmq.wrapping import wrap
 from raftlab.remote.kubernetes.diagnosis.objects import Event
 from raftlab.remote.kubernetes.objects import Object, name_of
 
@@ -77,7 +77,7 @@ def _paragraph(group: list[Finding]) -> list[str]:
     first = group[0]
     log = [row for number, line in enumerate(first.log) for row in _row("" if number else "Log", line, 3)]
     return [
-        *textwrap.wrap(first.problem, COLUMNS),
+        *wrap(first.problem, COLUMNS),
         *_row("Object", ", ".join(dict.fromkeys(finding.target for finding in group)), 1),
         *_row("Field", first.field, 1),
         *_row("Evidence", first.evidence, 5),
@@ -89,15 +89,8 @@ def _paragraph(group: list[Finding]) -> list[str]:
 
 
 def _row(label: str, text: str, lines_max: int) -> list[str]:
-    return textwrap.wrap(
-        _printable(text),
-        COLUMNS,
-        initial_indent=f"  {label}".ljust(LABEL_COLUMNS),
-        subsequent_indent=" " * LABEL_COLUMNS,
-        break_on_hyphens=False,
-        max_lines=lines_max,
-        placeholder=" …",
-    )
+    first, rest = f"  {label}".ljust(LABEL_COLUMNS), " " * LABEL_COLUMNS
+    return wrap(_printable(text), COLUMNS, first, rest, break_long_words=True, max_lines=lines_max, placeholder=" …")
 
 
 def _printable(text: str) -> str:
