@@ -8,6 +8,7 @@ from client.scenario_log import ScenarioLog
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.survey import Surveyed
 from raft_zmq.errors import NotDoneError, NotLeaderError, RaftLabError
+from raft_zmq.waiting import wait
 from raft_zmq.wire.client_messages import NodeStatus, Read
 from raft_zmq.wire.commands import Get, Outcome
 
@@ -69,8 +70,9 @@ def compare(client: RaftClient, log: ScenarioLog, ends_at: float) -> None:
     """
     expected = "all nodes respond and follow one leader, with equal digests at the same applied index"
     with log.step("compare the nodes", expected) as step:
-        while not (agreed := _agree(nodes := client.survey(timeout_s=ASK_TIMEOUT_S))) and client.host.now_s() < ends_at:
-            client.host.sleep(PAUSE_S)
+        survey = partial(client.survey, timeout_s=ASK_TIMEOUT_S)
+        nodes = wait(survey, ends_at - client.host.now_s(), PAUSE_S, until=_agree, clock=client.host)
+        agreed = _agree(nodes)
         for node in nodes:
             step.log(f"{node.name:<10} {describe_state(node.status)}")
         responding = sum(node.status is not None for node in nodes)

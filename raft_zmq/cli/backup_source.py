@@ -14,6 +14,7 @@ from raft_zmq.client.client import RaftClient
 from raft_zmq.client.engine import Engine
 from raft_zmq.errors import NotDoneError, OutcomeUnknownError, PeerError, RaftLabError, RejectedError
 from raft_zmq.storage.snapshot_stream import StreamCheck
+from raft_zmq.waiting import wait
 from raft_zmq.wire.client_messages import CopyData, NodeStatus, ReadSnapshot, SnapshotPart, Status, TakeSnapshot
 
 SNAPSHOT_S = 3600.0  # timeout for writing a full snapshot
@@ -206,17 +207,16 @@ def _sources(client: RaftClient, node: str) -> tuple[list[_Source], int]:
 
 def _followers(client: RaftClient, acknowledged: int) -> list[str]:
     """The addresses of the followers that have a usable disk, and have applied all acknowledged writes."""
-    until_s = client.host.now_s() + CATCH_UP_S
-    while True:
-        applied = {
-            node.address: node.status.last_applied
+
+    def are_current() -> dict[str, bool]:
+        return {
+            node.address: node.status.last_applied >= acknowledged
             for node in client.survey()
             if node.status and node.status.role == "follower" and node.status.leader_id and node.status.disk == "usable"
         }
-        current = [address for address, index in applied.items() if index >= acknowledged]
-        if len(current) == len(applied) or client.host.now_s() >= until_s:
-            return current
-        client.host.sleep(POLL_S)
+
+    followers = wait(are_current, CATCH_UP_S, POLL_S, until=lambda found: all(found.values()), clock=client.host)
+    return [address for address, is_current in followers.items() if is_current]
 
 
 def _confirmed_leader(client: RaftClient) -> NodeStatus:

@@ -12,6 +12,7 @@ import msgspec
 
 from raft_zmq.client import DEFAULT_TIMEOUT_S
 from raft_zmq.errors import RaftLabError, SettingsError
+from raft_zmq.waiting import wait
 
 if TYPE_CHECKING:  # slow imports: most commands print no table, and --version needs no client
     from rich.table import Table
@@ -81,13 +82,14 @@ def wait_for_leader(
     client: "RaftClient", condition: "Callable[[NodeStatus], bool]", timeout_s: float
 ) -> "NodeStatus | None":
     """Return the leader's status once it meets the condition, or None on timeout."""
-    until_s = client.host.now_s() + timeout_s
-    while client.host.now_s() < until_s:
+
+    def ask() -> "NodeStatus | None":
         with contextlib.suppress(RaftLabError):
             if condition(leader := client.status(timeout_s=1.0)):
                 return leader
-        client.host.sleep(POLL_S)
-    return None
+        return None
+
+    return wait(ask, timeout_s, POLL_S, clock=client.host)
 
 
 def check_no_terminal(stream: TextIO, command: str) -> None:

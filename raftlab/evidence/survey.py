@@ -1,10 +1,10 @@
 """Ask the nodes how they stand. That writes nothing, needs no key, and works with any state machine."""
 
-import time
 from collections.abc import Callable
 
 import msgspec
 
+from raft_zmq.waiting import wait
 from raft_zmq.wire.client_messages import NodeStatus
 from raftlab.checker.formats.standing import DELETED_DATA, FULL_DISK, FULL_MEMORY, Standing, working_leaders
 
@@ -15,12 +15,7 @@ _RETRY_S = 0.5
 
 def after_any_election(ask: Callable[[], list[Standing]]) -> list[Standing]:
     """Ask until the cluster works, or until an election would have ended. Returns the last answers."""
-    standings = ask()
-    until_s = time.monotonic() + ELECTION_S
-    while _may_elect(standings) and time.monotonic() < until_s:
-        time.sleep(_RETRY_S)
-        standings = ask()
-    return standings
+    return wait(ask, ELECTION_S, _RETRY_S, until=lambda standings: not _may_elect(standings))
 
 
 def _may_elect(standings: list[Standing]) -> bool:

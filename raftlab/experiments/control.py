@@ -10,9 +10,9 @@ import asyncio
 import contextlib
 import sys
 import threading
-import time
 from collections.abc import Callable, Sequence
 from functools import partial
+from operator import not_
 from pathlib import Path
 from typing import Any
 
@@ -25,6 +25,7 @@ from raft_zmq.client.engine import Engine
 from raft_zmq.core.membership import Member
 from raft_zmq.errors import RaftLabError
 from raft_zmq.host import REAL_HOST, Host
+from raft_zmq.waiting import wait
 from raft_zmq.wire.client_messages import NodeStatus, Read
 from raft_zmq.wire.invocations import Invocation, to_wire
 from raftlab import steady_clock
@@ -179,10 +180,7 @@ def _trouble(request: Callable[[], object]) -> str:
 
 
 def _retry(request: Callable[[], object], within_s: float) -> str:
-    until_s = time.monotonic() + within_s
-    while (trouble := _trouble(request)) and time.monotonic() < until_s:
-        time.sleep(RETRY_S)
-    return trouble
+    return wait(lambda: _trouble(request), within_s, RETRY_S, until=not_)
 
 
 if __name__ == "__main__":

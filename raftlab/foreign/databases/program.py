@@ -8,9 +8,10 @@ The credentials are passed in the same environment variables that the database's
 
 import json
 import sys
-import time
 from collections.abc import Sequence
 from typing import Literal, Protocol
+
+from raft_zmq.waiting import wait
 
 CLEANUP_S = 25.0  # a database that has just lost its primary needs time before it can delete anything
 RETRY_S = 0.5
@@ -41,12 +42,8 @@ class Database(Protocol):
 def run(database: Database, nodes: Sequence[str]) -> None:
     """Execute the operations on stdin or, if nodes are given, delete the lab's data through one of them."""
     if nodes:
-        until_s = time.monotonic() + CLEANUP_S
-        while time.monotonic() < until_s:
-            deleted = [database.delete_all(node) for node in nodes]  # a partition can leave two primaries
-            if any(deleted):
-                break
-            time.sleep(RETRY_S)
+        # Every node is asked, because a partition can leave two primaries.
+        wait(lambda: [database.delete_all(node) for node in nodes], CLEANUP_S, RETRY_S, until=any)
         return
     for line in sys.stdin:
         print(json.dumps(database.ask(**{"value": "", **json.loads(line)})), flush=True)

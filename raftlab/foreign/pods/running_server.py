@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Literal, NamedTuple
 
 from raft_zmq.errors import RaftLabError, SettingsError
+from raft_zmq.waiting import wait
 from raftlab.checker.reading.gather import HISTORY
 from raftlab.foreign.clients import workload
 from raftlab.foreign.clients.drivers import ERRORS
@@ -277,12 +278,14 @@ class RunningCluster(Cluster):
     def wait_for(self, names: Collection[str]) -> str:
         """Wait until deleted pods are gone, and follow their replacements. Returns an error message, or ""."""
         deleted = {name: self._pods[name].uid for name in names}
-        until_s = time.monotonic() + RETURN_S
-        while deleted and time.monotonic() < until_s:
+
+        def have_returned() -> bool:
             for name, pods in pods_by_node(self._release, self._server).items():
                 if name in deleted and self.follow(name, pods[0]) and deleted[name] not in uids_of(pods):
                     del deleted[name]
-            time.sleep(POLL_S)
+            return not deleted
+
+        wait(have_returned, RETURN_S, POLL_S)
         return f"{', '.join(sorted(deleted))} did not come back within {RETURN_S:g} s" if deleted else ""
 
     def follow(self, name: str, pod: Object) -> bool:

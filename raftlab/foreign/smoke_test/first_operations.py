@@ -10,13 +10,16 @@ import re
 import shlex
 import time
 from collections.abc import Sequence
+from functools import partial
 from itertools import pairwise
+from operator import eq
 from pathlib import Path
 
 import click
 import msgspec
 
 from raft_zmq.errors import RaftLabError
+from raft_zmq.waiting import wait
 from raft_zmq.wire.invocations import Invocation, OperationName
 from raftlab import history, steady_clock
 from raftlab.checker.explaining.finding_text import render
@@ -210,10 +213,8 @@ class Trial:
         self._number += 1
         writes = {name: self._ask(name, "put", name) for name in self._names}
         self.forwards = sum(write.result == "ok" for write in writes.values()) > 1
-        until_s = time.monotonic() + self._catch_up_s
         self._read(writes)  # reading twice reveals whether a read destroys the value
-        while (found := self._read(writes)).is_behind() and time.monotonic() < until_s:
-            time.sleep(POLL_S)
+        found = wait(lambda: self._read(writes), self._catch_up_s, POLL_S, until=lambda reads: not reads.is_behind())
         self.steps, self.notes = [], []
         if self._vanished and not self._cluster.control.ended():
             read = next(iter(self._vanished.values()))
@@ -250,10 +251,7 @@ class Trial:
             return msgspec.convert(clients.ask(node, op, key, value, ANSWER_S, expected), Answer)
 
         def read(key: str, wanted: str) -> str | None:
-            until_s = time.monotonic() + self._catch_up_s
-            while (value := ask("get", key, "", "").value) != wanted and time.monotonic() < until_s:
-                time.sleep(POLL_S)
-            return value
+            return wait(lambda: ask("get", key, "", "").value, self._catch_up_s, POLL_S, until=partial(eq, wanted))
 
         return try_operations(self._cluster.behavior.more_operations, f"{self._tag}check{self._number}", ask, read)
 

@@ -13,7 +13,6 @@ import select
 import signal
 import socket
 import sys
-import time
 from collections.abc import Callable, Iterator
 from functools import partial
 from io import TextIOWrapper
@@ -23,6 +22,7 @@ from typing import Any, NoReturn
 import msgspec
 
 from raft_zmq.errors import SettingsError
+from raft_zmq.waiting import wait
 from raftlab.learning.runtime.attributes import Attributes
 from raftlab.learning.runtime.kinds import KINDS, describe
 from raftlab.learning.runtime.limits import CALL_S_MAX, EXIT_S_MAX, IMPORT_S_MAX, limit_process
@@ -129,13 +129,8 @@ def _end_server(process: int, report: int | None = None) -> None:
 
 def _wait_for_exit(process: int) -> int | None:
     """Return the exit code, or None if the process keeps running."""
-    until_s = time.monotonic() + EXIT_S_MAX
-    while time.monotonic() < until_s:
-        exited, status = os.waitpid(process, os.WNOHANG)
-        if exited:
-            return os.waitstatus_to_exitcode(status)
-        time.sleep(_EXIT_CHECK_INTERVAL_S)
-    return None
+    exited, status = wait(partial(os.waitpid, process, os.WNOHANG), EXIT_S_MAX, _EXIT_CHECK_INTERVAL_S, until=any)
+    return os.waitstatus_to_exitcode(status) if exited else None
 
 
 def _run_program(file: str, _watched: bool, events: int, responses: int) -> None:

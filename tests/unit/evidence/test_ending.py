@@ -80,7 +80,7 @@ def test_cluster_that_cannot_commit_is_inconclusive(release, statuses, summary):
 
 def test_collection_waits_for_an_election(release, monkeypatch):
     release.statuses = dict.fromkeys(MEMBERS, LEADERLESS)
-    monkeypatch.setattr("raftlab.evidence.survey.time.sleep", lambda _: release.statuses.clear())
+    monkeypatch.setattr("time.sleep", lambda _: release.statuses.clear())
 
     assert release.verdict().ok
 

@@ -32,6 +32,7 @@ class Clock:
 def clock(monkeypatch):
     clock = Clock()
     monkeypatch.setattr(first_operations, "time", clock)
+    monkeypatch.setattr("raft_zmq.waiting.time", clock)
     return clock
 
 
