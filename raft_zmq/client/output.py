@@ -2,81 +2,43 @@
 
 import io
 import os
-import select
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, TextIO
 
-if TYPE_CHECKING:
-    from _typeshed import ReadableBuffer
+import click
 
 
 @contextmanager
 def whole_output() -> Iterator[None]:
     """Raise OSError, at the latest when the block exits, unless all its output was written."""
-    sys.stdout = sys.stdout or _unwritable()  # Python discards what is printed to a closed stream
-    sys.stdout = _writing_everything(sys.stdout)
-    sys.stderr = _writing_everything(sys.stderr)
+    if sys.stdout is None:  # Python discards what is printed to a closed stream, so use one that fails
+        sys.stdout = os.fdopen(os.open(os.devnull, os.O_RDONLY), "w", encoding="utf-8")
+    elif sys.stdout is sys.__stdout__ and isinstance(sys.stdout.buffer, io.FileIO):
+        # With PYTHONUNBUFFERED, Python ignores a short write, as on a full disk. A line buffer writes the rest.
+        sys.stdout = os.fdopen(sys.stdout.fileno(), "w", 1, sys.stdout.encoding, sys.stdout.errors, closefd=False)
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper) and (stream.errors == "strict" or stream.encoding == "ascii"):
             stream.reconfigure(errors="backslashreplace")  # the terminal's encoding may lack a character
 
     try:
         yield
+    except (click.Abort, KeyboardInterrupt):
+        _discard()  # the reader may have stalled
+        raise
     finally:
         _flush()
-
-
-def _unwritable() -> io.TextIOWrapper:
-    return io.TextIOWrapper(io.FileIO(os.open(os.devnull, os.O_RDONLY), "w"), "utf-8")
-
-
-class _WaitingWriter(io.BufferedWriter):
-    """Waits while a non-blocking pipe is full. Making it blocking would affect the other processes that share it.
-
-    Waiting in a subclass of FileIO would be shorter, but Ctrl-C in its `write` makes the buffer repeat the data.
-    """
-
-    def write(self, data: "ReadableBuffer", /) -> int:
-        written = 0
-        while True:
-            try:
-                return written + super().write(data)
-            except BlockingIOError as error:
-                written += error.characters_written
-                data = memoryview(data).cast("B")[error.characters_written :]
-                select.select([], [self], [])
-
-    def flush(self) -> None:
-        while True:
-            try:
-                return super().flush()
-            except BlockingIOError:
-                select.select([], [self], [])
-
-
-def _writing_everything(stream: TextIO) -> TextIO:
-    """Return a stream to the same file that writes all that it is given, or raises an error.
-
-    With PYTHONUNBUFFERED, Python ignores a short write, as on a full disk. A buffer writes the rest.
-    """
-    is_original = stream in (sys.__stdout__, sys.__stderr__)
-    if not (is_original and isinstance(stream, io.TextIOWrapper)):
-        return stream
-    if not isinstance(getattr(stream.buffer, "raw", stream.buffer), io.FileIO):  # such as the console of Windows
-        return stream
-
-    stream.flush()
-    buffer = _WaitingWriter(io.FileIO(stream.fileno(), "w", closefd=False))
-    by_line = stream.line_buffering or stream.write_through
-    return io.TextIOWrapper(buffer, stream.encoding, stream.errors, line_buffering=by_line, write_through=True)
 
 
 def _flush() -> None:
     try:
         sys.stdout.flush()
-    except OSError:
-        # Otherwise, Python tries again at exit, and prints a second error.
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+    except (OSError, KeyboardInterrupt):
+        _discard()
         raise
+
+
+def _discard() -> None:
+    """Drop the buffered output, which Python would otherwise try to write again at exit."""
+    if isinstance(sys.stdout.buffer, io.BufferedWriter):  # not a stream in memory
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())

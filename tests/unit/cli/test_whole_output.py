@@ -5,7 +5,6 @@ import select
 import signal
 import subprocess
 import sys
-from contextlib import suppress
 
 import pytest
 
@@ -14,39 +13,46 @@ from tests.waiting import TIMEOUT_S, wait_until
 ROOM_BYTES = 100
 # A limit on the file size causes a short write, like a full disk.
 PROGRAM = f"""
-import click, os, resource, sys
+import click, os, resource, signal, sys
 from raft_zmq.client import command_line
 resource.setrlimit(resource.RLIMIT_FSIZE, ({ROOM_BYTES}, {ROOM_BYTES}))
-command_line.run(click.Command("write", callback=lambda: exec(sys.argv[1])), "write", [])
+signal.signal(signal.SIGINT, signal.default_int_handler)
+command = click.Command("it", callback=lambda: exec(sys.argv[1]))
+command_line.run(command_line.CommandGroup(commands=[command]), "write", ["it"])
 """
 
 
-def run(code, file, unbuffered):
-    with file.open("wb") as output:
-        return subprocess.run(
-            [sys.executable, "-B", "-c", PROGRAM, code],
-            env=os.environ | {"PYTHONUNBUFFERED": unbuffered},
-            stdout=output,
-            stderr=subprocess.PIPE,
-            text=True,
-            timeout=TIMEOUT_S,
-        )
+def run(code, output, unbuffered):
+    return subprocess.run(
+        [sys.executable, "-B", "-c", PROGRAM, code],
+        env=os.environ | {"PYTHONUNBUFFERED": unbuffered},
+        stdout=output,
+        stderr=subprocess.PIPE,
+        text=True,
+        timeout=TIMEOUT_S,
+    )
+
+
+@pytest.fixture
+def file(tmp_path):
+    with (tmp_path / "output").open("wb") as opened:
+        yield opened
 
 
 @pytest.mark.parametrize("unbuffered", ["", "1"])
 @pytest.mark.parametrize(
     "code", ["click.echo('x' * 200)", "sys.stdout.buffer.write(bytes(200))", "print(end='x' * 200); sys.exit(0)"]
 )
-def test_output_that_does_not_fit_is_one_error(code, unbuffered, tmp_path):
-    done = run(code, tmp_path / "output", unbuffered)
+def test_output_that_does_not_fit_is_one_error(code, unbuffered, file):
+    done = run(code, file, unbuffered)
 
     assert done.returncode == 2
     assert done.stderr.startswith("write: Cannot write a file: file too large.")
     assert done.stderr.count("\n") == 1
 
 
-def test_unbuffered_line_is_written_at_once(tmp_path):
-    done = run("print('change'); os._exit(0)", tmp_path / "output", unbuffered="1")
+def test_unbuffered_line_is_written_at_once(file, tmp_path):
+    done = run("print('change'); os._exit(0)", file, unbuffered="1")
 
     assert (done.returncode, (tmp_path / "output").read_text()) == (0, "change\n")
 
@@ -58,50 +64,34 @@ def test_closed_output_fails_only_a_command_that_prints(code, exit_code):
     assert subprocess.run(command, capture_output=True, timeout=TIMEOUT_S).returncode == exit_code
 
 
-def full_pipe():
-    """Return both ends of a full, non-blocking pipe, and how many bytes it holds."""
+LARGE_OUTPUTS = ["click.echo(bytes(1 << 20))", "print(end='x' * (1 << 20))", "while True: click.echo('x' * 5000)"]
+
+
+@pytest.fixture
+def unread_pipe():
     reading, writing = os.pipe()
-    os.set_blocking(writing, False)
-    held = 0
-    with suppress(BlockingIOError):
-        while True:
-            held += os.write(writing, bytes(4096))
-    return reading, writing, held
+    yield writing
+    os.close(reading)
+    os.close(writing)
 
 
-@pytest.mark.parametrize(
-    ("stream", "code", "unbuffered"),
-    [
-        ("stdout", "click.echo(b'x' * SIZE, nl=False)", ""),
-        ("stdout", "print(end='x' * SIZE)", "1"),
-        ("stderr", "click.echo('x' * SIZE, nl=False, err=True)", ""),
-    ],
-)
-def test_full_non_blocking_pipe_is_waited_for(stream, code, unbuffered):
-    size = 1 << 20  # many times the pipe's capacity
-    reading, writing, held = full_pipe()
-    command = [sys.executable, "-B", "-c", PROGRAM, code.replace("SIZE", str(size))]
+@pytest.mark.parametrize("unbuffered", ["", "1"])
+@pytest.mark.parametrize("code", LARGE_OUTPUTS)
+def test_full_non_blocking_pipe_is_one_error(code, unbuffered, unread_pipe):
+    os.set_blocking(unread_pipe, False)
 
-    with subprocess.Popen(command, env=os.environ | {"PYTHONUNBUFFERED": unbuffered}, **{stream: writing}) as process:
-        os.close(writing)
-        output = b"".join(iter(lambda: os.read(reading, 512), b""))  # slower than the writer
-        os.close(reading)
+    done = run(code, unread_pipe, unbuffered)
 
-    assert (process.returncode, len(output) - held) == (0, size)
+    assert (done.returncode, done.stderr.count("\n")) == (2, 1)
+    assert "non-blocking pipe" in done.stderr
 
 
-def test_interrupted_write_is_not_repeated():
-    size = 6000  # fits into Python's buffer, but not into the page that the pipe has free
-    reading, writing, _ = full_pipe()
-    os.set_blocking(writing, True)
-    os.read(reading, 4096)
-    code = f"import signal; signal.signal(signal.SIGINT, signal.default_int_handler); click.echo('x' * {size})"
+@pytest.mark.parametrize("code", LARGE_OUTPUTS)
+def test_one_interrupt_ends_a_command_whose_reader_has_stalled(code, unread_pipe):
+    command = [sys.executable, "-B", "-c", PROGRAM, code]
+    process = subprocess.Popen(command, stdout=unread_pipe, stderr=unread_pipe)
+    wait_until(lambda: not select.select([], [unread_pipe], [], 0)[1], "the pipe to be full")
 
-    with subprocess.Popen([sys.executable, "-B", "-c", PROGRAM, code], stdout=writing) as process:
-        wait_until(lambda: not select.select([], [writing], [], 0)[1], "the pipe to be full")
-        process.send_signal(signal.SIGINT)
-        os.close(writing)
-        with os.fdopen(reading, "rb") as pipe:
-            output = pipe.read()
+    process.send_signal(signal.SIGINT)
 
-    assert output.count(b"x") == size
+    assert process.wait(TIMEOUT_S) == 130
