@@ -12,11 +12,12 @@ import click
 @contextmanager
 def whole_output() -> Iterator[None]:
     """Raise OSError, at the latest when the block exits, unless all its output was written."""
-    if sys.stdout is None:  # Python discards what is printed to a closed stream, so use one that fails
+    stdout = sys.stdout
+    if stdout is None:  # Python discards what is printed to a closed stream, so use one that fails
         sys.stdout = os.fdopen(os.open(os.devnull, os.O_RDONLY), "w", encoding="utf-8")
-    elif sys.stdout is sys.__stdout__ and isinstance(sys.stdout.buffer, io.FileIO):
+    elif isinstance(getattr(stdout, "buffer", None), io.FileIO) and sys.stdout is sys.__stdout__:
         # With PYTHONUNBUFFERED, Python ignores a short write, as on a full disk. A line buffer writes the rest.
-        sys.stdout = os.fdopen(sys.stdout.fileno(), "w", 1, sys.stdout.encoding, sys.stdout.errors, closefd=False)
+        sys.stdout = os.fdopen(stdout.fileno(), "w", 1, stdout.encoding, stdout.errors, closefd=False)
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper) and (stream.errors == "strict" or stream.encoding == "ascii"):
             stream.reconfigure(errors="backslashreplace")  # the terminal's encoding may lack a character

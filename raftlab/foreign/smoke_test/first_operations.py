@@ -12,7 +12,6 @@ import time
 from collections.abc import Sequence
 from functools import partial
 from itertools import pairwise
-from operator import eq
 from pathlib import Path
 
 import click
@@ -251,7 +250,8 @@ class Trial:
             return msgspec.convert(clients.ask(node, op, key, value, ANSWER_S, expected), Answer)
 
         def read(key: str, wanted: str) -> str | None:
-            return wait(lambda: ask("get", key, "", "").value, self._catch_up_s, POLL_S, until=partial(eq, wanted))
+            get = partial(ask, "get", key, "", "")
+            return wait(get, self._catch_up_s, POLL_S, until=lambda answer: answer.value == wanted).value
 
         return try_operations(self._cluster.behavior.more_operations, f"{self._tag}check{self._number}", ask, read)
 
