@@ -2,12 +2,14 @@
 
 import json
 import re
+from functools import partial
 from pathlib import Path
 from subprocess import CompletedProcess
 from types import SimpleNamespace
 
 import msgspec
 
+from raft_zmq.waiting import wait
 from raftlab.checker.check import check_run
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
@@ -44,8 +46,9 @@ def restarted(node, at_s):
 def use_clock(monkeypatch, now_s, sleep, monotonic_s=None):
     """Replace the clock of the collector alone, because other threads of this process need the real one."""
     clock = SimpleNamespace(time=now_s, monotonic=monotonic_s or now_s, sleep=sleep)
-    for module in ("settling", "survey"):
-        monkeypatch.setattr(f"raftlab.evidence.{module}.time", clock)
+    monkeypatch.setattr("raftlab.evidence.settling.time", clock)
+    survey_clock = SimpleNamespace(now_s=clock.monotonic, sleep=sleep)
+    monkeypatch.setattr("raftlab.evidence.survey.wait", partial(wait, clock=survey_clock))
 
 
 class FakeRelease:

@@ -17,6 +17,7 @@ from raftlab.report.page import render
 from tests.unit.fake_release import FakeRelease, use_clock
 from tests.unit.verify_samples import MEMBERS, Writer
 
+COLLECTED_S = to_unix_s("2026-05-04T12:01:00Z")
 KUBECTL = "kubectl --context=prod --namespace=shop"
 CRASH_LOOP = {"waiting": {"reason": "CrashLoopBackOff"}}
 SILENT = "command terminated with exit code 1"
@@ -29,7 +30,7 @@ STUCK = f"{LED}, but could not commit a write"
 def release(tmp_path, monkeypatch):
     release = FakeRelease(tmp_path)
     monkeypatch.setattr(programs, "run", release.run)
-    use_clock(monkeypatch, lambda: to_unix_s("2026-05-04T12:01:00Z"), lambda _: None, itertools.count().__next__)
+    use_clock(monkeypatch, lambda: COLLECTED_S, lambda _: None, itertools.count().__next__)
     return release
 
 
@@ -80,7 +81,7 @@ def test_cluster_that_cannot_commit_is_inconclusive(release, statuses, summary):
 
 def test_collection_waits_for_an_election(release, monkeypatch):
     release.statuses = dict.fromkeys(MEMBERS, LEADERLESS)
-    monkeypatch.setattr("time.sleep", lambda _: release.statuses.clear())
+    use_clock(monkeypatch, lambda: COLLECTED_S, lambda _: release.statuses.clear(), itertools.count().__next__)
 
     assert release.verdict().ok
 
