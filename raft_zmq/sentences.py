@@ -103,4 +103,4 @@ def in_words(value: object) -> str:
     return str(value).replace("_", " ") if value in REASONS else str(value)
 
 
-REASONS = ("higher_term", "no_quorum", "another_leader", "slow_disk")  # codes that read better as words
+REASONS = ("higher_term", "no_quorum", "another_leader", "slow_disk", "stale_data")  # they read better as words

@@ -144,7 +144,9 @@ def _write_snapshot(storage: Storage, replica: Replica, term: int, members: Memb
             writer.write(chunk)
         writer.finish()
     before = storage.stored.hard_state
-    storage.wal.write(before if before.current_term >= term else HardState(term), reset_to=(index, term))
+    hard_state = before if before.current_term >= term else HardState(term)
+    # What the old cluster's disks have acknowledged says nothing about the new cluster's log.
+    storage.wal.write(msgspec.structs.replace(hard_state, acknowledged=()), reset_to=(index, term))
 
 
 def _membership_with_sole_voter(

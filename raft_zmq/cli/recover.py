@@ -53,7 +53,7 @@ def _choose(nodes: list[Surveyed]) -> NodeStatus:
             "there are none, restore a backup with `raftctl restore`."
         )
     newest = max(found, key=lambda status: (status.last_log_term, status.last_log_index))
-    if newest.spare_voters({status.node_id for status in found}) >= 0:
+    if newest.spare_voters({status.node_id for status in found if not status.stale_data}) >= 0:
         raise SettingsError(
             "A majority of the voters still have their data, so the cluster does not need recovery. Run `raftctl "
             "status` to see its state."

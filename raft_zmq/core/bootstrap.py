@@ -181,6 +181,7 @@ def drop_unfinished(state: State, bootstrap_id: str, message: PeerMessage) -> No
     is_append = isinstance(message, AppendEntries | InstallSnapshot) and message.term >= state.current_term
     if is_append and state.role is not Role.LEADER and bootstrap_id and state.bootstrap_id not in ("", bootstrap_id):
         rules.truncate(state, 1)
+        state.evidence.acknowledged = ()
 
 
 def _has_commands(state: State) -> bool:

@@ -1,6 +1,6 @@
 """Leader election (§5.2, §5.4.1), pre-vote (thesis 9.6) and leader stickiness (thesis 4.2.3)."""
 
-from raft_zmq.core import configuration, quorum, rules
+from raft_zmq.core import configuration, quorum, rules, witness
 from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import EntryKind, VoteReply, VoteRequest
@@ -11,9 +11,10 @@ from raft_zmq.events import BecameCandidate, BecameLeader, BecamePreCandidate, V
 
 
 def election_timed_out(state: State) -> None:
-    """Start an election if this server is a voter and is not installing a snapshot (§5.2)."""
+    """Start an election if this server is a voter with all its data, and is not installing a snapshot (§5.2)."""
     rules.reset_election_timer(state)
-    if state.is_installing or not (state.may_vote() or _must_commit_own_removal(state)):
+    is_voter = state.may_vote() or _must_commit_own_removal(state)
+    if state.is_installing or not is_voter or state.evidence.forgotten_index:
         state.leader_id = ""
         return
     if state.config.pre_vote:
@@ -62,7 +63,7 @@ def become_candidate(state: State, transfer: bool) -> None:
             transfer=transfer,
         )
     )
-    state.votes = {state.config.node_id}
+    state.votes, state.evidence.voters_logs = {state.config.node_id}, {}
     _ask_for_votes(state, pre_vote=False, transfer=transfer)
     _count_votes(state)
 
@@ -74,6 +75,7 @@ def _ask_for_votes(state: State, pre_vote: bool, transfer: bool) -> None:
         last_log_term=state.log.last_term,
         pre_vote=pre_vote,
         transfer=transfer,
+        acknowledged=state.evidence.acknowledged,
     )
     # The candidate must sync its own vote before it asks for votes. A pre-vote needs no sync.
     send = state.send if pre_vote else state.send_after_sync
@@ -99,20 +101,41 @@ def handle_vote_request(state: State, sender: str, request: VoteRequest) -> None
     """
     up_to_date = state.log.up_to_date(request.last_log_index, request.last_log_term)
     reason = reason_to_refuse(sender, request, state.current_term, state.voted_for, up_to_date)
+    reason = reason or _reason_as_witness(state, request)
     granted = reason is None
     if reason is not None:
         report_refusal(state, sender, request, reason)
 
     if request.pre_vote:
         term = request.term if granted else state.current_term
-        state.send_after_sync(sender, VoteReply(term=term, granted=granted, pre_vote=True))
+        reply_to_candidate(state, sender, term, granted=granted, pre_vote=True)
         return
     if granted and state.voted_for != sender:
         state.voted_for = sender
         state.report(VoteGranted(term=state.current_term, candidate_id=sender))
     if granted:
         rules.reset_election_timer(state)
-    state.send_after_sync(sender, VoteReply(term=state.current_term, granted=granted, pre_vote=False))
+    reply_to_candidate(state, sender, state.current_term, granted=granted, pre_vote=False)
+
+
+def _reason_as_witness(state: State, request: VoteRequest) -> str | None:
+    """Why to refuse a vote that Figure 2 would grant, as in `VoteRefused.reason` (rule 34)."""
+    if state.evidence.forgotten_index:
+        return "stale_data"
+    return (
+        "committed" if witness.lacks_committed_entry(state, (request.last_log_term, request.last_log_index)) else None
+    )
+
+
+def reply_to_candidate(state: State, to: str, term: int, *, granted: bool, pre_vote: bool) -> None:
+    reply = VoteReply(
+        term=term,
+        granted=granted,
+        pre_vote=pre_vote,
+        acknowledged=state.evidence.acknowledged,
+        last_entry=(state.log.last_term, state.log.last_index),
+    )
+    state.send_after_sync(to, reply)
 
 
 def report_refusal(state: State, sender: str, request: VoteRequest, reason: str) -> None:
@@ -136,6 +159,8 @@ def handle_vote_reply(state: State, sender: str, incarnation: str, reply: VoteRe
             _count_pre_votes(state)
     elif reply.term == state.current_term and state.votes:
         state.votes.add(sender)
+        if reply.last_entry is not None:
+            state.evidence.voters_logs[sender] = (incarnation, reply.last_entry)
         _count_votes(state)
 
 
@@ -145,7 +170,7 @@ def _count_pre_votes(state: State) -> None:
 
 
 def _count_votes(state: State) -> None:
-    if quorum.agreed(state.membership, state.votes):
+    if quorum.agreed(state.membership, witness.trusted_votes(state)):
         _become_leader(state)
 
 

@@ -1,6 +1,6 @@
 """A follower's side of replication: AppendEntries RPC (Figure 2, §5.3) and InstallSnapshot RPC (Figure 13, §7)."""
 
-from raft_zmq.core import bootstrap, rules
+from raft_zmq.core import bootstrap, rules, witness
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.interface import Role
 from raft_zmq.core.messages import AppendEntries, AppendReply, Entry, InstallSnapshot, MatchCheck, SnapshotReply
@@ -20,6 +20,11 @@ def follow_leader(state: State, sender: str) -> None:
 def handle_append_entries(state: State, sender: str, request: AppendEntries) -> None:
     """Store the entries if the log matches the leader's before them (Figure 2, AppendEntries RPC, steps 2 to 5)."""
     follow_leader(state, sender)
+    if state.evidence.forgotten_index:
+        _give_up_disk(state, state.evidence.forgotten_index)
+        return
+    if not request.entries:
+        witness.store_when_idle(state)
     state.leader_sync_s = request.sync_ms / 1000
     state.leader_commit_index, state.leader_applied = request.leader_commit, request.leader_applied
     if state.is_installing:  # the log must not change, but the leader needs to know that this server is alive
@@ -31,16 +36,31 @@ def handle_append_entries(state: State, sender: str, request: AppendEntries) -> 
     skipped = min(committed, len(request.entries)) if committed > 0 else 0
     index = request.prev_log_index + skipped
     term = request.entries[skipped - 1].term if skipped else request.prev_log_term
-    own_term = state.log.term_at(index)
-    if index > state.commit_index and own_term != term:
+    if index > state.commit_index and state.log.term_at(index) != term:
         # Reply with a hint about where the logs may match, so that the leader can skip many entries (§5.3).
         hint = state.log.last_index_not_above(request.prev_log_index, request.prev_log_term)
         _reply(state, sender, request, ok=False, hint=hint)
-    elif own_term not in (None, term):  # None: in a snapshot. Otherwise, the leader lost committed entries.
-        state.report(CommittedEntryConflict(term=state.current_term, index=index, own_term=own_term, leader_term=term))
+    elif conflict := _conflict(state, index, term):
+        state.report(conflict)
     else:
         _store(state, request.entries[skipped:])
         _reply_up_to(state, sender, request, request.prev_log_index + len(request.entries))
+
+
+def _conflict(state: State, index: int, term: int) -> CommittedEntryConflict | None:
+    """The proof that the leader's entry (index, term) is not the one that this server has committed, if there is any.
+
+    A compacted entry has at most the term that the log starts with, because terms never decrease. Only entries of the
+    leader's own term count toward a commit, so that bound exposes every entry whose acknowledgment could do harm.
+    """
+    if index > state.commit_index:
+        return None
+    own_term = state.log.term_at(index)
+    if own_term is None:
+        own_term = min(term, state.log.start_term)
+    if own_term == term:
+        return None
+    return CommittedEntryConflict(term=state.current_term, index=index, own_term=own_term, leader_term=term)
 
 
 def _store(state: State, entries: tuple[Entry, ...]) -> None:
@@ -93,9 +113,12 @@ def _reply(
 def handle_install_snapshot(state: State, sender: str, chunk: InstallSnapshot) -> None:
     """Receive one chunk of a snapshot, unless the log already has its last entry (Figure 13; rule 20)."""
     follow_leader(state, sender)
-    if state.is_installing:
+    if state.is_installing or state.evidence.forgotten_index:
         return
     last = (chunk.last_index, chunk.last_term)
+    if conflict := _conflict(state, *last):
+        state.report(conflict)
+        return
     if chunk.last_index <= state.commit_index or state.log.term_at(chunk.last_index) == chunk.last_term:
         # The log already has all entries of the snapshot: keep it, and only advance the commit index.
         state.commit_index = max(state.commit_index, chunk.last_index)
@@ -146,8 +169,13 @@ def snapshot_installed(state: State, last_index: int) -> None:
 def check_match(state: State, message: MatchCheck) -> None:
     """Check whether the disk has lost entries that this server acknowledged (rule 34)."""
     if state.log.last_index < message.match_index:
-        state.report(
-            SyncedEntriesLost(
-                term=state.current_term, last_log_index=state.log.last_index, acknowledged_index=message.match_index
-            )
+        _give_up_disk(state, message.match_index)
+
+
+def _give_up_disk(state: State, acknowledged_index: int) -> None:
+    """Have the caller rejoin with an empty disk. The leader has all committed entries."""
+    state.report(
+        SyncedEntriesLost(
+            term=state.current_term, last_log_index=state.log.last_index, acknowledged_index=acknowledged_index
         )
+    )

@@ -62,15 +62,30 @@ def data_bytes(entries: Iterable[Entry]) -> int:
     return sum(map(len, map(_data_of, entries)))
 
 
+class Acknowledged(msgspec.Struct, frozen=True, array_like=True, gc=False, order=True):
+    """The last committed entry that a data directory is known to have acknowledged (witness.py)."""
+
+    incarnation: Incarnation
+    term: Term
+    index: Index
+
+    @property
+    def position(self) -> tuple[int, int]:
+        """The entry as logs are compared (§5.4.1)."""
+        return self.term, self.index
+
+
 class HardState(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """The persistent state of Figure 2 without the log. It is synced before any message that depends on it.
 
-    `commit_index` may be out of date. After a restart, the server can apply entries up to it without a leader.
+    `commit_index` and `acknowledged` may be out of date. After a restart, the server can apply entries up to
+    `commit_index` without a leader.
     """
 
     current_term: Term = 0
     voted_for: str = ""  # "" if the server has not voted in this term
     commit_index: Index = 0
+    acknowledged: tuple[Acknowledged, ...] = ()
 
 
 class Message(msgspec.Struct, frozen=True, array_like=True, tag=True, kw_only=True):
@@ -108,6 +123,7 @@ class VoteRequest(Message, frozen=True, kw_only=True):
     last_log_term: Term
     pre_vote: bool
     transfer: bool
+    acknowledged: tuple[Acknowledged, ...] = ()
 
 
 class VoteReply(Message, frozen=True, kw_only=True):
@@ -115,6 +131,8 @@ class VoteReply(Message, frozen=True, kw_only=True):
 
     granted: bool
     pre_vote: bool
+    acknowledged: tuple[Acknowledged, ...] = ()
+    last_entry: tuple[Term, Index] | None = None  # of the voter's log; None if the voter does not say
 
 
 class AppendEntries(Message, frozen=True, kw_only=True):
@@ -131,6 +149,7 @@ class AppendEntries(Message, frozen=True, kw_only=True):
     read_token: Token
     sync_ms: SyncMs = 0
     leader_applied: Index = 0  # while the leader is still applying committed entries, the last one that it has applied
+    acknowledged: tuple[Acknowledged, ...] = ()
 
 
 class AppendReply(Message, frozen=True, kw_only=True):

@@ -1,7 +1,7 @@
 """The Raft state machine of one server. See the package docstring for usage."""
 
 from collections.abc import Callable
-from typing import assert_never
+from typing import Final, assert_never
 
 import msgspec
 
@@ -18,6 +18,7 @@ from raft_zmq.core import (
     rules,
     sending,
     transfer,
+    witness,
 )
 from raft_zmq.core.config import FULL_TRAILING_RATIO, Config
 from raft_zmq.core.interface import Role, Status
@@ -42,6 +43,7 @@ from raft_zmq.core.stored import Stored
 
 SYNC_DECAY = 0.9  # decay of the maximum sync time, applied at each sync, so that one slow sync fades
 SYNC_S_MAX = 3.0  # a longer sync is a disk outage, which says nothing about the next sync
+_WITNESSING: Final = (AppendEntries, VoteRequest, VoteReply)
 
 
 class Raft:
@@ -53,6 +55,7 @@ class Raft:
         rules.reset_election_timer(self.state)
         if self.state.membership.node_ids():
             rules.report_membership(self.state)
+        witness.check_own_log(self.state)
 
     def step(self, now_s: float, item: inputs.CoreInput) -> None:
         """Process one input. Time never moves backward."""
@@ -65,6 +68,7 @@ class Raft:
         match item:  # the first three are frequent, and patterns with arguments are slow
             case inputs.Received():
                 if bootstrap.admit(state, item.sender, item.bootstrap_id, item.message):
+                    self._learn_from(item)
                     self._receive(item.sender, item.incarnation, item.message)
             case inputs.Propose():
                 leading.propose(state, item.ticket, item.commands)
@@ -112,6 +116,7 @@ class Raft:
             or state.log.has_to_write()
             or (state.commit_index > state.last_applied and not state.is_installing)
             or self._vote_changed()
+            or state.evidence.must_be_written
             or (state.role is Role.LEADER and (reads.can_begin_round(state) or sending.can_send(state)))
         )
 
@@ -133,8 +138,9 @@ class Raft:
         if vote_changed:  # every message contains the term, which is not synced yet
             ready.messages_after_sync = ready.messages + ready.messages_after_sync
             ready.messages = []
-        if vote_changed or ready.entries:  # a commit index change alone need not be synced
+        if vote_changed or ready.entries or state.evidence.must_be_written:  # a new commit index alone can wait
             ready.hard_state = state.written_hard_state = state.hard_state()
+            state.evidence.written_s, state.evidence.must_be_written = state.now_s, False
         self._applying_up_to = state.last_applied
         if state.commit_index > state.last_applied and not state.is_installing:
             self._applying_up_to = min(state.commit_index, state.last_applied + COMMITTED_ENTRIES_MAX)
@@ -175,6 +181,7 @@ class Raft:
             leader_applied=state.backlog_applied if state.role is Role.LEADER else state.leader_applied,
             last_applied=state.last_applied,
             transferring=state.transfer is not None,
+            stale_data=state.evidence.forgotten_index > 0,
             followers=tuple(sending.followers(state)),
         )
 
@@ -198,6 +205,8 @@ class Raft:
             if state.now_s >= state.heartbeat_due_s:
                 lag.measure(state)
                 configuration.tick(state)
+                witness.record(state)
+                witness.store_when_idle(state)
                 sending.send_due_heartbeats(state)
             transfer.tick(state)
             if state.now_s >= state.quorum_due_s:
@@ -209,6 +218,14 @@ class Raft:
             if state.bootstrap and state.membership.voters:
                 bootstrap.use_first_membership(state)  # members may have started or lost their disks since
             elections.election_timed_out(state)
+
+    def _learn_from(self, received: inputs.Received) -> None:
+        """Take the sender's evidence of what disks have acknowledged. It holds in any term of its cluster."""
+        state, message = self.state, received.message
+        if not isinstance(message, _WITNESSING) or message.acknowledged == state.evidence.acknowledged:
+            return
+        if received.bootstrap_id == state.bootstrap_id:
+            witness.learn(state, message.acknowledged)
 
     def _receive(self, sender: str, incarnation: str, message: PeerMessage) -> None:
         """Apply the rules for terms (§5.1; rules 8 to 11), then handle the message."""
@@ -255,7 +272,7 @@ class Raft:
             self.state.send_after_sync(sender, AppendReply(term=term, ok=False))
         elif isinstance(message, VoteRequest):
             elections.report_refusal(self.state, sender, message, "term")
-            self.state.send_after_sync(sender, VoteReply(term=term, granted=False, pre_vote=message.pre_vote))
+            elections.reply_to_candidate(self.state, sender, term, granted=False, pre_vote=message.pre_vote)
 
     def _handle(self, sender: str, incarnation: str, message: PeerMessage) -> None:
         state = self.state

@@ -32,8 +32,7 @@ def react_to(event: events.CoreEvent, parts: Parts, announcements: Announcements
         )
     elif isinstance(event, events.CommittedEntryConflict):
         raise StorageError(
-            f"data_dir {parts.settings.data_dir} holds committed entry {event.index} from term {event.own_term}, "
-            f"but the leader has an entry from term {event.leader_term} at that index. Unless this Raft has a "
-            "bug, another node was started from a stale copy of its data. Stop writing, and keep a copy of all "
-            "data directories."
+            f"data_dir {parts.settings.data_dir} holds committed entry {event.index}, but the leader has a different "
+            f"entry, from term {event.leader_term}, at that index. Unless this Raft has a bug, another node was "
+            "started from a stale copy of its data. Stop writing, and keep a copy of all data directories."
         )

@@ -87,6 +87,7 @@ def node_status(
         invalid_keys=invalid_keys,
         secret_ids=secret_ids,
         clients_with_old_keys=clients_with_old_keys,
+        stale_data=core.stale_data,
         outdated=storage.successor != "",
         client_addresses=addresses,
         lagging=lagging,

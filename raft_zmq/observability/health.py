@@ -64,7 +64,8 @@ def _health(statuses: Sequence[NodeStatus], misconfigured: Collection[str]) -> l
     duplicates = {name: addresses for status in statuses for name, addresses in status.duplicates.items()}
     unreliable = [*deleted, *duplicates, *(status.node_id for status in statuses if status.awaited_voters)]
     unrecorded = _with_unrecorded_disk(newest, statuses).difference(without_data, others)
-    without_vote = [*without_data, *unrecorded]
+    stale = [status.node_id for status in statuses if status.stale_data]
+    without_vote = [*without_data, *unrecorded, *stale]
     lines = (
         [_majority(newest, running, cut_off | {*others}, without_vote, explained, unreliable)] if newest.voters else []
     )
@@ -74,6 +75,7 @@ def _health(statuses: Sequence[NodeStatus], misconfigured: Collection[str]) -> l
         *_other_keys([name for name in newest.other_keys if name not in misconfigured]),
         *_without_data(newest, without_data),
         *_unrecorded(unrecorded.difference(duplicates)),
+        *_stale(stale),
         *_duplicates(duplicates),
         *_outside(newest, [status for status in statuses if status.node_id not in misconfigured]),
         *_second_cluster(newest, others),
@@ -99,6 +101,14 @@ def _with_unrecorded_disk(newest: NodeStatus, statuses: Sequence[NodeStatus]) ->
 def _unrecorded(names: set[str]) -> Iterator[str]:
     if names:
         yield f"New disk: {', '.join(sorted(names))}. The node cannot vote until a leader has made it a voter again."
+
+
+def _stale(names: list[str]) -> Iterator[str]:
+    if names:
+        yield (
+            f"Stale disk: {', '.join(names)}. The node has lost writes that it acknowledged, so it does not vote. It "
+            "will rejoin with an empty disk once the others have a leader."
+        )
 
 
 def _duplicates(duplicates: dict[str, tuple[str, ...]]) -> Iterator[str]:

@@ -13,10 +13,9 @@ from raft_zmq.core.messages import Entry, HardState
 from raft_zmq.events import StorageRepaired
 from raft_zmq.storage.disk import REAL_DISK, Disk, opened, storage_errors
 from raft_zmq.storage.errors import CorruptionError, NewerFormatError
-from raft_zmq.storage.record import MAGIC, UNREADABLE, Frame, Record, decode, is_newer, read_frame
+from raft_zmq.storage.record import MAGIC, UNREADABLE, Frame, Record, decode, is_newer
 from raft_zmq.storage.segment_reader import SegmentReader
 
-FIRST_RECORD_BYTES_MAX = 2048  # per segment; node IDs can be up to 253 characters long
 _SEGMENT_NAME = re.compile(r"wal-(\d{10})\.log")
 
 
@@ -133,8 +132,9 @@ def surplus_segments(directory: Path, disk: Disk, snapshot_index: int, kept_byte
 
 def first_record(directory: Path, disk: Disk, number: int) -> Record | None:
     """Return the first record of the segment with this number; None if it is invalid, which `read_log` reports."""
-    with opened(disk, segment_path(directory, number)) as descriptor, contextlib.suppress(*UNREADABLE):
-        if frame := read_frame(memoryview(disk.pread(descriptor, FIRST_RECORD_BYTES_MAX, 0)), 0, number):
+    path = segment_path(directory, number)
+    with opened(disk, path) as descriptor, contextlib.suppress(*UNREADABLE):
+        if frame := SegmentReader(disk, descriptor, path, number).first_frame():
             return decode(frame.body)
     return None
 

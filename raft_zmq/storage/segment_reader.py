@@ -26,6 +26,9 @@ class SegmentReader:
             yield from frames
             offset = frames[-1].end
 
+    def first_frame(self) -> Frame | None:
+        return read_frame(memoryview(self.read(0, self._claimed_end(0))), 0, self._number)
+
     def frames_at(self, start: int) -> list[Frame]:
         """The valid records in a slice that begins at this offset, and holds at least one record."""
         view = memoryview(self.read(start, max(start + SLICE_BYTES // 4, self._claimed_end(start))))

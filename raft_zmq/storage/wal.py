@@ -11,15 +11,18 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
+import msgspec
+
 from raft_zmq.core.messages import Entry, HardState
 from raft_zmq.errors import StorageError
 from raft_zmq.storage.disk import Disk, is_out_of_space, opened, storage_error, storage_errors, write_all
 from raft_zmq.storage.record import Record, encode, seal
-from raft_zmq.storage.replay import FIRST_RECORD_BYTES_MAX, Replay, Segment, segment_path
+from raft_zmq.storage.replay import Replay, Segment, segment_path
 from raft_zmq.storage.spare import SpareSegment
 
 _ZEROS = bytes(256 << 10)  # written ahead of the records
 _REUSED_BUFFER_BYTES_MAX = 1 << 20
+_FIRST_RECORD_BYTES = 256  # at most, without its hard state
 
 
 class Wal:
@@ -236,7 +239,8 @@ class Wal:
     def _begin_segment(self, record_bytes: int) -> None:
         """Switch to a new segment that has space for its first record and one of `record_bytes`."""
         number = self._segments[-1].number + 1 if self._segments else 1
-        size_bytes = max(self.segment_bytes, FIRST_RECORD_BYTES_MAX + record_bytes)
+        first_bytes = _FIRST_RECORD_BYTES + len(msgspec.msgpack.encode(self._hard_state))
+        size_bytes = max(self.segment_bytes, first_bytes + record_bytes)
         previous, self._descriptor, self._zeros_end = self._descriptor, self._spare.take(size_bytes), 0
         segment = Segment(number, segment_path(self._directory, number), size_bytes, self._last[0])
         record = Record(self._hard_state, start=self._last, segment_bytes=size_bytes)

@@ -358,6 +358,7 @@ class NodeStatus(msgspec.Struct, frozen=True):
     bootstrap_id: str = ""  # random cluster ID chosen at bootstrap; "" if not in a cluster
     other_keys: tuple[str, ...] = ()  # members running with different keys or without encryption
     outdated: bool = False  # the cluster was recovered from another node's data, so this node is excluded
+    stale_data: bool = False  # its disk lacks entries that it has acknowledged, so it does not vote
     invalid_keys: bool = False  # the keys directory is now invalid, so the old keys are still in use
     lagging: tuple[LaggingFollower, ...] = ()  # empty unless the node is the leader
     data_format: int = 0  # the cluster's protocol version; 0 if unknown

@@ -52,11 +52,13 @@ class Checker:
         self.model = Model()
         self.before_receive: list[Callable[[SimulatedNode, inputs.Received], None]] = []
         self.disks: dict[tuple[str, str], Durable] = {}  # by node and incarnation
+        self.old_copies: set[str] = set()  # incarnations whose disks no longer hold what their messages promised
         self.heard_s: dict[tuple[str, int], float] = {}  # when a node last heard the leader of a term
         self.proposed_s: dict[tuple[int, int], float] = {}  # by index and term
         for node in cluster:
             node.new_core = partial(CheckedRaft, self, node)
             node.observers.append(self._observe)
+            node.after_old_copy.append(self._forget_promises)
 
     def disk_of(self, node: SimulatedNode, incarnation: str) -> Durable:
         if (node.name, incarnation) not in self.disks:
@@ -86,6 +88,10 @@ class Checker:
             if leaked_bytes := writes.turns.waiting_bytes or writes.window.used_bytes:
                 raise InvariantError(f"{node.name} is idle, but counts {leaked_bytes} bytes of writes")
 
+    def _forget_promises(self, node: SimulatedNode, incarnation: str) -> None:
+        self.old_copies.add(incarnation)
+        self.rules.disk_restored(node.name, cast(Disk, self.disks[node.name, incarnation]))
+
     def _check_snapshot(self, name: str, snapshot: SnapshotReader) -> None:
         """Check sessions, locks and metadata. Comparing values is slow, so it waits until a node loads them."""
         meta = snapshot.meta
@@ -112,6 +118,8 @@ class Checker:
                 )
         elif isinstance(event, events.FileDamaged) and not node.disk.damage:
             raise InvariantError(f"{node.name} reports damage to the intact file {event.file}: {event.reason}")
+        elif isinstance(event, events.SyncedEntriesLost):
+            cast(CheckedRaft, node.core).disk.is_given_up = True
         elif isinstance(event, events.BecameLeader):
             for other in self.cluster:
                 if isinstance(core := other.core, CheckedRaft) and core.state.current_term < event.term:
@@ -277,7 +285,9 @@ class CheckedRaft(Raft):
         message = item.message
         for observe in checker.before_receive:
             observe(self._node, item)
-        self._rules.sent(item.sender, self.node_id, message, cast(Disk, checker.disks[item.sender, item.incarnation]))
+        if item.incarnation not in checker.old_copies:
+            disk = cast(Disk, checker.disks[item.sender, item.incarnation])
+            self._rules.sent(item.sender, self.node_id, message, disk)
 
         if isinstance(message, VoteRequest | VoteReply):
             self._step_vote(now_s, item)
@@ -288,7 +298,7 @@ class CheckedRaft(Raft):
         super().step(now_s, item)
 
     def _step_vote(self, now_s: float, item: inputs.Received) -> None:
-        """Compare each reply to a candidate with Figure 2 and rule 11."""
+        """Compare each reply to a candidate with Figure 2, and with rules 11 and 34."""
         before = self.status()
         replies = self.state.outbox.messages_after_sync
         request = item.message
@@ -303,7 +313,8 @@ class CheckedRaft(Raft):
         is_newer = request.term > before.term
         is_free = request.term == before.term and not request.pre_vote and before.voted_for in ("", item.sender)
         granted = cast(VoteReply, replies[-1][1]).granted
-        if granted != ((is_newer or is_free) and offered >= own):
+        committed = max((mark.position for mark in self.state.evidence.acknowledged), default=(0, 0))
+        if granted != ((is_newer or is_free) and offered >= max(own, committed) and not self.status().stale_data):
             raise InvariantError(
                 f"{self.node_id} {'granted' if granted else 'rejected'} {item.sender}'s {request} in term "
                 f"{before.term}, with the vote {before.voted_for!r} and the last (term, index) {own}"

@@ -143,6 +143,7 @@ class SimulatedCluster:
         node = SimulatedNode(name, next(self._ips), self.network, self.random(name), self._settings, self._machine)
         node.disk.capacity_bytes, node.disk.bytes_per_s, node.memory_limit_bytes = self._hardware
         node.observers.append(self._invariants.observe)
+        node.after_old_copy.append(self._invariants.forget_vote)
         self.nodes[name] = node
         return node
 

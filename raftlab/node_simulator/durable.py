@@ -1,5 +1,6 @@
 """What a node's disk would still hold after a power failure, read from the bytes that it has synced."""
 
+import copy
 from collections.abc import Callable
 from pathlib import Path
 
@@ -27,6 +28,7 @@ class Durable:
         self.incarnation = incarnation
         self.hard_state = HardState()
         self.log = Log()
+        self.is_given_up = False  # the node has found that it is an old copy, and deletes it
         self._name = node.name
         self._disk = node.disk
         self._directory = Path(node.settings["data_dir"])
@@ -43,6 +45,11 @@ class Durable:
     def snapshot(self) -> SnapshotMeta:
         """The newest snapshot with a synced name."""
         return _newest_snapshot(self._disk.journal[0])
+
+    def remember(self) -> Callable[[], None]:
+        """Return a function that forgets all later writes."""
+        earlier = vars(self) | {"log": copy.deepcopy(self.log), "_starts": dict(self._starts)}
+        return lambda: vars(self).update(earlier)
 
     def read_on(self) -> None:
         """Read the records that were synced since the last call."""
@@ -63,7 +70,7 @@ class Durable:
 
     def before_unlink(self, path: Path) -> None:
         """Check that the log still continues the snapshot without this file (rule 28 in docs/develop/raft.md)."""
-        if path.suffix in (".log", ".snap"):
+        if path.suffix in (".log", ".snap") and not self.is_given_up:
             left = {other: file for other, file in self._disk.files.items() if other != path}
             first = min((self._starts[other] for other in left if other in self._starts), default=0)
             covered = _newest_snapshot(left).index

@@ -25,6 +25,7 @@ from raftlab.node_simulator.cluster import CLIENTS, SimulatedCluster
 from raftlab.node_simulator.damage import damage_until_repaired
 from raftlab.node_simulator.disk import os_error
 from raftlab.node_simulator.node import SimulatedNode
+from raftlab.node_simulator.old_copy import OldCopy
 from raftlab.node_simulator.workloads import CLIENT_ERRORS
 from raftlab.simulator.simulation import Steps
 from raftlab.simulator.violated import violated
@@ -87,6 +88,7 @@ class Faults:
         self._waiting: list[str] = []  # faults waiting for a trigger
         self._failed_syncs: set[str] = set()  # nodes that are expected to exit after a failed sync
         self._removing = self._is_frozen = False
+        self._copied: SimulatedNode | None = None  # the node whose disk may return from an old copy
         self._joint: object = None  # the latest joint configuration of a leader
 
         for node in cluster:
@@ -127,7 +129,8 @@ class Faults:
         self.cluster.run_until(lambda: not self.active, "all faults to end", within_s=60.0)
 
     def _observe(self, node: SimulatedNode, event: events.Event) -> None:
-        if isinstance(event, events.SyncedEntriesLost | events.CommittedEntryConflict):
+        is_loss = isinstance(event, events.StaleDataFound | events.SyncedEntriesLost)
+        if (is_loss and node is not self._copied) or isinstance(event, events.CommittedEntryConflict):
             raise violated(rules.STATE_SURVIVES_RESTARTS, f"{node.name} is missing acknowledged entries: {event}")
 
         if self._waiting and isinstance(event, TRIGGERS):
@@ -189,7 +192,7 @@ class Faults:
 
     def _has_spare_disk(self) -> bool:
         """Whether it is safe to lose a disk. Two disks lost in a row could hold the only replicas of a write."""
-        return len(self.cluster.nodes) > 2 and not self._removing and self.cluster.are_voters()
+        return len(self.cluster.nodes) > 2 and not (self._removing or self._copied) and self.cluster.are_voters()
 
     # -- processes -----------------------------------------------------------------------------------------------------
 
@@ -325,6 +328,41 @@ class Faults:
             yield from self._crash([node], SimulatedNode.wipe)
         else:
             self._missed("lose_disk", node)
+
+    @_fault
+    def old_copy(self, node: SimulatedNode) -> Steps:
+        """Copy the node's disk, and restore the copy once the other nodes have seen it acknowledge more."""
+        if not self._has_spare_disk():
+            self._missed("old_copy", node)
+            return
+
+        self._copied, copy = node, OldCopy(node)
+        self._start(node)
+        until_s = self.cluster.now_s + DURATION_S[1]
+        while not copy.is_exposed_by_all(self.cluster) and self.cluster.now_s < until_s:
+            yield _POLL_S
+
+        if copy.is_exposed_by_all(self.cluster):
+            yield from self._restore_among_laggards(copy)
+        else:
+            self._missed("old_copy", node)
+        self._copied = None
+
+    def _restore_among_laggards(self, copy: OldCopy) -> Steps:
+        """Let the old copy form a majority with nodes that have missed a write, while all others are down."""
+        others = [node for node in self.cluster if node is not copy.node]
+        self.rng.shuffle(others)
+        laggards, informed = others[: len(self.cluster.nodes) // 2], others[len(self.cluster.nodes) // 2 :]
+        for node in laggards:
+            node.kill()
+        yield from self._as_administrator(lambda client: client.put(b"administrator", b""))
+
+        copy.restore()
+        for node in (copy.node, *laggards):
+            self._start(node)
+        yield from self._crash(informed, SimulatedNode.cut_power, DURATION_S[1])
+        while not copy.is_discarded():
+            yield _POLL_S
 
     @_fault
     def full_disk(self, node: SimulatedNode) -> Steps:

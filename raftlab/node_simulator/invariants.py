@@ -47,6 +47,9 @@ class Invariants:
                 f"State Machine Safety: {other} and {node.name} applied different entries up to index {index}",
             )
 
+    def forget_vote(self, _: SimulatedNode, incarnation: str) -> None:
+        self._last_votes.pop(incarnation, None)
+
     def _voted(self, node: SimulatedNode, term: int, candidate: str) -> None:
         incarnation = self._incarnations[node.name]
         last_term, last = self._last_votes.get(incarnation, (0, ""))

@@ -60,6 +60,7 @@ class SimulatedNode:
         self.error: Exception | None = None
         self.observers: list[Callable[[SimulatedNode, events.Event], None]] = []
         self.before_start: list[Callable[[SimulatedNode], None]] = []
+        self.after_old_copy: list[Callable[[SimulatedNode, str], None]] = []  # called with the disk's incarnation
         self.host: SimulatedHost | None = None  # of the running process
         self.loop_thread: greenlet | None = None
         self.node: Node | None = None  # set once the process has loaded its data

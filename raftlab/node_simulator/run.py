@@ -61,6 +61,7 @@ FAULT_SHARES = {
     "slow_apply": 0.25,
     "bulk_import": 0.2,
     "slow_open": 0.2,
+    "old_copy": 0.2,
 }
 STORE_FAULT_SHARES = {"slow_snapshots": 0.75, "failed_snapshots": 0.4}
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it

@@ -19,6 +19,7 @@ SITUATIONS = (
     INTERRUPTED := "a snapshot transfer interrupted by an election",
     TRUNCATED := "conflicting entries deleted",
     NEW_DISK := "a member rejoining with an empty disk",
+    OLD_COPY := "an old copy of a disk kept from voting",
     FULL_DISK := "a full disk",
     DISK_TRANSFER := "leadership transferred to a node with a healthier disk",
     FAILED_SYNC := "a node stopped by a failed sync",
@@ -38,6 +39,7 @@ SITUATIONS = (
 _BY_EVENT: dict[type[events.Event], str] = {
     events.LogTruncated: TRUNCATED,
     events.PeerReincarnated: NEW_DISK,
+    events.StaleDataFound: OLD_COPY,
     events.FileRepaired: REPAIRED,
     events.DiskFull: FULL_DISK,
     events.DiskTransferStarted: DISK_TRANSFER,

@@ -386,7 +386,7 @@ class Faults:
     def old_copy(self) -> Steps:
         """Copy a server's disk and later restore the copy, as if from a backup.
 
-        The restore waits until the disk has newer data and the other servers hold everything that the copy lacks.
+        The restore waits until the disk has newer data, and the other servers can make up for what the copy lacks.
         """
         server = self._some_server()
         old, (_, membership) = deepcopy(server.disk), self.world.checker.memberships[server.node_id][-1]
@@ -394,7 +394,7 @@ class Faults:
         yield self.seconds
         while not self.over and server.disk.incarnation == old.incarnation:
             newer = server.disk.log.last_index > old.log.last_index
-            if newer and self.may_lose_disk(server.node_id, membership, others=partial(_covers, server)):
+            if newer and self.may_lose_disk(server.node_id, membership, others=partial(_makes_up_for, old, server)):
                 server.crash("with an old copy of its disk")
                 server.disk, old.outdated = old, True
                 self.world.checker.disk_restored(server.node_id, old)
@@ -484,6 +484,17 @@ class Faults:
         require(running)
         self.retired.add(running[0])
         self.world.servers[running[0]].crash("retired")
+
+
+def _makes_up_for(old: Disk, server: Server, other: Disk) -> bool:
+    return _exposes(old, other) or _covers(server, other)
+
+
+def _exposes(old: Disk, other: Disk) -> bool:
+    """Whether another disk has stored that the server acknowledged more than its old copy holds."""
+    last_entry = old.log.term_at(old.log.last_index) or 0, old.log.last_index
+    marks = (mark for mark in other.hard_state.acknowledged if mark.incarnation == old.incarnation)
+    return any(mark.position > last_entry for mark in marks)
 
 
 def _covers(server: Server, other: Disk) -> bool:

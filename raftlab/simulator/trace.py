@@ -12,6 +12,7 @@ from raftlab.checker import words
 Line = tuple[float, str, str, tuple[Any, ...]]  # (world time, place, what, details)
 
 BEGIN_S = 946_684_800  # Unix time at which simulated time begins: midnight of 2000-01-01
+_EVIDENCE = ("acknowledged", "last_entry")  # it would bury the paper's fields in most messages
 
 
 def utc(at_s: float) -> str:
@@ -25,9 +26,10 @@ def as_text(lines: Iterable[Line]) -> Iterator[str]:
 
 
 def own_fields(value: msgspec.Struct) -> dict[str, Any]:
-    """The fields that do not have their default value."""
+    """The fields that do not have their default value, except the evidence against old copies."""
     defaults = _defaults(type(value))
-    return {name: field for name, field in msgspec.structs.asdict(value).items() if field != defaults.get(name)}
+    fields = msgspec.structs.asdict(value).items()
+    return {name: field for name, field in fields if field != defaults.get(name) and name not in _EVIDENCE}
 
 
 @cache

@@ -277,9 +277,9 @@ def append_rejection(term: int, prev_log_index: int, hint: tuple[int, int]) -> A
     return append_reply(term, 0, ok=False, prev=prev_log_index, hint=hint)
 
 
-def vote(term: int, granted: bool = True, pre_vote: bool = False) -> VoteReply:
-    """A reply to a VoteRequest."""
-    return VoteReply(term=term, granted=granted, pre_vote=pre_vote)
+def vote(term: int, granted: bool = True, pre_vote: bool = False, last: tuple[int, int] = (0, 0)) -> VoteReply:
+    """A reply to a VoteRequest, from a voter whose log ends at `last` = (index, term)."""
+    return VoteReply(term=term, granted=granted, pre_vote=pre_vote, last_entry=(last[1], last[0]))
 
 
 def ask_vote(

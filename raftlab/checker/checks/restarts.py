@@ -10,6 +10,7 @@ from raft_zmq.events import (
     Event,
     NodeStarted,
     NodeStopped,
+    StaleDataFound,
     StorageRepaired,
     SyncedEntriesLost,
     VoteGranted,
@@ -44,20 +45,22 @@ def state_survives_restarts(run: Run) -> Checked | None:
 
 
 def is_repaired(run: Run, start: Line[Event]) -> bool:
-    """Whether the node noticed that this data directory had lost entries, and discarded it.
+    """Whether the node noticed that this data directory had lost entries, and stopped voting with it.
 
     That excuses nothing in the fault scenario, which harms no disk, so the code must have lost them.
     """
     on_disk = (line for line in run.of(Event) if (line.node, line.incarnation) == (start.node, start.incarnation))
     since_start = [line for line in on_disk if line.process >= start.process]
-    notices = (line for line in since_start if has(line, SyncedEntriesLost))
+    notices = (line for line in since_start if has(line, SyncedEntriesLost) or has(line, StaleDataFound))
     notice = min(notices, key=lambda line: line.process, default=None)
     if not notice or is_of_the_scenario(run, start):
         return False
     return notice.process == start.process or _is_same_loss(start, notice, since_start)
 
 
-def _is_same_loss(start: Line[Event], notice: Line[SyncedEntriesLost], since_start: list[Line[Event]]) -> bool:
+def _is_same_loss(
+    start: Line[Event], notice: Line[SyncedEntriesLost] | Line[StaleDataFound], since_start: list[Line[Event]]
+) -> bool:
     """Whether the entries that a later process missed were already missing at this start, and none was added since.
 
     A node may crash before it notices a loss. But if its log has grown, it has served the cluster with the stale disk.
@@ -69,7 +72,7 @@ def _is_same_loss(start: Line[Event], notice: Line[SyncedEntriesLost], since_sta
 
 def _index_held(event: Event) -> int:
     """The highest index that the disk holds according to this event; 0 if the event does not say."""
-    if isinstance(event, NodeStarted | NodeStopped | SyncedEntriesLost):
+    if isinstance(event, NodeStarted | NodeStopped | StaleDataFound | SyncedEntriesLost):
         return event.last_log_index
     return event.index if isinstance(event, Checkpoint) else 0
 

@@ -105,6 +105,12 @@ def longer_log_wins_the_vote(_original: Any, log: Any, last_index: int, last_ter
     return (last_index, last_term) >= (log.last_index, log.last_term)
 
 
+@_bug("core.witness.learn", "old_copy")
+def old_copy_votes(_original: Any, state: Any, marks: Any) -> None:
+    """A node stores what the others have acknowledged, but ignores what they say about its own disk."""
+    state.evidence.acknowledged = tuple(mark for mark in marks if mark.incarnation != state.config.incarnation)
+
+
 @_bug("core.reads._extend_lease", "slow_disk", "late_messages")
 def lease_counts_from_the_reply(original: Any, state: Any, _sent_s: float) -> None:
     """A leader's lease starts when the replies arrive."""

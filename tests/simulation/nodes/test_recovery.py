@@ -83,6 +83,32 @@ def test_a_cluster_continues_with_the_newest_data(simulate, tmp_path):
     assert "n1: outdated data" in cluster.succeed("status")
 
 
+@pytest.mark.parametrize("has_lost_witness", [False, True])
+def test_old_copy_is_no_part_of_a_majority(simulate, has_lost_witness):
+    """The leader is gone for good. If the witness then loses its disk too, the old copy is all that is left."""
+    cluster = simulate()
+    copied, witness = (cluster[name] for name in cluster.followers())
+    cluster.put(b"key", b"old")
+    cluster.wait_until_equal()
+    old = copied.disk.copy_files()
+    cluster.put(b"key", b"new")
+    cluster.run_for(1.0)
+    cluster.kill(*cluster.nodes)
+    copied.disk.replace_files(old)
+    cluster.start(copied.name, witness.name)
+    cluster.run_for(5.0)
+    assert (copied.status.stale_data, copied.status.ready, cluster.current_leader()) == (True, False, "")
+    status = cluster.raftctl("status").output
+    assert "No majority" in status
+    assert f"Stale disk: {copied.name}." in status
+
+    if has_lost_witness:
+        witness.wipe()
+        witness.start()
+    cluster.succeed("recover", "--yes")
+    assert cluster.get(b"key") == (b"old" if has_lost_witness else b"new")
+
+
 @pytest.mark.parametrize(
     ("command", "error"),
     [(("recover", "--yes"), "does not need recovery"), (("restore", "-"), "n1 already has cluster data")],

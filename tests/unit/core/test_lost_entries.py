@@ -2,7 +2,8 @@
 
 import pytest
 
-from raft_zmq.core.messages import MatchCheck
+from raft_zmq.core import inputs
+from raft_zmq.core.messages import InstallSnapshot, MatchCheck
 from raft_zmq.events import CommittedEntryConflict, SyncedEntriesLost
 from tests.unit.raft_group import Group
 from tests.unit.raft_server import Server, append, append_rejection, log
@@ -38,6 +39,33 @@ def test_leader_without_a_committed_entry_is_not_followed(prev, entries, index):
     assert not server.sent, "it acknowledges nothing"
     (conflict,) = [event for event in server.events if isinstance(event, CommittedEntryConflict)]
     assert conflict == CommittedEntryConflict(term=3, index=index, own_term=2, leader_term=3)
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        append(3, (1, 1), log(1, 3)[1:]),
+        append(3, (2, 3)),
+        InstallSnapshot(term=3, last_index=2, last_term=3, membership=b"", offset=0),
+        InstallSnapshot(term=3, last_index=4, last_term=3, membership=b"", offset=0),
+    ],
+    ids=["entry", "heartbeat", "older snapshot", "snapshot of the same length"],
+)
+def test_compacted_entry_does_not_match_one_of_a_later_term(message):
+    server = Server(term=2, entries=log(1, 1, 2, 2), commit_index=4, trailing_entries=0)
+    server.step(inputs.SnapshotWritten(4, 2, 0))
+    assert server.raft.log.first_index == 5
+    server.receive("n2", message)
+    assert not server.sent, "it acknowledges nothing"
+    assert any(isinstance(event, CommittedEntryConflict) for event in server.events)
+
+
+def test_late_message_about_compacted_entries_is_acknowledged():
+    server = Server(term=2, entries=log(1, 1, 2, 2), commit_index=4, trailing_entries=0)
+    server.step(inputs.SnapshotWritten(4, 2, 0))
+    server.receive("n2", append(2, (1, 1), log(1, 1)[1:]))
+    ((_, reply),) = server.sent
+    assert reply.ok
 
 
 def test_entries_that_a_leader_lacks_do_not_count_as_its_own():

@@ -6,10 +6,12 @@ import shutil
 
 import pytest
 
-from raft_zmq.core.messages import HardState
+from raft_zmq.core.messages import Acknowledged, HardState
 from raft_zmq.core.stored import Stored
 from raft_zmq.errors import StorageError
+from raft_zmq.storage.disk import REAL_DISK
 from raft_zmq.storage.errors import CorruptionError, DiskFullError
+from raft_zmq.storage.replay import first_record
 from raft_zmq.storage.storage import Storage
 from tests.unit.storage.compaction import compact
 from tests.unit.storage_disks import (
@@ -41,6 +43,16 @@ def test_record_at_the_end_of_a_segment(tmp_path, data_bytes):
         put_each(storage, entries)
     with opened(tmp_path) as storage:
         assert storage.stored.entries == tuple(entries)
+
+
+def test_hard_state_of_a_large_cluster_fits_into_a_small_segment(tmp_path):
+    hard_state = HardState(1, "n" * 253, 0, tuple(Acknowledged(f"{number:032}", 1, 2**62) for number in range(99)))
+    with opened(tmp_path) as storage:
+        for index in range(1, 4):
+            storage.wal.write(hard_state, [entry(index)])
+    assert first_record(tmp_path, REAL_DISK, 3).hard_state == hard_state
+    with opened(tmp_path) as storage:
+        assert (storage.stored.hard_state, len(storage.stored.entries)) == (hard_state, 3)
 
 
 def test_compaction_deletes_the_segments_that_the_snapshot_covers(tmp_path):

@@ -45,6 +45,8 @@ def values_of(kind: inspect.Type) -> st.SearchStrategy[Any]:
             return st.sampled_from(enumeration)
         case inspect.VarTupleType(item_type=item):
             return st.lists(values_of(item), max_size=5).map(tuple)
+        case inspect.TupleType(item_types=items):
+            return st.tuples(*map(values_of, items))
         case inspect.StructType(cls=struct, fields=fields):
             return st.builds(struct, **{field.name: values_of(field.type) for field in fields})
         case inspect.UnionType(types=types):

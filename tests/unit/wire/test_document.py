@@ -9,7 +9,7 @@ import msgspec
 import pytest
 
 from raft_zmq.core import membership
-from raft_zmq.core.messages import Entry
+from raft_zmq.core.messages import Acknowledged, Entry
 from raft_zmq.state_machine import sessions
 from raft_zmq.wire import client_messages as client
 from raft_zmq.wire import commands, frames
@@ -38,6 +38,7 @@ UNTAGGED = [
     frames.ClientHeader,
     frames.PeerHeader,
     frames.Contact,
+    Acknowledged,
     client.LogEntry,
     client.SnapshotPart,
     client.Changes,
