@@ -96,7 +96,7 @@ class Network:
         """Wait for messages until the timeout. Handshakes are handled here."""
         readable = self._poller.poll(timeout_ms)
         if self._zap is not None and self._zap.socket in readable:
-            self._zap.handle()
+            self._zap.handle(self._clients.admit)
             self._poller.recheck(self._zap.socket)
         return Arrivals(self.peers.socket in readable, self._clients.socket in readable, self._mailbox in readable)
 
@@ -130,6 +130,7 @@ class Network:
     def check_connections(self, now_s: float) -> None:
         """Call this several times per second."""
         self.peers.check_connections(now_s)
+        self._clients.check_connections()
         self._report_unresolved(now_s)
 
     def change_keys(self, before: NodeKeys, current: NodeKeys) -> None:

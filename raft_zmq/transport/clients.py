@@ -10,6 +10,7 @@ from raft_zmq.keys.key_folder import KeyRing
 from raft_zmq.keys.pairs import ANONYMOUS, OLD_KEY_SHOWN_S, ClientUser, Role
 from raft_zmq.settings import Settings
 from raft_zmq.transport import sockets
+from raft_zmq.transport.connections import Connections
 from raft_zmq.transport.reader import Frame, MessageReader, user_key
 from raft_zmq.transport.rejections import CLIENTS, Rejections, TransportCounters
 from raft_zmq.transport.sockets import LAST_FRAME, MORE_FRAMES, Context, Socket
@@ -64,7 +65,17 @@ class ClientPort:
         if keys is not None:
             sockets.serve_curve(self.socket, keys.current.own, CLIENTS)
         sockets.bind(self.socket, settings.listening_host(), settings.client_port, "client_port")
+        self._connections = None if keys is None else Connections(self.socket)
         self.reader = MessageReader(self.socket, frames_max=_FRAMES, clock=clock)
+
+    def admit(self, client: ClientUser) -> bool:
+        """Count a client's new connection, unless it has its share already."""
+        return self._connections is None or self._connections.admit(client)
+
+    def check_connections(self) -> None:
+        """Call this several times per second."""
+        if self._connections is not None:
+            self._connections.update()
 
     def receive(self) -> list[wire.Batch]:
         """Return received requests, up to a limit."""
@@ -92,6 +103,8 @@ class ClientPort:
 
     def close(self) -> None:
         """Close immediately and drop unsent responses."""
+        if self._connections is not None and not self.socket.closed:
+            self._connections.close()
         self.socket.close(linger=0)
 
     def _send_batch(self, routing_id: bytes, responses: Sequence[wire.Response]) -> None:
@@ -111,6 +124,8 @@ class ClientPort:
             found = "This client's key has been revoked. Ask an administrator for a new one."
             self._reject(routing_id, "", "revoked_key", wire.Rejected(0, "not_allowed", found))
             return None
+        if self._connections is not None:
+            self._connections.identify(frames[0], user.name)
         is_usual = len(frames) == _FRAMES and frames[0].bytes == self._header
         if not is_usual and (rejection := self._check_frames(frames)):
             reason, found = rejection

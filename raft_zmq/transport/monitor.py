@@ -19,8 +19,12 @@ class Change(enum.Enum):
     CONNECTED = "connected"  # and the handshake has succeeded
     LOST = "lost"
     REJECTED = "rejected"  # the other side rejects our key
+    OVER_LIMIT = "over_limit"  # the node accepts no further connection with our key
     STOPPED = "stopped"  # until the next attempt; only with the extra event EVENT_CONNECT_RETRIED
 
+
+# A ZAP status. With 300, "temporary error", libzmq would tell the client nothing, and keep the connection open.
+ZAP_OVER_LIMIT = 500
 
 _BROKEN = (zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL, zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL)
 # Omits EVENT_CONNECT_RETRIED, because an unreachable address produces a million of them per day.
@@ -41,35 +45,18 @@ _numbers = itertools.count()  # unique addresses, because libzmq frees those of 
 _monitored: dict[Socket, Socket] = {}  # by the socket of the monitor
 
 
-class ConnectionMonitor:
-    """Monitors a socket with one `connect`. LOST comes only after CONNECTED. `.socket` can be polled.
+class Monitor:
+    """A socket's events, which accumulate until they are read.
 
-    `accepted`: whether the other side has accepted the connection; the handshake may still be in progress.
-    `given_up_at`: when the connection was lost, or infinity. Usually libzmq reconnects, but not if the other side
-    rejects the key or uses another protocol, or if the socket must not reconnect. If this state persists, the owner
-    needs a new socket. `broken_handshakes`: number of handshakes that failed without a reason since the last
-    connection. This happens if the other side has a different key than expected. The owner sets it to 0 after changing
-    that key. `broken_at`: when the last one failed. `changed_at`: when the last event was read. `connect_s`: how long
-    the first connection took to be accepted. Both are infinity until then.
-
-    Call changes() regularly, because events accumulate. A monitor that is dropped without close() closes both sockets.
+    `.socket` can be polled. A monitor that is dropped without close() closes both sockets.
     """
 
     _process_id = 0  # of the process that must close the sockets if the monitor is dropped
 
-    def __init__(self, watched: Socket, clock: Callable[[], float] = time.monotonic, extra_events: int = 0) -> None:
-        self._clock = clock
+    def __init__(self, watched: Socket, events: int) -> None:
         self._watched = watched
-        self.connected = False
-        self.accepted = False
-        self.given_up_at = math.inf
-        self.broken_handshakes = 0
-        self.broken_at = -math.inf
-        self.changed_at = math.inf
-        self.connect_s = math.inf
-        self._created_at = clock()
         address = f"inproc://monitor.{next(_numbers)}"
-        watched.monitor(address, _EVENTS | extra_events)
+        watched.monitor(address, events)
         self.socket: Socket = watched.context.socket(zmq.PAIR)
         self.socket.set(zmq.LINGER, 0)
         # No limit, because a full queue would block libzmq's I/O thread, and with it every connection in the context.
@@ -88,18 +75,10 @@ class ConnectionMonitor:
             self.socket.close(linger=0)
             del _monitored[self.socket]
 
-    def changes(self) -> list[Change]:
-        """Return the changes since the last call, oldest first, up to a limit. Never blocks."""
-        changes: list[Change] = []
-        for _ in range(_EVENTS_PER_CALL):
-            if not is_readable(self.socket):
-                break
-            event_and_value, _endpoint = self.socket.recv_multipart(zmq.DONTWAIT)
-            event, _value = _EVENT_AND_VALUE.unpack(event_and_value)
-            change = Change.STOPPED if event == zmq.EVENT_CONNECT_RETRIED else self._note(event)
-            if change:
-                changes.append(change)
-        return changes
+    def read(self) -> tuple[int, int]:
+        """Return the next event and its value. The socket must be readable."""
+        event_and_value, _endpoint = self.socket.recv_multipart(zmq.DONTWAIT)
+        return _EVENT_AND_VALUE.unpack(event_and_value)
 
     def close(self) -> None:
         """Stop monitoring. Call this before the monitored socket is closed."""
@@ -107,7 +86,46 @@ class ConnectionMonitor:
         self.socket.close(linger=0)
         _monitored.pop(self.socket, None)
 
-    def _note(self, event: int) -> Change | None:
+
+class ConnectionMonitor(Monitor):
+    """Monitors a socket with one `connect`. LOST comes only after CONNECTED.
+
+    `accepted`: whether the other side has accepted the connection; the handshake may still be in progress.
+    `given_up_at`: when the connection was lost, or infinity. Usually libzmq reconnects, but not if the other side
+    rejects the key or uses another protocol, or if the socket must not reconnect. If this state persists, the owner
+    needs a new socket. `broken_handshakes`: number of handshakes that failed without a reason since the last
+    connection. This happens if the other side has a different key than expected. The owner sets it to 0 after changing
+    that key. `broken_at`: when the last one failed. `changed_at`: when the last event was read. `connect_s`: how long
+    the first connection took to be accepted. Both are infinity until then.
+
+    Call changes() regularly, because events accumulate.
+    """
+
+    def __init__(self, watched: Socket, clock: Callable[[], float] = time.monotonic, extra_events: int = 0) -> None:
+        super().__init__(watched, _EVENTS | extra_events)
+        self._clock = clock
+        self.connected = False
+        self.accepted = False
+        self.given_up_at = math.inf
+        self.broken_handshakes = 0
+        self.broken_at = -math.inf
+        self.changed_at = math.inf
+        self.connect_s = math.inf
+        self._created_at = clock()
+
+    def changes(self) -> list[Change]:
+        """Return the changes since the last call, oldest first, up to a limit. Never blocks."""
+        changes: list[Change] = []
+        for _ in range(_EVENTS_PER_CALL):
+            if not is_readable(self.socket):
+                break
+            event, value = self.read()
+            change = Change.STOPPED if event == zmq.EVENT_CONNECT_RETRIED else self._note(event, value)
+            if change:
+                changes.append(change)
+        return changes
+
+    def _note(self, event: int, value: int) -> Change | None:
         self.changed_at = self._clock()
         self.connect_s = min(self.connect_s, self.changed_at - self._created_at)
         was_connected = self.connected
@@ -123,5 +141,5 @@ class ConnectionMonitor:
         if self.connected:
             return Change.CONNECTED
         if event == zmq.EVENT_HANDSHAKE_FAILED_AUTH:
-            return Change.REJECTED
+            return Change.OVER_LIMIT if value == ZAP_OVER_LIMIT else Change.REJECTED
         return Change.LOST if was_connected else None

@@ -8,6 +8,7 @@ import contextlib
 import functools
 import os
 import resource
+import sys
 import time
 from collections.abc import Mapping
 from typing import TypeAlias
@@ -95,15 +96,22 @@ def _allow_open_files() -> None:
             resource.setrlimit(resource.RLIMIT_NOFILE, (_OPEN_FILES_MACOS, hard))
 
 
-def has_files_for_clients() -> bool:
-    """Whether another client may connect. The last file descriptors are reserved for the node's own files."""
+def open_files_max() -> int:
     limit, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+    return sys.maxsize if limit == resource.RLIM_INFINITY else limit
+
+
+def files_for_clients(*, from_reserve: bool) -> int:
+    """How many file descriptors are left for clients. The node reserves the last ones, and can lend half of them."""
     try:
         lowest_free = os.open("/", os.O_RDONLY)
     except OSError:
-        return False
+        return 0
     os.close(lowest_free)
-    return limit == resource.RLIM_INFINITY or lowest_free < limit - min(limit // 4, _RESERVED_FILES_MAX)
+
+    limit = open_files_max()
+    reserved = min(limit // 4, _RESERVED_FILES_MAX)
+    return limit - lowest_free - (reserved // 2 if from_reserve else reserved)
 
 
 def io_thread_for(context: Context, address: str) -> int:

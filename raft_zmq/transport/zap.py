@@ -6,12 +6,16 @@ response is the public key. The ports check it for every message, so revoked key
 pyzmq's own authenticator would not do: it runs in a separate thread, which dies on an exception.
 """
 
+from collections.abc import Callable
+
 import zmq
 from zmq.utils import z85
 
 from raft_zmq.keys.key_folder import KeyRing
+from raft_zmq.keys.pairs import ClientUser
+from raft_zmq.transport.monitor import ZAP_OVER_LIMIT
 from raft_zmq.transport.rejections import PEERS, Rejections, TransportCounters
-from raft_zmq.transport.sockets import Context, Socket, has_files_for_clients, is_readable
+from raft_zmq.transport.sockets import Context, Socket, is_readable, open_files_max
 
 _ADDRESS = "inproc://zeromq.zap.01"
 _REQUESTS_PER_CALL = 64
@@ -31,27 +35,28 @@ class ZapHandler:
         self.socket.set(zmq.LINGER, 0)
         self.socket.bind(_ADDRESS)
 
-    def handle(self) -> None:
-        """Respond to waiting requests, up to a limit. Never blocks."""
+    def handle(self, admit: Callable[[ClientUser], bool]) -> None:
+        """Respond to waiting requests, up to a limit. Never blocks. `admit` decides on a client with a valid key."""
         for _ in range(_REQUESTS_PER_CALL):
             if not is_readable(self.socket):
                 return
-            self._respond(self.socket.recv_multipart(zmq.DONTWAIT))
+            self._respond(self.socket.recv_multipart(zmq.DONTWAIT), admit)
 
     def close(self) -> None:
         """Stop. libzmq then rejects all new connections."""
         self.socket.close(linger=0)
 
-    def _respond(self, request: list[bytes]) -> None:
+    def _respond(self, request: list[bytes], admit: Callable[[ClientUser], bool]) -> None:
         """Respond to a ZAP request. It always contains a key, because all ports with a ZAP domain use CURVE."""
         routing_id, _, version, request_id, domain, address, _, _, public_key = request
         key, port = z85.encode(public_key).decode(), domain.decode()
         client = self._keys.client_of(key)
         accepted = self._keys.is_node(key) if port == PEERS else client is not None
-        if accepted and port != PEERS and not has_files_for_clients():
+        if client is not None and port != PEERS and not admit(client):
             self._counters.keys_rejected["too_many_connections"] += 1
-            self._rejections.note(port, "", "too_many_connections", detail="raise the open file limit (ulimit -n)")
-            response = [b"300", b"too_many_connections", b"", b""]  # the client tries again
+            found = f"it has its share of the node's {open_files_max()} open files (ulimit -n)"
+            self._rejections.note(port, client.name, "too_many_connections", detail=found)
+            response = [b"%d" % ZAP_OVER_LIMIT, b"too_many_connections", b"", b""]
         elif accepted:
             self._counters.keys_admitted += 1
             response = [b"200", b"OK", key.encode(), b""]

@@ -7,7 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from raft_zmq.errors import OutcomeUnknownError, RejectedError
+from raft_zmq import RaftClient
+from raft_zmq.cli.node_config import config_beside_node
+from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RejectedError
 from tests.waiting import wait_until
 
 pytestmark = pytest.mark.engine
@@ -88,3 +90,21 @@ def test_node_survives_without_free_descriptors(start_cluster):
         others.close()
         wait_until(succeeds, "a write")
     assert cluster.pid("n1") == pid
+
+
+def test_leaked_clients_leave_connections_for_another_key(start_cluster):
+    cluster = start_cluster(1)
+    pid, limit = cluster.pid("n1"), 128
+    resource.prlimit(pid, resource.RLIMIT_NOFILE, (limit, limit))
+
+    with contextlib.ExitStack() as leaked:
+
+        def leak() -> None:
+            for _ in range(limit):
+                leaked.enter_context(cluster.client(timeout_s=5)).get(b"key")
+
+        with pytest.raises(NotDoneError, match=r"too many connections.*open file limit.*Close the clients"):
+            leak()
+        assert open_files(pid) > limit // 2
+        with RaftClient(config_beside_node(cluster.directory / "n1.yaml")) as other:
+            other.put(b"key", b"value")

@@ -96,7 +96,7 @@ class Node:
         """Run one round of the loop, and wait a moment if there is nothing to do."""
         self.poller.poll(2)
         if self.zap:
-            self.zap.handle()
+            self.zap.handle(self.port.admit)
         self.transport.check_connections(self.clock())
         self.received += [(header.sender, header.incarnation, message) for header, message in self.transport.receive()]
         self.batches += self.port.receive()

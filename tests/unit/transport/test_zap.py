@@ -28,7 +28,7 @@ class Desk:
 
     def ask(self, *frames: bytes) -> list[bytes]:
         self.asker.send_multipart([b"", *frames])
-        self.handler.handle()
+        self.handler.handle(lambda _: True)
         assert self.asker.poll(5000)
         empty, *response = self.asker.recv_multipart()
         assert empty == b""
@@ -71,7 +71,7 @@ def test_many_requests_take_several_calls(desk: Desk) -> None:
         desk.asker.send_multipart([b"", b"1.0", b"", b"peers", b"", b"", b"CURVE", bytes(32)])
     responses = 0
     while responses < 200:
-        desk.handler.handle()
+        desk.handler.handle(lambda _: True)
         while desk.asker.poll(0):
             desk.asker.recv_multipart()
             responses += 1
