@@ -69,7 +69,7 @@ class _Clients:
         self._heard_s = time.monotonic()
         self._socket = sockets.new_socket(sockets.shared_context(os.getpid()), zmq.ROUTER)
         if config.keys:
-            sockets.use_curve(self._socket, config.keys.own, config.keys.servers[0])
+            sockets.use_curve(self._socket, config.keys.own, config.keys.servers[-1])  # never a retiring key
         self._socket.set(zmq.RCVTIMEO, _RECEIVE_MS)
         first: dict[bytes, list[Request]] = defaultdict(list)
         for number, client in enumerate(self._clients):

@@ -39,7 +39,7 @@ _CLIENTS_WAIT_S = OLD_KEY_SHOWN_S + 15  # a client that has just been replaced m
     default=WAIT_S,
     help="Maximum time to wait for nodes or clients, in seconds.",
 )
-@click.option("--force", is_flag=True, help="Continue although clients still use an old key.")
+@click.option("--force", is_flag=True, help="Continue although clients may still need an old key.")
 @pass_control
 def rotate(
     control: Control, step: str, settings_file: Path | None, *, secret_json: bool, wait_s: float, force: bool
@@ -47,8 +47,9 @@ def rotate(
     """Perform a step of a rotation of the cluster secret.
 
     The steps are `add`, `use` and `retire`. After `add`, give every client a new configuration. Each first waits until
-    all nodes have the previous one, is harmless to repeat, and is refused if it is out of order. The nodes notice an
-    old key only in a client that has sent a request in the last 30 s.
+    all nodes have the previous one, is harmless to repeat, and is refused if it is out of order. `use` names each
+    client until it has sent a request with its new key, or is revoked. `use` and `retire` also wait until no client has
+    used an old key for 30 s.
 
     `replace` revokes all keys at once, even if nodes are down, and does so again if you repeat it. `wait` only waits
     until the nodes have the secret as it is now. To rotate the key of a single client, add it under a new name, and
@@ -64,8 +65,10 @@ def rotate(
     if after != before and step != "replace":
         nodes = RotatingNodes(control, settings, before)
         nodes.wait_until_all_have_them(wait_s)
+        if step == "use" and not force:
+            nodes.wait_for_new_keys(min(wait_s, _CLIENTS_WAIT_S))
         if step != "add" and not force:
-            nodes.wait_for_clients(min(wait_s, _CLIENTS_WAIT_S))
+            nodes.wait_for_old_keys(min(wait_s, _CLIENTS_WAIT_S))
 
     store.write(after)
 

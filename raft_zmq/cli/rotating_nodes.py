@@ -1,4 +1,4 @@
-"""The evidence that a rotation waits for: which secrets each member has, and which clients use an old key."""
+"""The evidence that a rotation waits for: which secrets each member has, and which keys the clients use."""
 
 from collections.abc import Callable, Sequence
 
@@ -54,7 +54,17 @@ class RotatingNodes:
             advice = "Until they have the current cluster.secret, they may accept old keys. Check with the step `wait`."
             click.echo(f"Warning: no response from {', '.join(silent)}. {advice}", err=True)
 
-    def wait_for_clients(self, timeout_s: float) -> None:
+    def wait_for_new_keys(self, timeout_s: float) -> None:
+        """Raise RaftLabError with the accepted clients that no node has seen with a new key."""
+        label = "Waiting until these clients have used a new key:"
+        if names := _without_new_keys(self._poll(_without_new_keys, timeout_s, label)):
+            raise RaftLabError(
+                f"These clients have not used a new key yet: {', '.join(names)}. Nothing was changed. Give each a new "
+                "configuration, and let it send a request, as `raftctl --config FILE status` does. Revoke a client "
+                "that you no longer need, or add --force to lock them out."
+            )
+
+    def wait_for_old_keys(self, timeout_s: float) -> None:
         """Raise RaftLabError with the clients that keep using an old key."""
         label = f"Waiting until these clients have not used an old key for {OLD_KEY_SHOWN_S:g} s:"
         if names := _with_old_keys(self._poll(_with_old_keys, timeout_s, label)):
@@ -88,8 +98,6 @@ class RotatingNodes:
         """Why the node does not count yet; "" if it has the secrets."""
         if node.status is None:
             return "down, or without this secret"
-        if not node.status.secret_ids:
-            return f"version {node.status.version} cannot report its secrets, so upgrade it"
         if node.status.secret_ids == self._expected_ids:
             return ""
         return "invalid keys directory" if node.status.invalid_keys else "another cluster.secret"
@@ -122,3 +130,9 @@ def _without_stopped_minority(nodes: Nodes) -> Nodes:
 
 def _with_old_keys(nodes: Nodes) -> list[str]:
     return sorted({name for node in nodes if node.status for name in node.status.clients_with_old_keys})
+
+
+def _without_new_keys(nodes: Nodes) -> list[str]:
+    """A client may connect to only one of the nodes."""
+    reports = [report for node in nodes if node.status for report in node.status.new_key_used.items()]
+    return sorted({name for name, _ in reports} - {name for name, is_used in reports if is_used})

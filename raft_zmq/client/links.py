@@ -146,7 +146,7 @@ class Links:
             if link is None:  # it has just lost a race
                 continue
             self._poller.recheck(link.socket)
-            if socket is not link.socket:
+            if socket is not link.socket or link.awaits_proof:
                 changed += self._read_changes(link, now)
             elif responses := link.receive():
                 self.heard_at[link.address] = now

@@ -20,7 +20,18 @@ import msgspec
 import yaml
 
 from raft_zmq.errors import SettingsError, fix_access
-from raft_zmq.keys.pairs import NODE, ClientKeys, ClientUser, NodeKeys, Role, checked_name, client_pair, node_pair
+from raft_zmq.keys.pairs import (
+    NODE,
+    ClientKeys,
+    ClientUser,
+    KeyPair,
+    NodeKeys,
+    Role,
+    checked_name,
+    client_pair,
+    issued_keys,
+    node_pair,
+)
 from raft_zmq.own_files import make_directory, replacing, sync, sync_name
 from raft_zmq.text_file import read_text
 from raft_zmq.yaml_file import parse_yaml, read_yaml
@@ -141,14 +152,18 @@ def load_node_keys(folder: Path) -> NodeKeys:
     """Read the keys of a node. Raises SettingsError with the name of the invalid file."""
     found = read_secrets(folder)
     clients: dict[str, ClientUser] = {}
-    old_keys = set()
+    old_keys: set[str] = set()
+    new_keys: dict[str, KeyPair] = {}
     for name, record in read_clients(folder).items():
         if record.role is Role.NONE:
             continue
-        keys = [client_pair(secret, checked_name(name)).public.decode() for secret in found.accepted]
+        pairs = [client_pair(secret, checked_name(name)) for secret in found.accepted]
+        keys = [pair.public.decode() for pair in pairs]
         clients |= dict.fromkeys(keys, ClientUser(name, record.role))
-        old_keys |= {key for key in keys if key != keys[-1]}
-    return NodeKeys(node_pair(found.used), node_public_keys(found), clients, frozenset(old_keys))
+        if old := set(keys) - {keys[-1]}:
+            old_keys |= old
+            new_keys[keys[-1]] = pairs[-1]
+    return NodeKeys(node_pair(found.used), node_public_keys(found), clients, frozenset(old_keys), new_keys)
 
 
 def node_public_keys(found: Secrets) -> tuple[bytes, ...]:
@@ -171,8 +186,7 @@ def load_client_keys(folder: Path, name: str) -> ClientKeys:
             f"Client {name} is revoked in {file}. Add a client with a new name, for example `{name}-2: "
             f"{{role: read-write}}`."
         )
-    servers = dict.fromkeys((node_pair(used).public, node_pair(accepted[-1]).public))
-    return ClientKeys(client_pair(accepted[-1], name), tuple(servers))
+    return issued_keys(client_pair(accepted[-1], name), (node_pair(used).public, node_pair(accepted[-1]).public))
 
 
 def load_admin_keys(folder: Path) -> ClientKeys:

@@ -57,6 +57,7 @@ class ClientKeys(msgspec.Struct, frozen=True):
 
     own: KeyPair
     servers: tuple[bytes, ...]  # the accepted public keys of the other side, the most likely one first
+    retiring: bytes = b""  # the one that a rotation replaces; it counts only with a proof (proof.py)
 
 
 class NodeKeys(msgspec.Struct, frozen=True):
@@ -66,6 +67,7 @@ class NodeKeys(msgspec.Struct, frozen=True):
     nodes: tuple[bytes, ...]  # the most likely one first
     clients: Mapping[str, ClientUser]  # by public key
     old_client_keys: frozenset[str] = frozenset()  # those that are not derived from the newest secret
+    new_client_keys: Mapping[str, KeyPair] = {}  # the others, by public key, but only during a rotation
 
 
 def node_pair(cluster_secret: str) -> KeyPair:
@@ -99,7 +101,13 @@ def client_keys(server_public: str, next_server_public: str, public: str, secret
     pair = KeyPair(checked_key("client_public_key", public), checked_key("client_secret_key", secret))
     if zmq.curve_public(pair.secret) != pair.public:
         raise SettingsError("client_secret_key does not match client_public_key. Copy both from the same file.")
-    return ClientKeys(pair, tuple(servers))
+    return issued_keys(pair, servers)
+
+
+def issued_keys(own: KeyPair, servers: Sequence[bytes]) -> ClientKeys:
+    """Return the keys of a client. `servers` has the nodes' key, and during a rotation also their next one."""
+    servers = tuple(dict.fromkeys(servers))
+    return ClientKeys(own, servers, retiring=servers[0] if len(servers) > 1 else b"")
 
 
 def checked_key(what: str, text: str) -> bytes:

@@ -3,6 +3,7 @@
 from raft_zmq.errors import SettingsError
 from raft_zmq.keys.key_folder import KeyRing
 from raft_zmq.node.network import Network
+from raft_zmq.node.new_keys import NewKeys
 from raft_zmq.node.worker import Worker
 from raft_zmq.observability.log import EventLog
 
@@ -15,9 +16,10 @@ class KeyWatch:
     If the directory is invalid, for example half written, the node keeps the old keys.
     """
 
-    def __init__(self, keys: KeyRing, network: Network, worker: Worker, log: EventLog) -> None:
+    def __init__(self, keys: KeyRing, network: Network, new_keys: NewKeys, worker: Worker, log: EventLog) -> None:
         self._keys = keys
         self._network = network
+        self._new_keys = new_keys
         self._worker = worker
         self._log = log
         self._used = keys.current  # by the sockets
@@ -29,7 +31,11 @@ class KeyWatch:
             self._check_at_s = now_s + KEYS_INTERVAL_S
             self._worker.submit(self._reload, self._use)
 
+    def new_key_used(self) -> dict[str, bool]:
+        return self._new_keys.by_client(self._keys.current)
+
     def _reload(self) -> SettingsError | None:
+        self._new_keys.save(self._keys.current)
         try:
             self._keys.refresh()
         except SettingsError as error:

@@ -74,6 +74,7 @@ class Network:
                 opened.callback(self._zap.close)
             self._clients = ClientPort(context, settings, keys, self.counters, self._rejections, host.now_s)
             opened.callback(self._clients.close)
+            self.heard_keys = self._clients.heard_keys
             self.peers = PeerTransport(
                 context,
                 settings,

@@ -69,6 +69,7 @@ class OwnRequests:
             invalid_keys=parts.network.has_invalid_keys(),
             secret_ids=parts.network.secret_ids,
             clients_with_old_keys=parts.network.clients_with_old_keys(),
+            new_key_used=parts.key_watch.new_key_used() if parts.key_watch else {},
             uptime_s=parts.now_s() - parts.started_s,
             core=core,
         )

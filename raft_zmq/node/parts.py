@@ -3,6 +3,7 @@
 import contextlib
 from collections.abc import Sequence
 from functools import partial
+from pathlib import Path
 
 import msgspec
 
@@ -28,6 +29,7 @@ from raft_zmq.node.lag_watch import LagWatch
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.node.network import Network
+from raft_zmq.node.new_keys import NewKeys
 from raft_zmq.node.pace_watch import PaceWatch
 from raft_zmq.node.readiness import Readiness
 from raft_zmq.node.reconnection import Reconnection
@@ -213,8 +215,10 @@ class Parts:
         self.reconnection = Reconnection(self.network.peers, self.readiness, self.now_s())
         self.network.reach(self.raft.status().membership, ())
 
-        keys = self.network.keys
-        self.key_watch = KeyWatch(keys, self.network, self._new_worker("keys"), self.log) if keys else None
+        self.key_watch: KeyWatch | None = None
+        if keys := self.network.keys:
+            new_keys = NewKeys(Path(self.settings.data_dir), self.network.heard_keys)
+            self.key_watch = KeyWatch(keys, self.network, new_keys, self._new_worker("keys"), self.log)
 
     def _new_worker(self, name: str) -> Worker:
         worker = Worker(name, self.host, self.mailbox)

@@ -1,11 +1,13 @@
 """The client port: receives requests and sends responses. A client is identified by its connection's key."""
 
+import contextlib
 import time
 from collections.abc import Callable, Sequence
 
 import zmq
 
 from raft_zmq.errors import PeerError
+from raft_zmq.keys import proof
 from raft_zmq.keys.key_folder import KeyRing
 from raft_zmq.keys.pairs import ANONYMOUS, OLD_KEY_SHOWN_S, ClientUser, Role
 from raft_zmq.settings import Settings
@@ -52,6 +54,7 @@ class ClientPort:
         self._keys = keys
         self._clock = clock
         self._heard_at_s: dict[str, float] = {}  # by public key; only an accepted one gets past the handshake
+        self.heard_keys = self._heard_at_s.keys()
         self._counters = counters
         self._rejections = rejections
         self._cluster_id = settings.cluster_id
@@ -127,6 +130,8 @@ class ClientPort:
         if self._connections is not None:
             self._connections.identify(frames[0], user.name)
         is_usual = len(frames) == _FRAMES and frames[0].bytes == self._header
+        if not is_usual and self._answer_challenge(routing_id, frames):
+            return None
         if not is_usual and (rejection := self._check_frames(frames)):
             reason, found = rejection
             self._reject(routing_id, user.name, reason, *([wire.Rejected(0, "invalid", found)] if found else []))
@@ -149,6 +154,18 @@ class ClientPort:
         key = user_key(frame)
         self._heard_at_s[key] = self._clock()
         return self._keys.client_of(key)
+
+    def _answer_challenge(self, routing_id: bytes, frames: list[Frame]) -> bool:
+        """Prove that this node has the new secret, if the message is a challenge. Returns whether it is one."""
+        client = self._keys.current.new_client_keys.get(user_key(frames[0])) if self._keys else None
+        if client is None or len(frames) != _FRAMES or frames[0].bytes != proof.PROOF:
+            return False
+        if len(frames[1].buffer) != proof.CHALLENGE_BYTES:
+            return False
+
+        with contextlib.suppress(zmq.ZMQError):  # the client is gone
+            self.socket.send_multipart([routing_id, proof.PROOF, proof.answer(client, frames[1].bytes)], zmq.DONTWAIT)
+        return True
 
     def _check_frames(self, frames: list[Frame]) -> tuple[str, str] | None:
         """Validate the framing and header. Returns the rejection reason and the message for the client (or "")."""

@@ -64,6 +64,11 @@ class Connection:
         return self.monitor.connected
 
     @property
+    def server_key(self) -> bytes:
+        """The public key that the next attempt expects of the other side; b"" without encryption."""
+        return self._keys.servers[self._key_in_turn % len(self._keys.servers)] if self._keys else b""
+
+    @property
     def target(self) -> str:
         """The "host:port" that libzmq connects to."""
         return self.address
@@ -124,8 +129,7 @@ class Connection:
     def connect(self) -> None:
         """Start an attempt with the current server key. The constructor starts the first."""
         if self._keys:
-            servers = self._keys.servers
-            sockets.use_curve(self.socket, self._keys.own, servers[self._key_in_turn % len(servers)])
+            sockets.use_curve(self.socket, self._keys.own, self.server_key)
         sockets.connect(self.socket, self.target)
 
 

@@ -10,11 +10,13 @@ shared lookup.
 """
 
 import math
+import os
 from collections.abc import Callable
 
 import zmq
 
-from raft_zmq.keys.pairs import ClientKeys
+from raft_zmq.keys import proof
+from raft_zmq.keys.pairs import ClientKeys, KeyPair
 from raft_zmq.transport import families, sockets
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import Change
@@ -48,11 +50,18 @@ class OnDemandConnection(ClientConnection):
         """Connect in the background. The `ip_address` ("IP:port") replaces the name until the connection stops."""
         self._ip_address = ip_address
         self._clock = clock
+        self.awaits_proof = False  # while it does, call `changes` instead of `receive` when the socket is readable
+        self._uses_retiring_key = False
+        self._challenge = b""
         super().__init__(address, keys, cluster_id, context=context, clock=clock)
         self.retry_at = math.inf  # infinity during an attempt, and while connected
         self._attempted_at = clock()
         self._retry_s = RETRY_S
         self._waited_at = -math.inf  # when the owner last asked for a shortcut
+
+    @property
+    def connected(self) -> bool:
+        return self.monitor.connected and not self.awaits_proof
 
     @property
     def first_attempt_at(self) -> float:
@@ -83,6 +92,8 @@ class OnDemandConnection(ClientConnection):
 
     def changes(self) -> list[Change]:
         changes = self.monitor.changes()
+        if self._keys and self._uses_retiring_key:
+            changes = self._delay_until_proof(changes, self._keys.own)
         has_stopped = Change.STOPPED in changes
         if self.turn_to_next_key():
             changes.append(Change.STOPPED)
@@ -116,11 +127,28 @@ class OnDemandConnection(ClientConnection):
         self.reconnect()
 
     def connect(self) -> None:
-        interval_s = _NEVER_S if families.is_name(self.address) else BACKGROUND_RETRY_S
+        self._uses_retiring_key = self._keys is not None and self.server_key == self._keys.retiring
+        self.awaits_proof = self._uses_retiring_key
+        # A connection that libzmq makes by itself would get the unsent requests of the last one before any proof.
+        interval_s = _NEVER_S if self.awaits_proof or families.is_name(self.address) else BACKGROUND_RETRY_S
         self.socket.set(zmq.RECONNECT_IVL, interval_s * 1000)
         self.socket.set(zmq.RECONNECT_IVL_MAX, 0)  # a backoff would replace the random delay
         sockets.use_io_thread(self.socket, sockets.io_thread_for(self.socket.context, self.target))
         super().connect()
+
+    def _delay_until_proof(self, changes: list[Change], own: KeyPair) -> list[Change]:
+        """Challenge the node of a new connection, and report CONNECTED only once it has answered."""
+        if Change.CONNECTED in changes:
+            self.awaits_proof, self._challenge = True, os.urandom(proof.CHALLENGE_BYTES)
+            self.send_frames((proof.PROOF, self._challenge))
+        changes = [change for change in changes if change is not Change.CONNECTED]
+
+        if self.awaits_proof and sockets.is_readable(self.socket):
+            received = self.socket.recv_multipart(zmq.DONTWAIT)
+            if self.monitor.connected and received == [proof.PROOF, proof.answer(own, self._challenge)]:
+                self.awaits_proof = False
+                changes.append(Change.CONNECTED)
+        return changes
 
     @property
     def _has_failed(self) -> bool:

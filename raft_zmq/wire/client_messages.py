@@ -371,6 +371,7 @@ class NodeStatus(msgspec.Struct, frozen=True):
     clients_with_old_keys: tuple[str, ...] = ()  # during a rotation, those that have used one in the last 30 s
     voter_incarnations: dict[str, str] = {}  # the data directory with which each voter may vote; "" if none yet
     duplicates: dict[str, tuple[str, ...]] = {}  # members that run as several processes, with their peer addresses
+    new_key_used: dict[str, bool] = {}  # during a rotation, whether each accepted client has appeared here with it
 
     def stuck_voters(self) -> list[str]:
         """The voters that reply to this leader, but could not acknowledge a write if the majority needed them."""

@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import json
 import secrets
 import shutil
 from functools import partial
@@ -89,6 +90,12 @@ def test_rotation_waits_for_all_nodes_and_stops_at_an_old_client(cluster):
     assert [len(status["secret_ids"]) for status in cluster.statuses().values()] == [2, 2, 2]
     added = secret_of(cluster)
 
+    refused = rotate(cluster, "use", "--wait-s=0")
+    assert (refused.returncode, secret_of(cluster)) == (1, added)
+    assert "These clients have not used a new key yet: admin." in refused.stderr
+
+    with client_named(cluster, "admin") as informed:
+        informed.status(cluster.address("n2"))
     with cluster.workload():
         refused = rotate(cluster, "use", "--wait-s=5")
     assert (refused.returncode, secret_of(cluster)) == (1, added)
@@ -104,6 +111,24 @@ def test_rotation_waits_for_all_nodes_and_stops_at_an_old_client(cluster):
     assert secret_of(cluster).split() == added.split()[-1:]
     cluster.wait_until_equal()
     cluster.check()
+
+
+def test_rotation_names_each_client_until_it_appears_or_is_revoked(start_cluster):
+    cluster = start_cluster(1)
+    write(cluster, "clients.yaml", f"{ADMIN}{APP}nightly: {{role: read-only}}\n")
+    assert rotate(cluster, "add").returncode == 0
+    for name in ("admin", "app"):
+        with client_named(cluster, name) as client:
+            client.get(b"key")
+    saved = cluster.directory / "n1" / "rotation.json"
+    wait_until(lambda: saved.exists() and len(json.loads(saved.read_text())) == 2, "the node saves both keys")
+
+    cluster.kill("n1")
+    cluster.start("n1")
+    assert "have not used a new key yet: nightly." in rotate(cluster, "use", "--wait-s=0").stderr
+
+    write(cluster, "clients.yaml", f"{ADMIN}{APP}nightly: {{role: none}}\n")
+    assert [rotate(cluster, step).returncode for step in ("use", "retire")] == [0, 0]
 
 
 def test_only_a_leaked_secret_is_replaced_while_a_node_is_down(cluster):

@@ -131,6 +131,10 @@ def rotate_secret(admin: Admin) -> None:
 
     admin.follow(steps(*ROTATION, last="rotate add"))
     _configure_other_clients(admin)
+    for client in admin.clients[1:]:  # they do not run, so they would never appear with their new keys
+        admin.follow(
+            replaced(steps(*ROTATION, "/dev/stdin status", "/dev/stdin status"), {"client lab": f"client {client}"})
+        )
     admin.follow_without_downtime(steps(*ROTATION, "keys client"))
 
 

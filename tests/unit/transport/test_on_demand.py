@@ -6,7 +6,7 @@ import time
 import pytest
 import zmq
 
-from raft_zmq.keys.pairs import ClientKeys, KeyPair
+from raft_zmq.keys.pairs import ClientKeys, KeyPair, issued_keys
 from raft_zmq.transport import on_demand
 from raft_zmq.transport.on_demand import RETRY_S_MAX, OnDemandConnection
 from tests.ports import free_port
@@ -117,3 +117,15 @@ def test_retry_uses_the_other_key_of_a_rotation(context, connect):
         wait_until_stopped(link)
 
         retry_and_connect(link)
+
+
+def test_connection_with_a_retiring_key_waits_for_a_retry(context, connect, monkeypatch):
+    """Otherwise, libzmq could send queued requests to a server that has given no proof."""
+    monkeypatch.setattr(on_demand, "BACKGROUND_RETRY_S", 0)
+    own, old, new = (KeyPair(*zmq.curve_keypair()) for _ in range(3))
+    link = connect(f"127.0.0.1:{free_port()}", issued_keys(own, (old.public, new.public)))
+    wait_until_stopped(link)
+
+    with context.socket(zmq.ROUTER) as node:
+        node.bind(f"tcp://{link.address}")
+        assert not link.monitor.socket.poll(3000 * RETRY_S_MAX)
