@@ -84,7 +84,9 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operate/operations.md#react-to-an-alert
-          summary: "{{ $labels.instance }} cannot take a snapshot, so its log keeps growing."
+          summary: >-
+            {{ $labels.instance }} cannot take a
+            snapshot{{ with $labels.field }} that restores the field {{ . }}{{ end }}, so its log keeps growing.
       - alert: RaftDiskNearlyFull
         expr: raft_disk_free_bytes{job="raft"} / raft_disk_bytes{job="raft"} < 0.1
         for: 1m

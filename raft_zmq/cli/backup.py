@@ -14,7 +14,9 @@ from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import NotDoneError, RejectedError, SettingsError
 from raft_zmq.own_files import sync_output
 from raft_zmq.settings import Settings
-from raft_zmq.storage.backup import explained_damage
+from raft_zmq.state_machine.errors import SnapshotError, describe
+from raft_zmq.state_machine.replica import Replica
+from raft_zmq.storage.backup import InvalidBackupError, explained_damage
 from raft_zmq.storage.snapshot_file import verify
 from raft_zmq.wire.client_messages import RestoreCluster
 
@@ -184,11 +186,21 @@ def _describe(file: Path, state_machine: str) -> str:
         )
     with explained_damage(file):
         replica, _ = read_backup(file, replica=new_replica(Settings(state_machine=state_machine)))
+    _check_snapshot(replica, file)
     keys = "" if replica.store is None else f"{len(replica.store):,} keys and "
     return (
         f"{file} can be restored: {keys}{replica.sessions:,} client sessions, up to entry "
         f"{replica.last_applied:,}, {_size(file)}."
     )
+
+
+def _check_snapshot(replica: Replica, file: Path) -> None:
+    """Raise InvalidBackupError if the snapshot that completes a restore would fail."""
+    try:
+        replica.snapshot()
+    except Exception as error:  # of a custom state machine
+        problem = error.problem if isinstance(error, SnapshotError) else f"`snapshot` failed with {describe(error)}."
+        raise InvalidBackupError(f"{file} cannot be restored. {problem} Fix the state machine.") from error
 
 
 def _check_no_pipe(file: Path) -> None:

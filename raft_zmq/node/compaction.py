@@ -31,7 +31,7 @@ from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.observability.log import EventLog
 from raft_zmq.requests.responses import Pending, Responses
-from raft_zmq.state_machine.errors import QUOTED_CHARACTERS_MAX
+from raft_zmq.state_machine.errors import QUOTED_CHARACTERS_MAX, SnapshotError
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.errors import DiskFullError
 from raft_zmq.storage.storage import Storage
@@ -84,6 +84,7 @@ class Compaction(msgspec.Struct, eq=False):
     _retry_at_s: float = 0.0
     _retry_after_s: float = 0.0  # 0 unless the last snapshot has failed
     _failed_at_s: float = 0.0
+    _failed_field: str = ""
     _writing: bool = False
     _log_bytes_before: int = 0  # size of the log after the last snapshot
     _applied_bytes: int = 0  # entries since the latest snapshot, which the next snapshot will free
@@ -94,6 +95,11 @@ class Compaction(msgspec.Struct, eq=False):
     def has_failed(self) -> bool:
         """Whether the last snapshot has failed, and none from the leader has made up for it."""
         return self._retry_after_s > 0 and not self._is_current()
+
+    @property
+    def unrestorable_field(self) -> str:
+        """The field of a custom state machine that has made the last snapshot fail, or ""."""
+        return self._failed_field if self.has_failed else ""
 
     def check(self, now_s: float) -> None:
         """Delete old entries, and start a snapshot if one is due. Call this several times per second."""
@@ -211,6 +217,7 @@ class Compaction(msgspec.Struct, eq=False):
         if not isinstance(error, _ReplacedError):
             reason = explain_failure(error)
             self.log.message("error", reason)
+            self._failed_field = error.field if isinstance(error, SnapshotError) else ""
             self._back_off(error)
 
         while self._requests:

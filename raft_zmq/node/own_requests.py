@@ -64,6 +64,7 @@ class OwnRequests:
             lagging=parts.lag_watch.lagging(parts.raft.status()),
             slow_leader=parts.pace.slow,
             snapshot_failed=parts.compaction.has_failed,
+            unrestorable_field=parts.compaction.unrestorable_field,
             other_keys=parts.network.peers.with_other_keys(),
             duplicates=parts.network.peers.duplicates.addresses(parts.now_s()),
             invalid_keys=parts.network.has_invalid_keys(),

@@ -265,7 +265,12 @@ def _damaged(statuses: Sequence[NodeStatus]) -> Iterator[str]:
 
 def _failed_snapshots(statuses: Sequence[NodeStatus]) -> Iterator[str]:
     for status in statuses:
-        if status.snapshot_failed:
+        if status.unrestorable_field:
+            yield (
+                f"{status.node_id}: a snapshot would not restore the field {status.unrestorable_field}, "
+                "so the Raft log keeps growing. See the node's log, fix the state machine, and restart the nodes."
+            )
+        elif status.snapshot_failed:
             yield (
                 f"{status.node_id}: its last snapshot failed, so its Raft log keeps growing. See the node's log for "
                 f"the error. The node retries by itself; to retry now, run `raftctl snapshot {status.node_id}`."

@@ -34,7 +34,6 @@ _GAUGES: Final = {
     "last_log_index": ("raft_last_log_index", "Index of the last log entry"),
     "snapshot_index": ("raft_snapshot_index", "Last entry in the newest snapshot"),
     "ready": ("raft_ready", "1 if the node knows a leader, and has reconnected and caught up"),
-    "snapshot_failed": ("raft_snapshot_failed", "1 if the last snapshot has failed, so that the log keeps growing"),
     "wal_bytes": ("raft_wal_bytes", "Size of the write-ahead log on disk"),
     "sessions": ("raft_sessions", "Open client sessions (thesis 6.3)"),
     "keys": ("raft_keys", "Keys in the state machine"),
@@ -113,6 +112,11 @@ def _of_status(status: NodeStatus) -> Iterator[Metric]:
     for field, (name, text) in _GAUGES.items():
         yield GaugeMetricFamily(name, text, value=float(getattr(status, field)))
     yield GaugeMetricFamily("raft_damaged_files", "Files that await a repair", value=len(status.damaged_files))
+    snapshot_failed = GaugeMetricFamily(
+        "raft_snapshot_failed", "1 if the last snapshot has failed, so that the log keeps growing", labels=["field"]
+    )
+    snapshot_failed.add_metric([status.unrestorable_field], float(status.snapshot_failed))
+    yield snapshot_failed
     match_index = GaugeMetricFamily("raft_peer_match_index", "The leader's matchIndex (Figure 2)", labels=["peer"])
     active = GaugeMetricFamily("raft_peer_active", "1 if the peer is responding to the leader", labels=["peer"])
     for peer in status.peers:

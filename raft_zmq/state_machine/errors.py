@@ -30,10 +30,11 @@ class ApplyError(StorageError):
 class SnapshotError(StorageError):
     """A snapshot of a custom state machine could not be restored. The node continues without it."""
 
-    def __init__(self, machine: str, reason: object) -> None:
+    def __init__(self, machine: str, reason: object, field: str = "") -> None:
+        self.field = field  # "" if it is not known
+        self.problem = f"Cannot take a restorable snapshot of {machine}: {str(reason).rstrip('.')}."
         super().__init__(
-            f"Cannot take a restorable snapshot of {machine}: {str(reason).rstrip('.')}. The log is kept and keeps "
-            "growing. Fix the state machine, and restart the nodes."
+            f"{self.problem} The log is kept and keeps growing. Fix the state machine, and restart the nodes."
         )
 
 
@@ -44,15 +45,15 @@ def apply_error(machine: object, index: int, operation: bytes, error: Exception)
 
     place = traceback.extract_tb(error.__traceback__)[-1]
     return ApplyError(
-        f"{type(machine).__name__}.apply failed at entry {index}, operation {quoted}: {_describe(error)} "
+        f"{type(machine).__name__}.apply failed at entry {index}, operation {quoted}: {describe(error)} "
         f"({place.filename}, line {place.lineno}). The data is intact. Fix `apply`, or set on_apply_error=continue to "
         "report the exception to the client instead. Then restart all nodes."
     )
 
 
 def exception_outcome(error: Exception) -> bytes:
-    return EXCEPTION_MARK + _describe(error).encode(errors="replace")
+    return EXCEPTION_MARK + describe(error).encode(errors="replace")
 
 
-def _describe(error: Exception) -> str:
+def describe(error: Exception) -> str:
     return f"{type(error).__name__}: {error}"[:QUOTED_CHARACTERS_MAX]

@@ -8,6 +8,7 @@ from raft_zmq.errors import StorageError
 from raft_zmq.state_machine.errors import SnapshotError
 
 CHUNK_BYTES = 64 << 10
+_ENCODING_ERRORS = (msgspec.MsgspecError, TypeError, ValueError, OverflowError, RecursionError)
 
 
 class StructMachine(msgspec.Struct):
@@ -25,8 +26,10 @@ class StructMachine(msgspec.Struct):
         try:
             state = msgspec.msgpack.encode(self)
             msgspec.msgpack.decode(state, type=type(self))
-        except (msgspec.MsgspecError, TypeError, ValueError, OverflowError, RecursionError) as error:
-            raise SnapshotError(type(self).__name__, error) from error
+        except _ENCODING_ERRORS as error:
+            field = _invalid_field(self)
+            reason = f"the field {field} is invalid: {error}" if field else error
+            raise SnapshotError(type(self).__name__, reason, field) from error
         return (state[start : start + CHUNK_BYTES] for start in range(0, len(state), CHUNK_BYTES))
 
     def restore(self, chunks: Iterable[bytes]) -> None:
@@ -39,3 +42,13 @@ class StructMachine(msgspec.Struct):
             ) from error
         for name in self.__struct_fields__:
             setattr(self, name, getattr(restored, name))
+
+
+def _invalid_field(machine: StructMachine) -> str:
+    """The first field that does not have its declared type, or ""."""
+    for field in msgspec.structs.fields(machine):
+        try:
+            msgspec.msgpack.decode(msgspec.msgpack.encode(getattr(machine, field.name)), type=field.type)
+        except _ENCODING_ERRORS:
+            return field.name
+    return ""

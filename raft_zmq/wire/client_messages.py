@@ -244,7 +244,7 @@ class Rejected(_Response, frozen=True, gc=False):
     """Not executed: the node rejected the request. `message` gives the reason and the fix.
 
     `kind`: invalid, session_expired, not_allowed, disk_full, memory_full, change_in_progress, already_formed,
-    not_ready or not_upgraded.
+    not_ready, not_upgraded or unrestorable.
     """
 
     kind: str
@@ -372,6 +372,7 @@ class NodeStatus(msgspec.Struct, frozen=True):
     voter_incarnations: dict[str, str] = {}  # the data directory with which each voter may vote; "" if none yet
     duplicates: dict[str, tuple[str, ...]] = {}  # members that run as several processes, with their peer addresses
     new_key_used: dict[str, bool] = {}  # during a rotation, whether each accepted client has appeared here with it
+    unrestorable_field: str = ""  # the field of a custom state machine that has made the last snapshot fail
 
     def stuck_voters(self) -> list[str]:
         """The voters that reply to this leader, but could not acknowledge a write if the majority needed them."""

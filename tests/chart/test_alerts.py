@@ -139,6 +139,17 @@ CASES = {
             )
         ],
     ),
+    "a field would not be restored": Case(
+        {**works(), 'raft_snapshot_failed{field="booked"}': "1x60"},
+        "50m",
+        [
+            Alert(
+                "RaftSnapshotFailing",
+                "raft-0 cannot take a snapshot that restores the field booked, so its log keeps growing.",
+                {"instance": "raft-0", "field": "booked"},
+            )
+        ],
+    ),
     "a file stays damaged": Case(
         {**works(), "raft_damaged_files": "1x60"},
         "50m",

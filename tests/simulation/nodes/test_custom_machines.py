@@ -6,7 +6,9 @@ import msgspec
 import pytest
 
 from raft_zmq import RejectedError, StructMachine, events
+from raft_zmq.requests import requests
 from raft_zmq.wire import commands
+from tests.simulation.nodes.programs import restore
 from tests.unit.state_machine.extended_stores import Subclass, Wrapper
 
 OPERATIONS = (
@@ -71,3 +73,81 @@ def test_log_is_kept_if_the_snapshot_could_not_be_restored(simulate, operation, 
     assert client.read() == repr(VALUES[operation]).encode()
     client.execute(b"text")
     cluster.run_until(lambda: cluster["n1"].logged(events.SnapshotTaken), "a snapshot of the valid state", 70)
+
+
+class Seats(StructMachine):
+    booked: list = []  # noqa: RUF012
+
+    def apply(self, operation):
+        seat = tuple(operation.decode().split())
+        if seat in self.booked:
+            return b"taken"
+        self.booked.append(seat)
+        return b"booked"
+
+
+class Correct(Seats):
+    booked: list[tuple[str, str]] = []  # noqa: RUF012
+
+
+class Unset(Seats):
+    """Only its initial state does not have the declared type."""
+
+    booked: list[tuple[str, str]] = None
+
+    def apply(self, operation):
+        self.booked = self.booked or []
+        return super().apply(operation)
+
+
+def test_snapshot_that_would_change_the_state_is_neither_saved_nor_sent(simulate, tmp_path):
+    cluster = simulate(machine=Seats, segment_bytes=4096, snapshot_log_bytes=8192, trailing_entries=0)
+    behind = cluster.followers()[0]
+    cluster.kill(behind)
+    client = cluster.client()
+    for number in range(200):
+        client.execute(b"row %d" % number)
+    cluster.run_for(5.0)
+
+    assert cluster.raftctl("snapshot").failed(1, "the field booked")
+    assert "the field booked" in cluster.raftctl("backup", str(tmp_path / "backup")).error
+    assert "would not restore the field booked" in cluster.raftctl("status").output
+
+    cluster.start(behind)
+    cluster.run_until(lambda: cluster[behind].is_up and len(cluster[behind].state_machine.booked) == 200)
+    assert cluster[behind].state_machine.booked[0] == ("row", "0")
+
+
+def test_no_cluster_is_created_if_even_the_initial_state_would_change(simulate):
+    cluster = simulate(machine=Unset, start=False)
+    cluster.start(*cluster.nodes)
+    assert cluster.raftctl("init", "--yes").failed(1, "Unset: the field booked")
+
+
+def test_existing_cluster_keeps_running_with_such_a_machine(simulate, monkeypatch, tmp_path):
+    with monkeypatch.context() as earlier_version:
+        earlier_version.setattr(requests, "reason_to_refuse", lambda *_: "")
+        cluster = simulate(machine=Unset, state_machine=f"{__name__}:Unset")
+    cluster.client().execute(b"row 1")
+    cluster.succeed("backup", str(tmp_path / "backup"))
+    cluster.kill(*cluster.nodes)
+    cluster.start(*cluster.nodes)
+    assert cluster.client().execute(b"row 1") == b"taken"
+
+    restore(cluster, tmp_path / "backup")
+    assert cluster.client().execute(b"row 1") == b"taken"
+
+
+class Forgetful(Seats):
+    def restore(self, chunks):
+        self.booked = [tuple(seat) for seat in msgspec.msgpack.decode(b"".join(chunks))["booked"]][1:]
+
+
+def test_backup_check_finds_a_restore_that_changes_the_state(simulate, tmp_path):
+    cluster = simulate(1, machine=Correct)
+    for seat in (b"row 1", b"row 2"):
+        cluster.client().execute(seat)
+    cluster.succeed("backup", backup := str(tmp_path / "backup"))
+
+    cluster.succeed("backup", "check", backup, f"--state-machine={__name__}:Correct")
+    assert cluster.raftctl("backup", "check", backup, f"--state-machine={__name__}:Forgetful").failed(1, "field booked")

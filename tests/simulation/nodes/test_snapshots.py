@@ -76,10 +76,11 @@ def test_old_leader_serves_no_read_from_a_half_restored_store(simulate):
 
         def restore(self, chunks):
             super().restore(())
-            old.host.sleep(1.0)
+            if old and self is old.state_machine:  # and not the copy that checks a snapshot
+                old.host.sleep(1.0)
             super().restore(chunks)
 
-    keys_seen, values = [], []
+    keys_seen, values, old = [], [], None
     cluster = simulate(machine=SlowStore, trailing_entries=0)
     old, others = cluster[cluster.leader()], cluster.followers()
     cluster.put(b"key", b"value")
