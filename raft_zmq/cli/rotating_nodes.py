@@ -135,4 +135,5 @@ def _with_old_keys(nodes: Nodes) -> list[str]:
 def _without_new_keys(nodes: Nodes) -> list[str]:
     """A client may connect to only one of the nodes."""
     reports = [report for node in nodes if node.status for report in node.status.new_key_used.items()]
-    return sorted({name for name, _ in reports} - {name for name, is_used in reports if is_used})
+    revoked = {name for node in nodes if node.status for name in node.status.revoked.recorded}
+    return sorted({name for name, _ in reports} - {name for name, is_used in reports if is_used} - revoked)

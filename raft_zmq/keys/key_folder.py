@@ -71,6 +71,7 @@ class KeyRing:
         self._folder = folder
         self._read = _content(folder)  # before the keys, so that a later change is noticed
         self.current = load_node_keys(folder)
+        self.revoked: frozenset[str] = frozenset()  # names in the Raft log, which override the directory
         self.invalid = False  # whether the directory has changed and is now unusable
 
     def refresh(self) -> None:
@@ -154,8 +155,10 @@ def load_node_keys(folder: Path) -> NodeKeys:
     clients: dict[str, ClientUser] = {}
     old_keys: set[str] = set()
     new_keys: dict[str, KeyPair] = {}
+    revoked: set[str] = set()
     for name, record in read_clients(folder).items():
         if record.role is Role.NONE:
+            revoked.add(name)
             continue
         pairs = [client_pair(secret, checked_name(name)) for secret in found.accepted]
         keys = [pair.public.decode() for pair in pairs]
@@ -163,7 +166,8 @@ def load_node_keys(folder: Path) -> NodeKeys:
         if old := set(keys) - {keys[-1]}:
             old_keys |= old
             new_keys[keys[-1]] = pairs[-1]
-    return NodeKeys(node_pair(found.used), node_public_keys(found), clients, frozenset(old_keys), new_keys)
+    own, nodes = node_pair(found.used), node_public_keys(found)
+    return NodeKeys(own, nodes, clients, frozenset(old_keys), new_keys, frozenset(revoked - {NODE.name}))
 
 
 def node_public_keys(found: Secrets) -> tuple[bytes, ...]:

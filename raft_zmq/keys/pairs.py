@@ -49,7 +49,7 @@ class ClientUser(msgspec.Struct, frozen=True):
 
 
 ANONYMOUS = ClientUser("anonymous", Role.ADMIN)  # every client, when auth is "none"
-NODE = ClientUser("node", Role.ADMIN)  # `raftctl` on a node's host; the cluster secret grants the admin role
+NODE = ClientUser("(node)", Role.ADMIN)  # `raftctl` with the cluster secret; no client can have or revoke this name
 
 
 class ClientKeys(msgspec.Struct, frozen=True):
@@ -68,6 +68,7 @@ class NodeKeys(msgspec.Struct, frozen=True):
     clients: Mapping[str, ClientUser]  # by public key
     old_client_keys: frozenset[str] = frozenset()  # those that are not derived from the newest secret
     new_client_keys: Mapping[str, KeyPair] = {}  # the others, by public key, but only during a rotation
+    revoked: frozenset[str] = frozenset()  # names with the role `none`
 
 
 def node_pair(cluster_secret: str) -> KeyPair:

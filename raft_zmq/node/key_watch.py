@@ -1,11 +1,14 @@
 """Reload a node's keys when their files change."""
 
+import math
+
 from raft_zmq.errors import SettingsError
 from raft_zmq.keys.key_folder import KeyRing
 from raft_zmq.node.network import Network
 from raft_zmq.node.new_keys import NewKeys
 from raft_zmq.node.worker import Worker
 from raft_zmq.observability.log import EventLog
+from raft_zmq.requests.requests import Requests
 
 KEYS_INTERVAL_S = 1.0
 
@@ -16,9 +19,12 @@ class KeyWatch:
     If the directory is invalid, for example half written, the node keeps the old keys.
     """
 
-    def __init__(self, keys: KeyRing, network: Network, new_keys: NewKeys, worker: Worker, log: EventLog) -> None:
+    def __init__(
+        self, keys: KeyRing, network: Network, requests: Requests, new_keys: NewKeys, worker: Worker, log: EventLog
+    ) -> None:
         self._keys = keys
         self._network = network
+        self._requests = requests
         self._new_keys = new_keys
         self._worker = worker
         self._log = log
@@ -51,6 +57,7 @@ class KeyWatch:
             return
         self._used = current
         self._network.change_keys(before, current)
+        self._requests.expire(math.inf)  # long polls start again, if their keys are still accepted
 
         clients = len({user.name for user in current.clients.values()})
         accepted = f"Accepted cluster secrets: {len(current.nodes)}, clients: {clients}."

@@ -229,6 +229,8 @@ class Node:
         if parts.trace and ready.entries:
             parts.trace.appended(ready.entries, parts.now_s())
 
+        if parts.revocations and (ready.entries or ready.reset_log_to):
+            parts.revocations.enforce(ready.entries)
         parts.requests.decided(ready, parts.replica.last_applied)
         parts.memory.full_followers = ready.full_memory
         if ready.committed:

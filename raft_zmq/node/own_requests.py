@@ -67,6 +67,7 @@ class OwnRequests:
             unrestorable_field=parts.compaction.unrestorable_field,
             other_keys=parts.network.peers.with_other_keys(),
             duplicates=parts.network.peers.duplicates.addresses(parts.now_s()),
+            revoked=parts.revocations.status() if parts.revocations else wire.RevokedClients(),
             invalid_keys=parts.network.has_invalid_keys(),
             secret_ids=parts.network.secret_ids,
             clients_with_old_keys=parts.network.clients_with_old_keys(),

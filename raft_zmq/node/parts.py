@@ -33,6 +33,7 @@ from raft_zmq.node.new_keys import NewKeys
 from raft_zmq.node.pace_watch import PaceWatch
 from raft_zmq.node.readiness import Readiness
 from raft_zmq.node.reconnection import Reconnection
+from raft_zmq.node.revocations import Revocations
 from raft_zmq.node.saved_addresses import SavedAddressBook
 from raft_zmq.node.trimming_load import TrimmingLoad
 from raft_zmq.node.worker import Worker
@@ -216,9 +217,11 @@ class Parts:
         self.network.reach(self.raft.status().membership, ())
 
         self.key_watch: KeyWatch | None = None
+        self.revocations: Revocations | None = None
         if keys := self.network.keys:
             new_keys = NewKeys(Path(self.settings.data_dir), self.network.heard_keys)
-            self.key_watch = KeyWatch(keys, self.network, new_keys, self._new_worker("keys"), self.log)
+            self.key_watch = KeyWatch(keys, self.network, self.requests, new_keys, self._new_worker("keys"), self.log)
+            self.revocations = Revocations(keys, self.raft, self.replica, self.requests, self.network, self.log)
 
     def _new_worker(self, name: str) -> Worker:
         worker = Worker(name, self.host, self.mailbox)

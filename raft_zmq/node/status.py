@@ -13,7 +13,7 @@ from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.node.readiness import behind
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.storage import Storage
-from raft_zmq.wire.client_messages import LaggingFollower, LogEntry, NodeStatus, SlowLeader
+from raft_zmq.wire.client_messages import LaggingFollower, LogEntry, NodeStatus, RevokedClients, SlowLeader
 from raft_zmq.wire.commands import describe
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
@@ -31,6 +31,7 @@ def node_status(
     ready: bool,
     other_keys: tuple[str, ...],
     duplicates: dict[str, tuple[str, ...]],
+    revoked: RevokedClients,
     invalid_keys: bool = False,
     secret_ids: tuple[str, ...] = (),
     clients_with_old_keys: tuple[str, ...] = (),
@@ -86,6 +87,7 @@ def node_status(
         other_keys=other_keys,
         duplicates=duplicates,
         voter_incarnations={voter.node_id: voter.incarnation for voter in voters} if is_built_in else {},
+        revoked=revoked,
         invalid_keys=invalid_keys,
         secret_ids=secret_ids,
         clients_with_old_keys=clients_with_old_keys,

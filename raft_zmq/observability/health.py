@@ -6,7 +6,8 @@ import msgspec
 
 from raft_zmq.core.interface import BOTTLENECKS
 from raft_zmq.errors import CHECK_PEERS, OUTDATED_DATA, RESTORE_DATA, SAME_KEYS
-from raft_zmq.wire.client_messages import NodeStatus
+from raft_zmq.wire.client_messages import NAME_IS_REVOKED, NodeStatus
+from raft_zmq.wire.commands import SINCE_VERSION, Revoke
 from raft_zmq.wire.frames import FIRST_RELEASES
 
 _LEADER_BOTTLENECKS = {
@@ -87,6 +88,8 @@ def _health(statuses: Sequence[NodeStatus], misconfigured: Collection[str]) -> l
         *_failed_snapshots(statuses),
         *_full(statuses),
         *_invalid_keys(statuses),
+        *_unrecorded_revocations(newest, statuses),
+        *_reused_names(statuses),
     ]
 
 
@@ -302,3 +305,18 @@ def _invalid_keys(statuses: Sequence[NodeStatus]) -> Iterator[str]:
             f"Invalid keys directory: {', '.join(names)}. The old keys and clients are still in use. See the node's "
             "log for the error."
         )
+
+
+def _unrecorded_revocations(newest: NodeStatus, statuses: Sequence[NodeStatus]) -> Iterator[str]:
+    if names := {name for status in statuses for name in status.revoked.unrecorded} - {*newest.revoked.recorded}:
+        is_upgrading = 0 < newest.data_format < SINCE_VERSION[Revoke]
+        yield (
+            f"Revocation not final: {', '.join(sorted(names))}. A node with an older clients.yaml still accepts the "
+            f"key, until {'you run `raftctl finalize`' if is_upgrading else 'a leader has recorded the revocation'}."
+        )
+
+
+def _reused_names(statuses: Sequence[NodeStatus]) -> Iterator[str]:
+    for name in sorted({name for status in statuses for name in status.revoked.still_listed}):
+        nodes = ", ".join(status.node_id for status in statuses if name in status.revoked.still_listed)
+        yield f"{nodes}: clients.yaml still gives a role to {name}. {NAME_IS_REVOKED}"

@@ -9,6 +9,7 @@ from raft_zmq.wire import client_messages as wire
 RETRY_AFTER_S = 0.05  # when the core is temporarily not accepting proposals, or is transferring leadership
 OVERLOADED_RETRY_S = 0.2  # when too many requests are pending; an early retry would only add load
 _BUSY_REASONS = ("busy", "transferring")
+_READS = (wire.Read, wire.Watch, wire.AwaitLock, wire.GetHolder, wire.ReadSnapshot)
 _encode = msgspec.msgpack.Encoder().encode
 
 
@@ -61,6 +62,7 @@ class Responses:
         self.admission = admission
         self._counters = counters
         self.by_connection: dict[bytes, list[wire.Response]] = {}
+        self.revoked: frozenset[str] = frozenset()  # clients that get no more data
 
     def take(self) -> dict[bytes, list[wire.Response]]:
         """The responses since the last call, by connection."""
@@ -73,7 +75,13 @@ class Responses:
 
     def done_encoded(self, pending: Pending, result: bytes) -> None:
         """Report success, with the state machine's own result."""
-        self._add(pending, wire.Done(pending.request.request_id, result))
+        if pending.client in self.revoked and isinstance(pending.request, _READS):
+            self.refuse(pending)
+        else:
+            self._add(pending, wire.Done(pending.request.request_id, result))
+
+    def refuse(self, pending: Pending) -> None:
+        self._add(pending, wire.revoked(pending.request.request_id, pending.client))
 
     def reject(self, pending: Pending, kind: str, message: str) -> None:
         """Report an error that a retry will not fix."""

@@ -129,6 +129,9 @@ class ClientPort:
             return None
         if self._connections is not None:
             self._connections.identify(frames[0], user.name)
+        if self._keys and user.name in self._keys.revoked:
+            self._reject(routing_id, user.name, "revoked_key", wire.revoked(0, user.name))
+            return None
         is_usual = len(frames) == _FRAMES and frames[0].bytes == self._header
         if not is_usual and self._answer_challenge(routing_id, frames):
             return None

@@ -251,6 +251,13 @@ class Rejected(_Response, frozen=True, gc=False):
     message: str
 
 
+NAME_IS_REVOKED = "That name has been revoked and cannot be used again. Add a client with a new name."
+
+
+def revoked(request_id: int, client: str) -> Rejected:
+    return Rejected(request_id, "not_allowed", f"This is the key of client {client}. {NAME_IS_REVOKED}")
+
+
 def not_upgraded(what: str) -> str:
     """Return the rejection message for a feature that only newer nodes support."""
     return (
@@ -322,6 +329,14 @@ class SlowLeader(msgspec.Struct, frozen=True):
     bottleneck: str  # disk, cpu or replication
 
 
+class RevokedClients(msgspec.Struct, frozen=True):
+    """The names of the clients that a node refuses."""
+
+    recorded: tuple[str, ...] = ()  # in the Raft log, for all nodes and forever
+    unrecorded: tuple[str, ...] = ()  # only in this node's clients.yaml
+    still_listed: tuple[str, ...] = ()  # recorded, although this node's clients.yaml gives them a role
+
+
 class NodeStatus(msgspec.Struct, frozen=True):
     """Current status of a node, also served at GET /status."""
 
@@ -358,6 +373,7 @@ class NodeStatus(msgspec.Struct, frozen=True):
     bootstrap_id: str = ""  # random cluster ID chosen at bootstrap; "" if not in a cluster
     other_keys: tuple[str, ...] = ()  # members running with different keys or without encryption
     outdated: bool = False  # the cluster was recovered from another node's data, so this node is excluded
+    revoked: RevokedClients = RevokedClients()
     stale_data: bool = False  # its disk lacks entries that it has acknowledged, so it does not vote
     invalid_keys: bool = False  # the keys directory is now invalid, so the old keys are still in use
     lagging: tuple[LaggingFollower, ...] = ()  # empty unless the node is the leader

@@ -201,13 +201,20 @@ class ReleaseLock(msgspec.Struct, frozen=True, array_like=True, tag=6, gc=False,
     owner: Owner
 
 
+class Revoke(msgspec.Struct, frozen=True, array_like=True, tag=7, gc=False, forbid_unknown_fields=True):
+    """Refuse the clients with these names forever. Only the leader proposes this command."""
+
+    names: tuple[str, ...]
+
+
 ClientCommand = SessionCommand | OpenSession | CloseSession | ClaimLock | ReleaseLock
-Command = ClientCommand | AdvanceClock
+Command = ClientCommand | AdvanceClock | Revoke
 
 # The protocol version that introduced each entry type. A new type needs an unreleased version.
 SINCE_VERSION: dict[type, int] = {
     **dict.fromkeys((SessionCommand, OpenSession, AdvanceClock, Put, Delete, CompareAndSwap, Append, Increment), 1),
     **dict.fromkeys((CloseSession, ClaimLock, ReleaseLock, Transact), 3),
+    Revoke: 4,
 }
 
 _TEXTS = {
@@ -265,6 +272,8 @@ def describe(command: bytes) -> str:
             found = decode_operation(found.operation)
     except UNREADABLE:
         return ""
+    if isinstance(found, Revoke):
+        return f"revoke {', '.join(found.names)}"
     text = _TEXTS.get(type(found), f"{type(found).__name__.lower()} {{key}}")
     return text.format_map({name: _text(value) for name, value in msgspec.structs.asdict(found).items()})
 

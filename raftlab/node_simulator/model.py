@@ -130,6 +130,8 @@ class Model:
                     key: session for key, session in sessions.items() if session.last_used_ms >= oldest_ms
                 }
                 self._expire_locks(proposed_s)
+            case commands.Revoke():
+                raise AssertionError("simulated clients have no keys to revoke")
 
     def _expire_locks(self, now_s: float) -> None:
         for (name, owner), claim in list(self._locks.items()):

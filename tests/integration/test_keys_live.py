@@ -5,6 +5,7 @@ import http.client
 import json
 import secrets
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import msgspec
@@ -12,13 +13,13 @@ import pytest
 
 from raft_zmq.client import config
 from raft_zmq.client.client import RaftClient
-from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RejectedError
+from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RaftLabError, RejectedError
 from raft_zmq.keys import key_folder
 from raft_zmq.local import cluster as local
 from raft_zmq.local import folder
 from raft_zmq.local.ports import HOST
 from raft_zmq.observability.health import health
-from raft_zmq.wire.client_messages import Status
+from raft_zmq.wire.client_messages import Changes, Status, Watch
 from tests.integration.conftest import RunningCluster, StartCluster
 from tests.integration.key_files import replace, write
 from tests.waiting import TIMEOUT_S, wait_until
@@ -59,6 +60,47 @@ def test_a_revoked_client_loses_its_session_alone(start_cluster):
         with pytest.raises((OutcomeUnknownError, NotDoneError), match="This client's key has been revoked"):
             app.put(b"key", b"after its revocation", timeout_s=0.1)
         assert other.get(b"key") == b"by app"
+
+
+def test_revocation_ends_a_pending_watch(start_cluster):
+    """Deleting the entry is no revocation in the log, so only the node's own list ends the watch."""
+    cluster = start_cluster(1)
+    write(cluster, "clients.yaml", ADMIN + APP)
+    with client_named(cluster, "app") as app, cluster.client() as other, ThreadPoolExecutor() as pool:
+        watch = partial(Watch, prefix=b"key", after=app.get_prefix(b"").revision, wait_s=5.0)
+        response = pool.submit(app.ask, watch, Changes, cluster.address("n1"), retry=False)
+        wait_until(lambda: cluster.metrics("n1")["raft_pending_requests"], "the watch to arrive")
+        write(cluster, "clients.yaml", ADMIN)
+        other.put(b"key", b"secret")
+        assert not response.result().changes
+
+
+def assert_is_refused(cluster: RunningCluster, node: str) -> None:
+    with client_named(cluster, "app") as app, pytest.raises(RaftLabError, match="cannot be used again"):
+        app.status(cluster.address(node), timeout_s=1.0)
+
+
+def test_revocation_outlasts_every_list_of_clients(cluster, tmp_path):
+    """n3 never reads the revocation."""
+    cluster.kill("n3")
+    replace(cluster, "clients.yaml", ADMIN + "app: {role: none}\n")
+    wait_until(lambda: cluster.status("n1")["revoked"]["recorded"] == ["app"], "the revocation to be recorded")
+    replace(cluster, "clients.yaml", ADMIN + APP)
+    cluster.start("n3")
+    cluster.wait_until_equal()
+    assert_is_refused(cluster, "n3")
+    assert "clients.yaml still gives a role to app" in cluster.raftctl("status").stdout
+
+    backup = str(tmp_path / "backup")
+    assert cluster.raftctl("backup", backup).returncode == 0
+    cluster.kill(*cluster.names)
+    for name in cluster.names:
+        cluster.wipe(name)
+    cluster.start(*cluster.names)
+    assert cluster.raftctl("restore", backup).returncode == 0
+    cluster.wait_for_voters(*cluster.names)
+    for name in cluster.names:
+        assert_is_refused(cluster, name)
 
 
 def test_the_cluster_secret_is_rotated_by_hand_under_load(cluster):

@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 from raft_zmq.observability.health import health
-from raft_zmq.wire.client_messages import NodeStatus
+from raft_zmq.wire.client_messages import NodeStatus, RevokedClients
 from tests.unit.node_status import STATUS
 
 
@@ -168,3 +168,17 @@ def test_removed_nodes_with_empty_disks_lost_no_data():
 
 def test_no_response_gives_no_sentence():
     assert health(survey(("n1", "n2", "n3"))) == []
+
+
+@pytest.mark.parametrize(
+    ("data_format", "remedy"),
+    [(3, "until you run `raftctl finalize`."), (4, "until a leader has recorded the revocation.")],
+)
+def test_revocation_that_is_only_in_the_files(data_format, remedy):
+    line = health(survey(data_format=data_format, revoked=RevokedClients(unrecorded=("shop",))))[-1]
+    assert line.startswith("Revocation not final: shop.")
+    assert line.endswith(remedy)
+
+
+def test_recorded_revocation_is_no_problem():
+    assert health(survey(revoked=RevokedClients(recorded=("shop",)))) == health(survey())
