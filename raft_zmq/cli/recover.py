@@ -53,12 +53,17 @@ def _choose(nodes: list[Surveyed]) -> NodeStatus:
             "there are none, restore a backup with `raftctl restore`."
         )
     newest = max(found, key=lambda status: (status.last_log_term, status.last_log_index))
-    if newest.spare_voters({status.node_id for status in found if not status.stale_data}) >= 0:
+    if newest.spare_voters({status.node_id for status in found if _can_vote(status, newest)}) >= 0:
         raise SettingsError(
             "A majority of the voters still have their data, so the cluster does not need recovery. Run `raftctl "
             "status` to see its state."
         )
     return newest
+
+
+def _can_vote(node: NodeStatus, newest: NodeStatus) -> bool:
+    """A new disk may have received entries from the last leader, but its vote does not count."""
+    return not node.stale_data and newest.voter_incarnations.get(node.node_id, node.incarnation) == node.incarnation
 
 
 def _with_data(nodes: list[Surveyed]) -> list[NodeStatus]:

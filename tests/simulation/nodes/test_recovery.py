@@ -83,6 +83,24 @@ def test_a_cluster_continues_with_the_newest_data(simulate, tmp_path):
     assert "n1: outdated data" in cluster.succeed("status")
 
 
+def test_new_disk_with_entries_is_no_part_of_a_majority(simulate):
+    """The leader is lost after it has sent its log to the new disk, but before it could record that disk."""
+    cluster = simulate()
+    leader, replaced, intact = (cluster[name] for name in (cluster.leader(), *cluster.followers()))
+    cluster.put(b"key", b"value")
+    cluster.wait_until_equal()
+    intact.kill()
+    replaced.wipe()
+    replaced.start()
+    cluster.run_until(lambda: replaced.node and replaced.status.voters, "the new disk to receive entries")
+    leader.kill()
+    intact.start()
+    cluster.run_for(5.0)
+    assert cluster.current_leader() == ""
+    cluster.succeed("recover", "--yes")
+    assert cluster.get(b"key") == b"value"
+
+
 @pytest.mark.parametrize("has_lost_witness", [False, True])
 def test_old_copy_is_no_part_of_a_majority(simulate, has_lost_witness):
     """The leader is gone for good. If the witness then loses its disk too, the old copy is all that is left."""
