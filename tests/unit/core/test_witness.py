@@ -5,10 +5,21 @@ import pytest
 
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import Role
-from raft_zmq.core.messages import Acknowledged, TimeoutNow, VoteReply
+from raft_zmq.core.membership import Membership, encode
+from raft_zmq.core.messages import Acknowledged, Entry, EntryKind, InstallSnapshot, TimeoutNow, VoteReply
 from raft_zmq.events import BecameLeader, StaleDataFound, SyncedEntriesLost, VoteRefused
 from tests.unit.raft_group import Group
-from tests.unit.raft_server import HEARTBEAT_INTERVAL_S, Server, append, ask_vote, incarnation, leader, log, vote
+from tests.unit.raft_server import (
+    HEARTBEAT_INTERVAL_S,
+    Server,
+    append,
+    ask_vote,
+    incarnation,
+    leader,
+    log,
+    members,
+    vote,
+)
 
 FIVE = ("n1", "n2", "n3", "n4", "n5")
 
@@ -83,6 +94,29 @@ def test_stale_server_starts_no_election():
     assert (server.role, server.term, server.sent) == (Role.FOLLOWER, 1, [])
 
 
+def test_candidate_that_is_exposed_gives_up_its_election():
+    server = Server(term=1, entries=log(1))
+    server.campaign()
+    server.receive("n2", witnessing(vote(2), n1=(1, 2)))
+    server.receive("n3", vote(2))
+    assert server.role is Role.FOLLOWER
+
+
+def test_candidate_and_voter_repeat_their_evidence():
+    server = Server(term=1, entries=log(1))
+    told = witnessing(vote(1, granted=False), n3=(1, 1))
+    server.receive("n3", told)
+    server.receive("n2", ask_vote(2, last=(1, 1)))
+    server.campaign()
+    assert [message.acknowledged for _, message in server.sent] == [told.acknowledged] * 3
+
+
+def test_stale_server_takes_no_snapshot():
+    server = stale_server()
+    server.receive("n2", InstallSnapshot(term=2, last_index=1, last_term=1, membership=b"", offset=0))
+    assert server.sent == []
+
+
 def test_stale_server_acknowledges_nothing():
     server = stale_server()
     server.receive("n2", append(2, (1, 1), log(1, 2)[1:]))
@@ -103,10 +137,13 @@ def test_longer_log_of_an_older_term_is_stale_too():
     assert server.raft.status().stale_data
 
 
-def test_other_cluster_is_no_witness():
-    server = Server(term=1, entries=log(1))
-    server.step(inputs.Received("n3", "other", witnessing(vote(1, granted=False), n1=(1, 2)), "another cluster"))
-    assert not server.raft.status().stale_data
+def test_evidence_of_another_bootstrap_attempt_does_not_count():
+    """The attempts share their disks, but not their entries."""
+    first = Membership(members("n1", "n2", "n3"), bootstrap_id="first")
+    server = Server(term=1, entries=[Entry(1, 1, EntryKind.CONFIGURATION, encode(first))])
+    server.step(inputs.Received("n2", incarnation("n2"), witnessing(vote(1, granted=False), n2=(1, 1)), "first"))
+    server.step(inputs.Received("n3", incarnation("n3"), witnessing(append(2), n1=(2, 9)), "second"))
+    assert server.raft.state.hard_state().acknowledged == ()
 
 
 def test_voter_refuses_a_candidate_that_lacks_an_entry_known_to_be_committed():
@@ -133,6 +170,15 @@ def test_leader_records_only_committed_entries():
     server.acknowledge("n2")
     server.wait(HEARTBEAT_INTERVAL_S)
     assert {mark.index for mark in server.raft.state.hard_state().acknowledged} == {server.commit_index}
+
+
+def test_leader_records_no_entry_of_an_earlier_term():
+    """With the leader's term, it would expose an intact disk."""
+    server = Server(term=1, entries=log(1, 1), commit_index=2)
+    server.become_leader()
+    server.acknowledge("n2", 2)
+    server.wait(HEARTBEAT_INTERVAL_S)
+    assert server.raft.state.hard_state().acknowledged == ()
 
 
 def test_evidence_needs_no_sync_of_its_own_under_load():
