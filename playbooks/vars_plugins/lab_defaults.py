@@ -7,6 +7,7 @@ lose to each role's own defaults. So this plugin gives the lab's host the variab
 from __future__ import annotations  # an old Ansible may run on Python 3.9, and must reach the check of its version
 
 import os
+import re
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -39,6 +40,8 @@ _DEFAULT_FILES = [_FOLDER / name for name in ("lab.yml", "target.yml", "tools.ym
 _CONNECTION_FILE = _FOLDER / "connection.yml"
 # In a copy of wiring.yml, this line would move the lab to the parent of the copy.
 _COPIED_ROOT = ("lab_root", "{{ inventory_dir | dirname }}")
+# YAML reads 07070 as 3640. Only a file mode in the chart's values is meant to be octal.
+_OCTAL = re.compile(r"[^#]*\w(?<![mM]ode):\s+(0+[1-7][0-7]+)(\s*[,}]|\s+#|\s*$)")
 
 
 class VarsModule(BaseVarsPlugin):
@@ -137,4 +140,10 @@ def _defaults(loader: DataLoader) -> dict[str, Any]:
 
 @cache
 def _read(loader: DataLoader, file: Path) -> dict[str, Any]:
+    for number, line in enumerate(file.read_text(encoding="utf-8", errors="replace").splitlines(), start=1):
+        if found := _OCTAL.match(line):
+            raise AnsibleError(
+                f"{file}:{number}: {found[1]} would be an octal number. Remove the leading zero, or quote it if it is "
+                "a string."
+            )
     return loader.load_from_file(str(file), cache="none", unsafe=True, trusted_as_template=True) or {}
