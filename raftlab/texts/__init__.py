@@ -11,6 +11,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from raft_zmq.text_file import NOT_TEXT, NotTextError
+
 FOLDER = Path(__file__).parent
 LANGUAGES = ("en", *sorted(file.stem for file in FOLDER.glob("*.po")))
 PART = re.compile(r"{(\w+)}")
@@ -71,6 +73,8 @@ def translations(language: str) -> dict[str, str]:
 
 def said(error: BaseException) -> Text:
     """What an error says. It can have been raised with a text."""
+    if isinstance(error, NotTextError):
+        return Text(NOT_TEXT, **error.parts)
     return error.args[0] if error.args and isinstance(error.args[0], Text) else Text(str(error))
 
 

@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import SettingsError
-from raft_zmq.text_file import START_CHARACTERS, UTF_8, is_binary, not_text, read_text
+from raft_zmq.text_file import START_CHARACTERS, UTF_8, NotTextError, is_binary, read_text
 from raftlab.checker.formats.timestamps import in_utc
 
 # `kubectl logs --timestamps` adds this prefix to each line: RFC 3339, then a space.
@@ -28,7 +28,7 @@ def read_lines(path: Path, blank: bool = False) -> Iterator[TextLine]:
     """
     with path.open(encoding=UTF_8, errors="surrogateescape") as file:
         if is_binary(file.read(START_CHARACTERS)):
-            raise SettingsError(not_text(f"{path}:1", 0))
+            raise NotTextError(f"{path}:1", 0)
         file.seek(0)
         name = path.name
         for number, line in enumerate(file, start=1):
@@ -100,7 +100,7 @@ def text_problem(place: str, text: str) -> str:
     try:
         text.encode()
     except UnicodeEncodeError as error:
-        return not_text(place, ord(text[error.start]) & 0xFF)
+        return str(NotTextError(place, ord(text[error.start]) & 0xFF))
     return ""
 
 

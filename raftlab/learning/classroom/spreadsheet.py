@@ -15,6 +15,7 @@ from zipfile import ZipFile
 from raft_zmq.errors import SettingsError
 from raft_zmq.own_files import new_beside, replacing
 from raft_zmq.text_file import UTF_8, decode_text
+from raftlab.texts import Text, said
 
 DELIMITERS = ",;\t|"
 LOCKS = (".~lock.{}#", "~${}")  # lock files of LibreOffice and Excel
@@ -57,7 +58,7 @@ def _decode(file: Path, content: bytes, encoding: str) -> tuple[str, str]:
         if encoding:  # one command reads several tables, and the others are usually UTF-8
             return decode_text(content, file, encoding), encoding
         raise SettingsError(
-            f'{error} In Excel, choose "CSV UTF-8". Or name its encoding, such as: --encoding cp1252'
+            Text('{0} In Excel, choose "CSV UTF-8". Or name its encoding, such as: --encoding cp1252', said(error))
         ) from None
     needs_mark = content.isascii() or content.startswith(codecs.BOM_UTF8)  # Excel recognizes UTF-8 only by the mark
     return text, UTF_8 if needs_mark else "utf-8"

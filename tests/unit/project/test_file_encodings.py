@@ -2,6 +2,7 @@
 
 import gzip
 import json
+import pickle
 import re
 from collections.abc import Callable
 from pathlib import Path
@@ -15,7 +16,9 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.yaml_file import parse_manifests, parse_yaml
 from raftlab.checker.reading.gather import gather
 from raftlab.experiments.plan import catalog
+from raftlab.learning.classroom.spreadsheet import read_sheet
 from raftlab.learning.runtime.load import load
+from raftlab.texts import said, translate
 from tests.unit.histories import operation
 from tests.unit.verify_samples import history_lines, node_logs
 
@@ -120,6 +123,20 @@ def test_code_page_is_named_with_the_line(tmp_path: Path, name: str) -> None:
     line = next(number for number, line in enumerate(text.splitlines(), start=1) if not line.isascii())
     with pytest.raises(SettingsError, match=rf"{re.escape(name)}:{line}: expected UTF-8 text, found the byte 0x\w\w"):
         reader(save(tmp_path, name, text, "cp1252"))
+
+
+@pytest.mark.parametrize(
+    ("name", "reader", "fix"),
+    [
+        ("my_raft.py", read_class, "Guárdelo como texto UTF-8"),
+        ("marks.csv", lambda file: read_sheet(file, (), ""), "En Excel, .* --encoding"),
+    ],
+)
+def test_students_and_teachers_get_the_message_in_spanish(tmp_path: Path, name: str, reader, fix: str) -> None:
+    with pytest.raises(SettingsError) as raised:
+        reader(save(tmp_path, name, "# Muñoz", "cp1252"))
+    error = pickle.loads(pickle.dumps(raised.value))  # as from a worker process
+    assert re.search(f"{name}:1: se esperaba texto UTF-8, .* 0xF1.*{fix}", translate(said(error), "es"))
 
 
 def test_declared_encoding_of_a_class_is_used(tmp_path: Path) -> None:

@@ -13,6 +13,7 @@ import pytest
 import raftlab
 from raft_zmq.events import EVENTS
 from raft_zmq.sentences import DELETION_WORDS, REASONS
+from raft_zmq.text_file import NOT_TEXT
 from raftlab import rules, texts
 from raftlab.actions import ACTIONS
 from raftlab.checker.explaining.client_words import CREATION, DONE, FOUND_NOTHING, GAVE
@@ -74,6 +75,7 @@ def of_data() -> Iterator[str]:
     yield from (text for texts in (*DONE.values(), FOUND_NOTHING.values(), GAVE.values()) for text in texts)
     yield from DELETION_WORDS.values()
     yield from CREATION
+    yield NOT_TEXT
     yield from (text for texts in CODE_QUESTIONS.values() for text in texts)
 
 
