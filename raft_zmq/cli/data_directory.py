@@ -97,12 +97,10 @@ def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST, rep
     )
 
 
-def use_backup(
-    settings: Settings, disk: Disk = REAL_DISK, host: Host = REAL_HOST, replica: Replica | None = None
-) -> None:
+def use_backup(settings: Settings, disk: Disk = REAL_DISK, host: Host = REAL_HOST) -> None:
     """If the node has received a backup, make it the only voter of a new cluster with this data.
 
-    The other initial members become empty learners. See `recover`, which also describes `replica`.
+    The other initial members become empty learners. See `recover`.
     """
     directory = Path(settings.data_dir)
     backup = directory / BACKUP_FILE
@@ -110,7 +108,7 @@ def use_backup(
         return
     with Storage(directory, cluster_id=settings.cluster_id, node_id=settings.node_id, disk=disk) as storage:
         if not storage.snapshots.newest.index:  # otherwise, only the last step was interrupted
-            replica, last_term = read_backup(backup, disk, replica or new_replica(settings))
+            replica, last_term = read_backup(backup, disk, new_replica(settings))
             members = _membership_with_sole_voter(storage.identity, parse_members(settings.members), host)
             _write_snapshot(storage, replica, last_term + 1, members, host)
     disk.unlink(backup)

@@ -3,7 +3,7 @@
 Each operation is a generator that yields either an engine call to wait for, or a number of seconds to sleep.
 """
 
-from collections.abc import Callable, Generator
+from collections.abc import Generator
 from typing import TypeAlias, TypeVar
 
 from raft_zmq.client.calls import Call
@@ -19,7 +19,7 @@ _T = TypeVar("_T")
 Steps: TypeAlias = Generator[Call | float, None, _T]
 
 
-def run(engine: Engine, steps: Steps[_T], sleep: Callable[[float], object] | None = None) -> _T:
+def run(engine: Engine, steps: Steps[_T]) -> _T:
     """Execute the steps in the calling thread, and return their result."""
     try:
         while True:
@@ -27,7 +27,7 @@ def run(engine: Engine, steps: Steps[_T], sleep: Callable[[float], object] | Non
             if isinstance(step, Call):
                 engine.wait(step)
             else:
-                (sleep or engine.host.sleep)(step)
+                engine.host.sleep(step)
     except StopIteration as stop:
         result: _T = stop.value
         return result

@@ -14,7 +14,7 @@ from raftlab.checker.ambiguous_responses import Weighed, weigh
 from raftlab.checker.findings import Finding
 from raftlab.checker.formats.evidence_file import Manifest, Period
 from raftlab.checker.formats.node_events import Line, has
-from raftlab.checker.linearizability import Durability, Explanation, KeyVerdict, Loss, initial_writes
+from raftlab.checker.linearizability import Explanation, KeyVerdict, initial_writes
 from raftlab.checker.linearizability.final_state import (
     SETTLED_NS,
     FinalState,
@@ -22,7 +22,6 @@ from raftlab.checker.linearizability.final_state import (
     final_reads,
     final_state,
 )
-from raftlab.checker.linearizability.lost import explain_final_state
 from raftlab.checker.safety_tests import SafetyTests
 from raftlab.checker.verdict import Violation
 from raftlab.history import Operation
@@ -82,11 +81,6 @@ class Histories(msgspec.Struct, dict=True):
     def explanations(self) -> list[Explanation]:
         """Why some keys are not linearizable."""
         return [verdict.explanation for verdict in self.verdicts if verdict.explanation]
-
-    def durability(self, loss: Loss) -> Durability:
-        """Whether the key permanently lost a write, or a node was merely lagging."""
-        key = loss.read.key
-        return explain_final_state(self.final_state(key), self.by_key[key], loss)
 
     def final_state(self, key: str, allows_stale_reads: bool = False) -> FinalState:
         """What the key's final reads show."""

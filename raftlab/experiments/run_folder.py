@@ -13,10 +13,9 @@ from raft_zmq.errors import SettingsError
 from raftlab.checker.facts import Fault as RecordedFault
 from raftlab.checker.facts import Histories
 from raftlab.checker.formats.lines import write_lines
-from raftlab.checker.reading.gather import EXPECTATIONS_FILE, EXPERIMENT_FILE, FAULTS_FILE, REPEAT_FILE, gather
+from raftlab.checker.reading.gather import EXPECTATIONS_FILE, EXPERIMENT_FILE, FAULTS_FILE, REPEAT_FILE
 from raftlab.checker.words import in_order, utc
 from raftlab.experiments.judging.expectations import PROMISES, RULES, Observed, Result
-from raftlab.experiments.judging.judge import check
 from raftlab.experiments.judging.situations import SITUATIONS
 from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.experiments.plan.targets import Fault
@@ -112,7 +111,9 @@ def write_expectations(folder: Path, results: Iterable[Result]) -> None:
     write_lines(folder / EXPECTATIONS_FILE, own)
 
 
-class _Record(msgspec.Struct):
+class Record(msgspec.Struct):
+    """The content of observed.json."""
+
     experiment: Experiment
     observed: Observed
     time_factor: float
@@ -121,7 +122,7 @@ class _Record(msgspec.Struct):
 def write_record(folder: Path, experiment: Experiment, observed: Observed, time_factor: float) -> None:
     """Write observed.json. The history is stored separately."""
     rest = replace(observed, evidence=replace(observed.evidence, histories=Histories()))
-    (folder / RECORD_FILE).write_bytes(msgspec.json.encode(_Record(experiment, rest, time_factor), enc_hook=str))
+    (folder / RECORD_FILE).write_bytes(msgspec.json.encode(Record(experiment, rest, time_factor), enc_hook=str))
 
 
 def recorded_experiment(folder: Path) -> Experiment | None:
@@ -130,10 +131,3 @@ def recorded_experiment(folder: Path) -> Experiment | None:
     if not path.exists():
         return None
     return msgspec.convert(msgspec.json.decode(path.read_bytes())["experiment"], Experiment)
-
-
-def judge(folder: Path) -> list[Result]:
-    """Check the recorded run again."""
-    found = msgspec.json.decode((folder / RECORD_FILE).read_bytes(), type=_Record)
-    found.observed.evidence.histories = gather(folder).histories
-    return check(found.experiment, found.observed, found.time_factor)

@@ -153,8 +153,7 @@ class Anomalies:
                 continue
 
             first = found.loss if found.loss and not self._misleads(found.loss.read) else None
-            if loss := explain_final_state(state, self._histories.by_key[found.key], first).lost:
-                lost[found.key] = loss
+            lost[found.key] = explain_final_state(state, self._histories.by_key[found.key], first)
         return lost
 
     @cached_property

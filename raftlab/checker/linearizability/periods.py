@@ -169,10 +169,6 @@ class Periods:
         last = deque(self._each_write(), maxlen=1).pop()
         return last.value, [last.writer][:writes_max] if last.writer else []
 
-    def writes(self) -> list[Write]:
-        """Return a valid order of the writes. Requires `is_complete`."""
-        return list(self._each_write())
-
     def _each_write(self) -> Iterator[Write]:
         """Yield the initial state, and then the writes in a valid order.
 

@@ -19,7 +19,6 @@ class Deployment(NamedTuple):
     server: RunningServer
     manifests: list[Manifest]
     nodes: int
-    workloads: list[str]  # of the nodes, such as statefulset/raft
 
 
 def read_deployment(file: Path) -> Deployment:
@@ -39,4 +38,4 @@ def read_deployment(file: Path) -> Deployment:
         parse_reference(name)
     client_files(server, file.parent)
     require_linux()
-    return Deployment(server, manifests, nodes, [f"{found['kind'].lower()}/{name_of(found)}" for found in workloads])
+    return Deployment(server, manifests, nodes)

@@ -36,7 +36,7 @@ class DeploymentRun:
 
     def __init__(self, file: Path, context: str, rows: list[Row], untested: list[str]) -> None:
         self._file, self._rows, self._untested = file, rows, untested
-        self._server, self._manifests, self._count, self._workloads = read_deployment(file)
+        self._server, self._manifests, self._count = read_deployment(file)
         self._release = own_release(file, self._server, context)
         self._stages = stages(self._count, self._server.in_memory)
         self._repeat = shlex.join(["raftlab", "experiment", "run", "all", "--server", str(file)])

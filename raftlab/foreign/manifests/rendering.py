@@ -49,10 +49,10 @@ def render_all(server: RunningServer, home: Path) -> list[Manifest]:
     return manifests
 
 
-def render(entry: str | Chart, home: Path, namespace: str = "") -> list[Manifest]:
+def render(entry: str | Chart, home: Path) -> list[Manifest]:
     """The manifests of a file, a directory, a kustomization or a chart. Raises SettingsError."""
     if isinstance(entry, Chart):
-        return [_preview(entry, home, namespace, kinds_in_crds(home / entry.chart))]
+        return [_preview(entry, home, "", kinds_in_crds(home / entry.chart))]
 
     path = home / entry
     if (path / CHART_FILE).is_file() or path.name == CHART_FILE:

@@ -31,9 +31,9 @@ _CHART = "app.kubernetes.io/name"
 _DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 
 
-def find_nodes(release: Release, selector: str = NODES) -> Object:
+def find_nodes(release: Release) -> Object:
     """The nodes' StatefulSet. Raises SettingsError unless there is exactly one."""
-    found = list_nodes(release, selector)
+    found = list_nodes(release)
     if len(found) == 1:
         return found[0]
 
@@ -49,12 +49,12 @@ def find_nodes(release: Release, selector: str = NODES) -> Object:
     raise SettingsError(f"Expected one release in {place}, found {names}. Choose one with --release.")
 
 
-def list_nodes(release: Release, selector: str = NODES) -> list[Object]:
-    """Return the release's StatefulSets that match the selector and were created by our chart.
+def list_nodes(release: Release) -> list[Object]:
+    """Return the release's StatefulSets that were created by our chart.
 
     Other charts also have the component `server`, even in the same release.
     """
-    found = json.loads(release.kubectl("get", "statefulsets", of_release(release, selector), "--output=json"))["items"]
+    found = json.loads(release.kubectl("get", "statefulsets", of_release(release), "--output=json"))["items"]
     return list(filter(is_chart_statefulset, found))
 
 
@@ -75,8 +75,8 @@ def _has_node(pod: Object) -> bool:
     return any(container["name"] == "raft" for container in containers_of(pod))
 
 
-def of_release(release: Release, selector: str = NODES) -> str:
-    return f"{selector},{_INSTANCE}={release.name}" if release.name else selector
+def of_release(release: Release) -> str:
+    return f"{NODES},{_INSTANCE}={release.name}" if release.name else NODES
 
 
 def name_of_release(found: Object) -> str:

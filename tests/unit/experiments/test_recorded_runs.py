@@ -6,12 +6,13 @@ Each folder in the archive has observed.json and history.jsonl of one run; tests
 import tarfile
 from pathlib import Path
 
+import msgspec
 import pytest
 
 from raftlab.checker.histories.anomalies import Anomalies
 from raftlab.checker.reading.gather import gather
-from raftlab.experiments.judging.judge import verdict
-from raftlab.experiments.run_folder import judge
+from raftlab.experiments.judging.judge import check, verdict
+from raftlab.experiments.run_folder import RECORD_FILE, Record
 
 ARCHIVE = Path(__file__).parents[2] / "servers" / "recorded-runs.tar.xz"
 
@@ -34,8 +35,10 @@ def test_verdict_of_a_recorded_run(tmp_path, name, result, missed, findings):
         archive.extractall(
             tmp_path, [member for member in archive if member.name.partition("/")[0] == name], filter="data"
         )
-    results = judge(tmp_path / name)
-    lost = Anomalies(gather(tmp_path / name).histories).lost_writes()
+    record = msgspec.json.decode((tmp_path / name / RECORD_FILE).read_bytes(), type=Record)
+    record.observed.evidence.histories = gather(tmp_path / name).histories
+    results = check(record.experiment, record.observed, record.time_factor)
+    lost = Anomalies(record.observed.evidence.histories).lost_writes()
     assert verdict(results) == result
     assert [result.expectation for result in results if result.status == "inconclusive"] == missed
     assert {finding.id for finding in (*lost, *(found for result in results for found in result.findings))} == findings
