@@ -24,9 +24,9 @@ from raftlab.remote import programs
 from raftlab.remote.kubernetes import chart, helm
 from raftlab.remote.kubernetes.objects import is_ready
 from raftlab.remote.kubernetes.pod_logs import log_text
-from raftlab.remote.kubernetes.pod_states import named, wait_until_ready
+from raftlab.remote.kubernetes.pod_states import get_pods, named, wait_until_ready
 from raftlab.remote.kubernetes.pods import NODES, container_of, find_nodes, forwarded, start_beside
-from raftlab.remote.kubernetes.release import KILLED, Release, lab_context
+from raftlab.remote.kubernetes.release import KILLED, Release, current_context, lab_context
 
 CHART = chart.FOLDER
 RELEASE = "raft"
@@ -118,12 +118,11 @@ class KubernetesDrillCluster(DrillCluster):
 
     def first_steps(self) -> str:
         context, namespace = self.state.context, self.state.namespace
-        selected = programs.run(["kubectl", "config", "current-context"])
         lines = [
             f"Start with: kubectl get pods -n {namespace}",
             f"./chart is installed as release {RELEASE} in namespace {namespace}.",
         ]
-        if selected.stdout.strip() != context:
+        if current_context() != context:
             lines.insert(0, f"Select the lab: kubectl config use-context {context}")
         return "\n".join(lines)
 
@@ -273,10 +272,9 @@ class KubernetesDrillCluster(DrillCluster):
 
     def _running_pod(self) -> str:
         """Choose a pod with a running node, preferably a ready one."""
-        listed = self.kubectl("get", "pods", NODES, "--output=json")
         running: dict[str, bool] = {
             pod["metadata"]["name"]: is_ready(pod)
-            for pod in json.loads(listed)["items"]
+            for pod in get_pods(self._release, NODES)
             if "running" in pod["status"].get("containerStatuses", [{}])[0].get("state", {})
         }
         if not running:

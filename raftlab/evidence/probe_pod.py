@@ -18,10 +18,10 @@ from raftlab.evidence.pod_survey import ask_nodes
 from raftlab.evidence.settling import ROLLOUT_S
 from raftlab.remote.kubernetes import helm
 from raftlab.remote.kubernetes.diagnosis.machines import UNREADY_MACHINE
-from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError, PodsError
 from raftlab.remote.kubernetes.objects import Object, is_on_unready_machine, name_of, statuses_of
 from raftlab.remote.kubernetes.pod_logs import log_text
-from raftlab.remote.kubernetes.pod_states import PodsError, wait_until_exited
+from raftlab.remote.kubernetes.pod_states import wait_until_exited
 from raftlab.remote.kubernetes.pods import (
     container_of,
     create_pod,

@@ -9,9 +9,9 @@ from raft_zmq.client import command_line
 from raftlab.checker.formats.client_log import summary_of_pass
 from raftlab.evidence.collect import collect
 from raftlab.evidence.progress import progress_option, show_progress
-from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError, PodsError
 from raftlab.remote.kubernetes.pod_logs import read_log
-from raftlab.remote.kubernetes.pod_states import PodsError, wait_until_exited
+from raftlab.remote.kubernetes.pod_states import wait_until_exited
 from raftlab.remote.kubernetes.pods import find_nodes
 from raftlab.remote.kubernetes.release import Release, release_options
 from raftlab.remote.kubernetes.release_diagnosis import wait_for_nodes, wait_until_running

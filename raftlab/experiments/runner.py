@@ -30,7 +30,7 @@ from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
 from raftlab.experiments.show import NOT_RUN, Row, code, evidence, explain, fill, show_results, wrapped
 from raftlab.foreign.smoke_test.first_operations import ServerFailedError
-from raftlab.remote.kubernetes.pod_states import PodsError
+from raftlab.remote.kubernetes.diagnosis.watching import PodsError
 from raftlab.report.page import write_report
 
 RESERVE = 2.0  # safety factor for an experiment's overhead

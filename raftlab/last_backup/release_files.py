@@ -18,6 +18,7 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raft_zmq.own_files import replacing, sync_name
 from raftlab import portable_yaml
 from raftlab.remote import programs
+from raftlab.remote.kubernetes import helm
 from raftlab.remote.kubernetes.pods import find_nodes
 from raftlab.remote.kubernetes.release import Release, release_name_option, release_options
 
@@ -99,8 +100,7 @@ def _read_values(release: Release) -> Document:
 
 
 def _helm(release: Release, *arguments: str) -> Any:
-    helm = ["helm", f"--kube-context={release.context}", f"--namespace={release.namespace}"]
-    output, error = programs.capture([*helm, *arguments, release.name, "--output=json"])
+    output, error = programs.capture(helm.command(release, *arguments, release.name, "--output=json"))
     if error:
         raise RaftLabError(error)
     return json.loads(output)

@@ -283,11 +283,11 @@ class Nodes:
             self._folder.rmdir()
 
 
-async def main() -> None:
-    """Run the nodes until the input closes."""
+async def main(new_nodes: Callable[[str], Nodes]) -> None:
+    """Run the nodes until the input closes. `new_nodes` gets the first input line."""
     adopt_orphans()
-    folder, calls = await open_input()
-    nodes = Nodes(Path(folder))
+    first_line, calls = await open_input()
+    nodes = new_nodes(first_line)
     try:
         await serve(calls, nodes)
     finally:
@@ -295,4 +295,4 @@ async def main() -> None:
 
 
 if __name__ == "__main__":
-    asyncio.run(main())
+    asyncio.run(main(lambda folder: Nodes(Path(folder))))

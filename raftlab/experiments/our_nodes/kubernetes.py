@@ -13,7 +13,8 @@ from raftlab.checker.reading.gather import HISTORY
 from raftlab.experiments.our_nodes.raft_nodes import CHANGE_S, voters_of
 from raftlab.experiments.our_nodes.release_nodes import POD_FOLDER, ReleaseNodes
 from raftlab.experiments.plan.experiment_format import Experiment
-from raftlab.remote.kubernetes.pod_states import PLACE_S, START_S, PodsError, why_not_ready
+from raftlab.remote.kubernetes.diagnosis.watching import PodsError
+from raftlab.remote.kubernetes.pod_states import PLACE_S, START_S, why_not_ready
 from raftlab.remote.kubernetes.pods import of_release
 from raftlab.remote.kubernetes.release import announce_target
 

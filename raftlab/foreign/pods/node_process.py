@@ -11,12 +11,10 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
-from raft_zmq.processes import adopt_orphans
 from raftlab.foreign.description.command_files import find_files
 from raftlab.foreign.description.node_commands import POD_DATA
-from raftlab.remote.calls import open_input, serve
 from raftlab.remote.linux.sockets import Connection
-from raftlab.remote.processes import Nodes
+from raftlab.remote.processes import Nodes, main
 
 LOG = Path("/proc/1/fd/1")  # stdout of the container's first process
 
@@ -54,16 +52,5 @@ class PodNode(Nodes):
             return [], str(error)
 
 
-async def main() -> None:
-    """Run the node until the input closes."""
-    adopt_orphans()
-    name, calls = await open_input()
-    node = PodNode(name)
-    try:
-        await serve(calls, node)
-    finally:
-        await node.close()
-
-
 if __name__ == "__main__":
-    asyncio.run(main())
+    asyncio.run(main(PodNode))

@@ -11,8 +11,6 @@ from raftlab.remote.kubernetes.diagnosis.watching import PodsError, watch
 from raftlab.remote.kubernetes.objects import Object, is_ready, statuses_of
 from raftlab.remote.kubernetes.release import Release
 
-__all__ = ["PLACE_S", "POLL_S", "START_S", "Pod", "PodsError", "named", "wait_until_ready", "why_not_ready"]
-
 Pod = Object
 
 POLL_S = 0.5

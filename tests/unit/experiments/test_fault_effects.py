@@ -24,7 +24,7 @@ from raftlab.experiments.runner import Runner
 from raftlab.experiments.show import NOT_RUN, Row, exit_code, json_output, show_table
 from raftlab.foreign.description.addresses import NodeProgram
 from raftlab.foreign.network.bypasses import Shortcut, find_shortcuts
-from raftlab.remote.kubernetes.pod_states import PodsError
+from raftlab.remote.kubernetes.diagnosis.watching import PodsError
 from raftlab.remote.linux.own_stalls import Lateness
 from raftlab.remote.linux.sockets import Connection
 from raftlab.texts import Text
