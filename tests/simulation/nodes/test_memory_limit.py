@@ -120,6 +120,7 @@ def test_restart_of_a_full_follower_needs_no_snapshot(simulate):
     """As in the rolling restart that raises the limit."""
     cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
     leader, follower = cluster[cluster.leader()], cluster[cluster.followers()[0]]
+    cluster[cluster.followers()[1]].memory_limit_bytes = 0  # otherwise, two full followers may end `fill` early
     fill(cluster)
     cluster.wait_until_equal()
     follower.kill()
