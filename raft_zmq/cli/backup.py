@@ -197,7 +197,8 @@ def _describe(file: Path, state_machine: str) -> str:
 def _check_snapshot(replica: Replica, file: Path) -> None:
     """Raise InvalidBackupError if the snapshot that completes a restore would fail."""
     try:
-        replica.snapshot()
+        for _ in replica.snapshot():
+            pass
     except Exception as error:  # of a custom state machine
         problem = error.problem if isinstance(error, SnapshotError) else f"`snapshot` failed with {describe(error)}."
         raise InvalidBackupError(f"{file} cannot be restored. {problem} Fix the state machine.") from error

@@ -32,7 +32,7 @@ def reason_to_refuse(request: wire.AdminRequest, core: Status, replica: Replica)
     if not isinstance(request, wire.BootstrapCluster) or core.membership.voters or not replica.snapshot_check:
         return ""
     try:
-        replica.snapshot_check.take()
+        list(replica.snapshot_check.take())
     except SnapshotError as error:
         return f"{error.problem} Fix the state machine, and restart the nodes"
     except Exception:  # noqa: BLE001  # its `snapshot` may work once it has data

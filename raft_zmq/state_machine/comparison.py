@@ -93,8 +93,6 @@ def _difference(original: Any, restored: Any) -> Difference | None:
         return None
     if restored is MISSING:
         return Difference("would not be restored")
-    if (before, after) == (int, float) and original == restored:  # as in `total: float = 0`
-        return None
     if before is not after:
         text = f"would be restored with {after.__name__} in place of {before.__name__}"
         return Difference(text, is_conversion=original is not None and after in _DECODED)
@@ -162,6 +160,8 @@ def _pickled(value: object) -> bytes | None:
     pickler.fast = True  # the result must not depend on which equal objects are identical
     try:
         pickler.dump(value)
+    except MemoryError:
+        raise
     except Exception:  # noqa: BLE001  # `__reduce__` may raise anything
         return None
     return output.getvalue()

@@ -15,7 +15,7 @@ from typing import Protocol
 
 
 class StateMachine(Protocol):
-    """The state machine of Figure 1. All functions run on one thread."""
+    """The state machine of Figure 1. All functions run on one thread, except the iteration over a snapshot."""
 
     def apply(self, operation: bytes) -> bytes:
         """Execute an operation and return its outcome.
@@ -31,8 +31,8 @@ class StateMachine(Protocol):
     def snapshot(self) -> Iterator[bytes]:
         """Return the current state as an iterator over chunks of about 64 KiB.
 
-        Before the node uses the chunks, it restores them into a second instance, and compares the two states. It does
-        nothing else meanwhile.
+        The call itself must be fast. Another thread iterates while `apply` changes the state, and the chunks must not
+        contain those changes. The node discards a snapshot that does.
         """
 
     def restore(self, chunks: Iterable[bytes]) -> None:

@@ -1,62 +1,73 @@
-"""Create instances of a custom state machine that share no state with the running one, which `restore` would change."""
+"""Create instances of a custom state machine in its initial state, into which a snapshot can be restored."""
 
 import contextlib
 import copy
 import inspect
-import threading
-from collections.abc import Callable, MutableMapping, MutableSequence, MutableSet
-from functools import partial
+from collections.abc import MutableMapping, MutableSequence, MutableSet
 from typing import Final
+
+import msgspec
 
 from raft_zmq.state_machine.comparison import attributes
 from raft_zmq.state_machine.interface import StateMachine
-from raft_zmq.state_machine.struct_machine import StructMachine
 
 _CONTAINERS: Final = (MutableMapping, MutableSequence, MutableSet)
-_LOCKS: Final = (type(threading.Lock()), type(threading.RLock()))
 
 
-def factory_of(machine: StateMachine) -> Callable[[], StateMachine] | None:
-    """Return a function that creates machines like this new one, or None if there is no way."""
-    new = _constructor(machine)
-    return partial(_with_attributes, new, _class_containers(machine)) if new else None
+class InitialState:
+    """Remembers the attributes of a new machine."""
+
+    def __init__(self, machine: StateMachine) -> None:
+        self._machine = machine
+        self._names = attributes(machine)
+        self._values = copies(machine, self._names)
+        self._class_values = copies(machine, _class_containers(machine))
+
+    def new_machine(self) -> StateMachine:
+        constructed = self._constructed()
+        machine = self._copied() if constructed is None else constructed
+        for name, value in copy.deepcopy(self._class_values, {id(self._machine): machine}).items():
+            set_attribute(machine, name, value)
+        return machine
+
+    def _constructed(self) -> StateMachine | None:
+        kind = type(self._machine)
+        if inspect.signature(kind.__init__).parameters.keys() == {"self"}:  # only a copy has the same arguments
+            with contextlib.suppress(Exception):  # it may work only once, as if it registers a metric
+                return kind()
+        return None
+
+    def _copied(self) -> StateMachine:
+        """Shares what cannot be copied, such as a lock or a connection, with the running machine."""
+        running = self._machine
+        machine = copy.copy(running) if isinstance(running, msgspec.Struct) else type(running).__new__(type(running))
+        shared = {name: getattr(running, name, None) for name in self._names}
+        for name, value in (shared | copy.deepcopy(self._values, {id(running): machine})).items():
+            set_attribute(machine, name, value)
+        return machine
 
 
-def _constructor(machine: StateMachine) -> Callable[[], StateMachine] | None:
-    kind = type(machine)
-    if inspect.signature(kind.__init__).parameters.keys() != {"self"}:  # only a copy has the same arguments
-        with contextlib.suppress(Exception):
-            return partial(_copy, _copy(machine))
-    with contextlib.suppress(Exception):
-        kind()
-        return kind
-    return None
+def copies(machine: StateMachine, names: list[str]) -> dict[str, object]:
+    """Deep copies of those attributes that can be copied. References to the machine itself are kept."""
+    values = {}
+    for name in names:
+        with contextlib.suppress(Exception):  # such as a lock or a decoder
+            copy.deepcopy(value := getattr(machine, name), {id(machine): machine})
+            values[name] = value
+    return copy.deepcopy(values, {id(machine): machine})  # at once, because they may refer to each other
 
 
-def _copy(machine: StateMachine) -> StateMachine:
-    values = [getattr(machine, name) for name in attributes(machine)]
-    shared = {id(value): value for value in values if isinstance(value, _LOCKS)}  # a lock cannot be copied
-    copied = copy.deepcopy(machine, shared)
-    if set(attributes(copied)) != set(attributes(machine)):
-        raise copy.Error("its `__getstate__` omits attributes")
-    return copied
+def set_attribute(owner: object, name: str, value: object) -> None:
+    """Set an attribute, even of a frozen object."""
+    if isinstance(owner, msgspec.Struct):
+        msgspec.structs.force_setattr(owner, name, value)
+    else:
+        object.__setattr__(owner, name, value)
 
 
-def _class_containers(machine: StateMachine) -> dict[str, object]:
-    """Copies of the containers that all instances share, because one such as `seats = []` may be state."""
-    if isinstance(machine, StructMachine) or not hasattr(machine, "__dict__"):  # its state is in fields or slots
-        return {}
-    copies: dict[str, object] = {}
-    for name in set(dir(type(machine))).difference(attributes(machine)):
-        value = inspect.getattr_static(machine, name)
-        if isinstance(value, _CONTAINERS) and not name.startswith("__"):
-            with contextlib.suppress(Exception):  # an item cannot be copied
-                copies[name] = copy.deepcopy(value)
-    return copies
-
-
-def _with_attributes(new: Callable[[], StateMachine], values: dict[str, object]) -> StateMachine:
-    machine = new()
-    if values:
-        vars(machine).update(copy.deepcopy(values))
-    return machine
+def _class_containers(machine: StateMachine) -> list[str]:
+    """The names of the containers that all instances share, because one such as `seats = []` may be state."""
+    if isinstance(machine, msgspec.Struct) or not hasattr(machine, "__dict__"):  # its state is in fields or slots
+        return []
+    names = [name for name in set(dir(type(machine))).difference(attributes(machine)) if not name.startswith("__")]
+    return [name for name in names if isinstance(inspect.getattr_static(machine, name), _CONTAINERS)]

@@ -1,5 +1,6 @@
 """A custom state machine's snapshot is taken only if it restores to the same values and types."""
 
+import contextlib
 import dataclasses
 import datetime
 import enum
@@ -21,6 +22,7 @@ import pytest
 
 from examples.lock_service import Acquire, LockService
 from raft_zmq import StructMachine
+from raft_zmq.node.check_process import check_in_child
 from raft_zmq.state_machine.errors import SnapshotError
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
@@ -84,11 +86,15 @@ def declared(annotation):
     return msgspec.defstruct("Machine", [("state", annotation, None)], bases=(StructMachine,))()
 
 
+def checked(machine):
+    return Replica(machine, run_check=check_in_child)
+
+
 def snapshot(machine, **changes):
-    replica = Replica(machine)
+    replica = checked(machine)
     for name, value in changes.items():
         setattr(machine, name, value)
-    return replica.snapshot()
+    return list(replica.snapshot())
 
 
 def failure(machine, **changes):
@@ -117,7 +123,7 @@ def reordered_set():
         (dict[str, Order], {"a": Order([{1}])}, "list in place of set"),
         (set, {Color.RED}, "str in place of Color"),
         (bytes, bytearray(), "bytes in place of bytearray"),
-        (float, 2**53 + 1, "float in place of int"),
+        (float, 0, "float in place of int"),
         (datetime.datetime, NOON.astimezone(datetime.timezone(datetime.timedelta(hours=2))), "another value"),
         (str, 7, "Expected `str`"),
         (Any, deque(), "unsupported"),
@@ -139,7 +145,7 @@ def test_field_that_would_change_is_named(annotation, state, reason):
         (dict[Color, Decimal], {Color.RED: Decimal("NaN")}),
         (tuple[uuid.UUID, datetime.datetime], (uuid.UUID(int=7), NOON)),
         (list[Order], [Order([1])]),
-        (float, 0),
+        (int | float, 0),
     ],
 )
 def test_field_with_its_full_type_is_accepted(annotation, state):
@@ -150,12 +156,12 @@ def test_unannotated_attribute_may_be_a_constant_but_not_state():
     class Seats(StructMachine):
         booked = []  # noqa: RUF012
 
-    replica = Replica(Seats())
-    replica.snapshot()
+    replica = checked(Seats())
+    list(replica.snapshot())
 
     Seats.booked.append(1)
     with pytest.raises(SnapshotError, match="the field booked is not saved, because it has no annotation"):
-        replica.snapshot()
+        list(replica.snapshot())
 
 
 def test_struct_machine_may_have_declared_caches_but_no_other_attributes():
@@ -167,14 +173,14 @@ def test_struct_machine_may_have_declared_caches_but_no_other_attributes():
         def label(self):
             return self.prices[0].text
 
-    replica = Replica(shop := Shop())
+    replica = checked(shop := Shop())
     shop.prices.append(Price(5))
     shop.known["label"] = shop.label
-    replica.snapshot()
+    list(replica.snapshot())
 
     shop.sold = 1
     with pytest.raises(SnapshotError, match="the field sold would not be restored"):
-        replica.snapshot()
+        list(replica.snapshot())
 
 
 @pytest.mark.parametrize(
@@ -212,10 +218,10 @@ def test_own_restore_that_raises_is_found():
 
 
 def test_old_snapshot_that_was_restored_into_the_wrong_attribute_is_found():
-    replica = Replica(machine := Typo())
+    replica = checked(machine := Typo())
     machine.restore([pickle.dumps([1])])
     with pytest.raises(SnapshotError, match="the field stat is set by `restore`"):
-        replica.snapshot()
+        list(replica.snapshot())
 
 
 def test_own_snapshot_may_differ_in_order_and_contain_cycles():
@@ -282,6 +288,18 @@ def test_machine_with_arguments_and_a_lock_is_checked():
     assert failure(Limited(5), state=(1,)).field == "state"
 
 
+def test_machine_whose_constructor_works_only_once_is_checked():
+    class Registered(Json):
+        def __init__(self):
+            names.remove("free")
+            self.state, self.connection = None, sqlite3.connect(":memory:")
+
+    names = ["free"]
+    machine = Registered()
+    with contextlib.closing(machine.connection):
+        assert failure(machine, state=(1,)).field == "state"
+
+
 class Database:
     def __init__(self, path=":memory:"):
         self.connection = sqlite3.connect(path)
@@ -306,7 +324,7 @@ class DatabaseWithArgument(Database):
 
 @pytest.mark.parametrize("kind", [Database, DatabaseWithArgument])
 def test_check_leaves_a_state_that_cannot_be_copied_alone(kind):
-    replica = Replica(machine := kind(":memory:"))
+    replica = checked(machine := kind(":memory:"))
     machine.connection.execute("create table seats (name)")
     assert b"seats" in list(replica.snapshot())[-1]
     assert machine.connection.execute("select * from seats").fetchall() == []
@@ -322,10 +340,10 @@ def test_check_leaves_state_in_a_class_attribute_alone():
         def restore(self, chunks):
             self.state[:] = json.loads(b"".join(chunks))
 
-    replica = Replica(machine := InPlace())
+    replica = checked(machine := InPlace())
     machine.state.append(("row", 1))
     with pytest.raises(SnapshotError, match="the field state would be restored with list in place of tuple"):
-        replica.snapshot()
+        list(replica.snapshot())
     assert machine.state == [("row", 1)]
 
 
@@ -336,17 +354,17 @@ def test_restore_that_misses_a_class_attribute_is_found():
         def __init__(self):
             pass
 
-    replica = Replica(machine := Shared())
+    replica = checked(machine := Shared())
     machine.state.append(1)
     with pytest.raises(SnapshotError, match="the field state would be restored with another value"):
-        replica.snapshot()
+        list(replica.snapshot())
 
 
 def test_example_with_its_own_restore_is_accepted():
-    replica = Replica(service := LockService())
+    replica = checked(service := LockService())
     for owner in "ab":
         service.apply(msgspec.msgpack.encode(Acquire("lock", owner, 0, 1000)))
-    replica.snapshot()
+    list(replica.snapshot())
 
 
 @pytest.mark.parametrize("machine", [KeyValueStore, Subclass, Wrapper])
