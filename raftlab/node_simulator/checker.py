@@ -52,7 +52,6 @@ class Checker:
         self.model = Model()
         self.before_receive: list[Callable[[SimulatedNode, inputs.Received], None]] = []
         self.disks: dict[tuple[str, str], Durable] = {}  # by node and incarnation
-        self.old_copies: set[str] = set()  # incarnations whose disks no longer hold what their messages promised
         self.heard_s: dict[tuple[str, int], float] = {}  # when a node last heard the leader of a term
         self.proposed_s: dict[tuple[int, int], float] = {}  # by index and term
         for node in cluster:
@@ -89,7 +88,6 @@ class Checker:
                 raise InvariantError(f"{node.name} is idle, but counts {leaked_bytes} bytes of writes")
 
     def _forget_promises(self, node: SimulatedNode, incarnation: str) -> None:
-        self.old_copies.add(incarnation)
         self.rules.disk_restored(node.name, cast(Disk, self.disks[node.name, incarnation]))
 
     def _check_snapshot(self, name: str, snapshot: SnapshotReader) -> None:
@@ -285,7 +283,7 @@ class CheckedRaft(Raft):
         message = item.message
         for observe in checker.before_receive:
             observe(self._node, item)
-        if item.incarnation not in checker.old_copies:
+        if (item.sender, item.incarnation) not in self._rules.before_old_copy:  # it may have lost what it promised
             disk = cast(Disk, checker.disks[item.sender, item.incarnation])
             self._rules.sent(item.sender, self.node_id, message, disk)
 

@@ -86,6 +86,7 @@ class InvariantChecker:
         self.ignored: frozenset[str] = frozenset()  # rule IDs
         self.counts_votes_at_once = True  # False: a server may become leader some time after the deciding vote
         self.durable: dict[tuple[str, str], Log] = {}  # (node id, incarnation) -> synced log, wiped ones included
+        self.before_old_copy: dict[tuple[str, str], Log] = {}  # the same for disks that returned from an old copy
         self._views: dict[str, View] = {}
         self.memberships: dict[str, Memberships] = {}  # by node id: configurations used since the node last started
         self._term_at_start: dict[str, int] = {}  # a server forgets the votes for this term when it restarts
@@ -124,6 +125,8 @@ class InvariantChecker:
     def _count_vote(self, server: CheckedServer, voter: str, incarnation: str, term: int) -> None:
         if self.has_withdrawn(server, term):
             return
+        if {(voter, incarnation), (server.node_id, server.disk.incarnation)} & self.before_old_copy.keys():
+            return  # the vote counts only until a witness exposes the copy
 
         after = view_of(server)
         membership = server.core.status().membership
@@ -249,8 +252,10 @@ class InvariantChecker:
             term = log.term_at(index)
             durable = invariants.committed_is_durable
             in_effect = chain(used, _unsynced_memberships(server.core))
-            if all(any(durable(after.node_id, index, term, each, self.durable)) for each in in_effect):
-                self._check(durable, after.node_id, index, term, used[0], self.durable)
+            # As with a wiped disk, the leader may count an acknowledgment from before the loss.
+            logs = self.durable | {disk: lost for disk, lost in self.before_old_copy.items() if lost.has(index, term)}
+            if all(any(durable(after.node_id, index, term, each, logs)) for each in in_effect):
+                self._check(durable, after.node_id, index, term, used[0], logs)
 
     def written(self, server: CheckedServer, ready: Ready) -> None:
         """Check a write before its sync: the log must end like the one in memory, and the term must not go back."""
@@ -284,6 +289,7 @@ class InvariantChecker:
 
     def disk_restored(self, node_id: str, disk: Disk) -> None:
         """Record that a disk was restored from an old copy. The server may then vote again (see `Faults.old_copy`)."""
+        self.before_old_copy[node_id, disk.incarnation] = self.durable[node_id, disk.incarnation]
         self.durable[node_id, disk.incarnation] = disk.log
         for key in [key for key in self.seen.votes if key[:2] == (node_id, disk.incarnation)]:
             del self.seen.votes[key]
