@@ -5,15 +5,19 @@ from collections import deque
 from collections.abc import Callable
 from operator import attrgetter
 
+import msgspec
+
 from raft_zmq.requests.costs import UNKNOWN, Cost, cost_of
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.requests.turns import Turns
 from raft_zmq.requests.window import Window
 from raft_zmq.state_machine.kv import KeyValueStore, failed
+from raft_zmq.wire.client_messages import Write
 from raft_zmq.wire.commands import (
     SINCE_VERSION,
     UNREADABLE,
     ClaimLock,
+    CountedClaim,
     OpenSession,
     ReleaseLock,
     SessionCommand,
@@ -104,9 +108,17 @@ class Writes:
 
     def take(self, count: int) -> list[Pending]:
         """Remove at most `count` urgent commands, and as many other writes, for the next proposal."""
-        urgent = [self._urgent.popleft() for _ in range(min(count, len(self._urgent)))]
+        urgent = [self._with_client(self._urgent.popleft()) for _ in range(min(count, len(self._urgent)))]
         self._taken_s = self._clock()
         return urgent + self._take_turns(int(min(count, len(self.turns), self.window.room_writes)))
+
+    def _with_client(self, pending: Pending) -> Pending:
+        """Add the client's name to a lock claim, once all members can count it."""
+        claim = decode_client_command(command_of(pending))
+        if type(claim) is not ClaimLock or self._protocol_version() < SINCE_VERSION[CountedClaim]:
+            return pending
+        command = msgspec.msgpack.encode(CountedClaim(claim.name, claim.owner, claim.ttl_ms, pending.client))
+        return msgspec.structs.replace(pending, request=Write(pending.request.request_id, command))
 
     def _take_turns(self, count: int) -> list[Pending]:
         """Remove up to `count` writes from the queue, in turn by connection, until the window is full.

@@ -207,14 +207,23 @@ class Revoke(msgspec.Struct, frozen=True, array_like=True, tag=7, gc=False, forb
     names: tuple[str, ...]
 
 
+class CountedClaim(msgspec.Struct, frozen=True, array_like=True, tag=8, gc=False, forbid_unknown_fields=True):
+    """A ClaimLock that counts toward the limit of its `client`. The leader proposes it instead of the ClaimLock."""
+
+    name: bytes
+    owner: bytes
+    ttl_ms: int
+    client: str
+
+
 ClientCommand = SessionCommand | OpenSession | CloseSession | ClaimLock | ReleaseLock
-Command = ClientCommand | AdvanceClock | Revoke
+Command = ClientCommand | AdvanceClock | Revoke | CountedClaim
 
 # The protocol version that introduced each entry type. A new type needs an unreleased version.
 SINCE_VERSION: dict[type, int] = {
     **dict.fromkeys((SessionCommand, OpenSession, AdvanceClock, Put, Delete, CompareAndSwap, Append, Increment), 1),
     **dict.fromkeys((CloseSession, ClaimLock, ReleaseLock, Transact), 3),
-    Revoke: 4,
+    **dict.fromkeys((Revoke, CountedClaim), 4),
 }
 
 _TEXTS = {
@@ -227,6 +236,7 @@ _TEXTS = {
     OpenSession: "open session",
     CloseSession: "close session",
     ClaimLock: "claim lock {name}",
+    CountedClaim: "claim lock {name}",
     ReleaseLock: "release lock {name}",
     AdvanceClock: "advance clock",
 }

@@ -117,7 +117,7 @@ class Model:
                 sessions[key] = sessions.get(key, Session(nonce, 0))._replace(last_used_ms=self._time_ms)
             case commands.CloseSession(session_id):
                 sessions.pop(session_id, None)
-            case commands.ClaimLock(name, owner, ttl_ms):
+            case commands.ClaimLock(name, owner, ttl_ms) | commands.CountedClaim(name, owner, ttl_ms):
                 token = locks[name, owner].token if (name, owner) in locks else index
                 locks[name, owner] = Claim(token, ttl_ms)
                 self.renewed_s[owner] = proposed_s
