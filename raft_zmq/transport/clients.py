@@ -68,7 +68,7 @@ class ClientPort:
         if keys is not None:
             sockets.serve_curve(self.socket, keys.current.own, CLIENTS)
         sockets.bind(self.socket, settings.listening_host(), settings.client_port, "client_port")
-        self._connections = None if keys is None else Connections(self.socket)
+        self._connections = None if keys is None else Connections(self.socket, clock)
         self.reader = MessageReader(self.socket, frames_max=_FRAMES, clock=clock)
 
     def admit(self, client: ClientUser) -> bool:

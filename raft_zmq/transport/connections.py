@@ -4,7 +4,11 @@ libzmq does not report both facts of a connection together. The handshake shows 
 descriptors open and close, and only a message has both. So a connection is anonymous until its first message.
 """
 
+import contextlib
+import math
+import os
 from collections import Counter
+from collections.abc import Callable
 
 import zmq
 
@@ -15,6 +19,7 @@ from raft_zmq.transport.monitor import Monitor
 HELD_PER_FREE_MAX = 16  # a client leaves one file descriptor free for this many that it holds
 ADMIN_CONNECTIONS = 8  # which an admin gets even if the other clients have taken everything
 
+_RECOUNT_S = 1.0  # listing 20,000 file descriptors takes too long for each handshake
 _EVENTS = zmq.EVENT_ACCEPTED | zmq.EVENT_DISCONNECTED | zmq.EVENT_CLOSED
 _SOURCE_DESCRIPTOR = int(zmq.SRCFD)
 
@@ -22,7 +27,10 @@ _SOURCE_DESCRIPTOR = int(zmq.SRCFD)
 class Connections:
     """The open connections of the client port. Call `update` regularly, because events accumulate."""
 
-    def __init__(self, port: sockets.Socket) -> None:
+    def __init__(self, port: sockets.Socket, clock: Callable[[], float]) -> None:
+        self._clock = clock
+        self._own_files = 0  # those of the process that are not connections of this port
+        self._recount_at_s = -math.inf
         self._monitor = Monitor(port, _EVENTS)
         self._clients: dict[int, str] = {}  # by file descriptor; "" until its first message
         self._identified: Counter[str] = Counter()  # the values of `_clients`
@@ -32,7 +40,8 @@ class Connections:
         """Count a new connection, unless the client has its share of the file descriptors."""
         self.update()
         held = self._identified[client.name] + self._silent[client.name]
-        free = sockets.files_for_clients(from_reserve=client.role is Role.ADMIN and held < ADMIN_CONNECTIONS)
+        from_reserve = client.role is Role.ADMIN and held < ADMIN_CONNECTIONS
+        free = sockets.files_for_clients(self._used_files(), from_reserve=from_reserve)
         if held >= HELD_PER_FREE_MAX * free:
             return False
         self._silent[client.name] += 1
@@ -63,6 +72,16 @@ class Connections:
     def close(self) -> None:
         """Call this before the port is closed."""
         self._monitor.close()
+
+    def _used_files(self) -> int:
+        """Count the files in use. Handshakes do not count, or a client's refused attempts would lock out the others."""
+        if (now_s := self._clock()) >= self._recount_at_s:
+            self._recount_at_s = now_s + _RECOUNT_S
+            with contextlib.suppress(OSError):  # no descriptor is free for the listing
+                listed = set(map(int, os.listdir("/dev/fd"))) - self._clients.keys()  # noqa: PTH208  # numbers
+                self.update()  # for the connections that were accepted meanwhile
+                self._own_files = len(listed - self._clients.keys())
+        return self._own_files + len(self._clients) - self._identified[""] + self._silent.total()
 
     def _forget_closed_silent(self) -> None:
         """Subtract the silent connections that have closed.

@@ -6,7 +6,6 @@ below change this. Limits are per connection. libzmq always sets TCP_NODELAY.
 
 import contextlib
 import functools
-import os
 import resource
 import sys
 import time
@@ -101,17 +100,11 @@ def open_files_max() -> int:
     return sys.maxsize if limit == resource.RLIM_INFINITY else limit
 
 
-def files_for_clients(*, from_reserve: bool) -> int:
+def files_for_clients(used: int, *, from_reserve: bool) -> int:
     """How many file descriptors are left for clients. The node reserves the last ones, and can lend half of them."""
-    try:
-        lowest_free = os.open("/", os.O_RDONLY)
-    except OSError:
-        return 0
-    os.close(lowest_free)
-
     limit = open_files_max()
     reserved = min(limit // 4, _RESERVED_FILES_MAX)
-    return limit - lowest_free - (reserved // 2 if from_reserve else reserved)
+    return limit - used - (reserved // 2 if from_reserve else reserved)
 
 
 def io_thread_for(context: Context, address: str) -> int:

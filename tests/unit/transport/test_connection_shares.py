@@ -1,6 +1,7 @@
 """A client may hold only its share of a node's connections. Real sockets, with a chosen number of free files."""
 
 import resource
+import socket
 from contextlib import ExitStack, closing
 
 import pytest
@@ -19,8 +20,13 @@ CLIENTS = {"root": Role.ADMIN, "leaky": Role.READ_WRITE, "shop": Role.READ_WRITE
 class World:
     def __init__(self, keys_dir, stack):
         self.keys_dir, self.stack = keys_dir, stack
-        self.node = stack.enter_context(closing(Node("n1", keys_dir)))
+        self.node = stack.enter_context(closing(Node("n1", keys_dir, clock=lambda: 0.0)))
         self.free_files = 1
+        self.used_files = []  # as counted at each handshake
+
+    def files_for_clients(self, used, *, from_reserve):
+        self.used_files.append(used)
+        return self.free_files + 100 * from_reserve
 
     def connect(self, name, *, speaks=True):
         """Return a function that closes the new connection, or None if the node refuses it."""
@@ -54,7 +60,7 @@ def world(tmp_path, monkeypatch):
     with ExitStack() as stack:
         world = World(tmp_path, stack)
         monkeypatch.setattr(connections, "HELD_PER_FREE_MAX", SHARE)
-        monkeypatch.setattr(sockets, "files_for_clients", lambda from_reserve: world.free_files + 100 * from_reserve)
+        monkeypatch.setattr(sockets, "files_for_clients", world.files_for_clients)
         yield world
 
 
@@ -86,6 +92,17 @@ def test_short_connections_are_not_mixed_up_with_a_leak(world, leak_speaks, shop
     assert not world.connect("leaky")
 
 
+def test_each_admitted_connection_counts_but_no_handshake(world):
+    world.connect("leaky")
+    with socket.create_connection(("127.0.0.1", world.node.settings.client_port)):
+        world.connect("leaky", speaks=False)
+    world.connect("shop")  # after the close has left a gap among the file descriptors
+
+    first = world.used_files[0]
+    assert first > 0
+    assert world.used_files == [first, first + 1, first + 2]
+
+
 def test_only_an_admin_connects_when_no_file_is_left(world):
     world.free_files = 0
 
@@ -105,6 +122,6 @@ def test_connections_end_with_the_key_of_the_port(world):
 def test_node_keeps_files_that_even_an_admin_cannot_have(monkeypatch):
     monkeypatch.setattr(resource, "getrlimit", lambda _: (10_000, 10_000))
 
-    free, with_reserve = (sockets.files_for_clients(from_reserve=lends) for lends in (False, True))
+    free, with_reserve = (sockets.files_for_clients(50, from_reserve=lends) for lends in (False, True))
 
-    assert 9000 < free < with_reserve < 10_000 - 99
+    assert (free, with_reserve) == (9750, 9850)
