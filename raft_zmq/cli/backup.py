@@ -15,9 +15,9 @@ from raft_zmq.errors import NotDoneError, RejectedError, SettingsError
 from raft_zmq.own_files import sync_output
 from raft_zmq.settings import Settings
 from raft_zmq.state_machine.errors import SnapshotError, describe
-from raft_zmq.state_machine.replica import Replica
+from raft_zmq.state_machine.replica import Replica, revoked_in
 from raft_zmq.storage.backup import InvalidBackupError, explained_damage
-from raft_zmq.storage.snapshot_file import verify
+from raft_zmq.storage.snapshot_file import SnapshotReader, verify
 from raft_zmq.wire.client_messages import RestoreCluster
 
 PART_BYTES = 256 << 10
@@ -108,6 +108,12 @@ def check_file(file: Path) -> None:
     _check_no_pipe(file)
     with explained_damage(file):
         verify(file)
+
+
+def revoked_clients(file: Path) -> tuple[str, ...]:
+    """Return the names that a cluster refuses once it is restored from this backup."""
+    with explained_damage(file), SnapshotReader(file) as reader:
+        return revoked_in(reader.chunks())
 
 
 def restore_file(file: Path, client: RaftClient, timeout_s: float) -> None:

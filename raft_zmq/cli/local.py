@@ -7,7 +7,7 @@ from pathlib import Path
 
 import click
 
-from raft_zmq.cli.backup import check_file, restore_file
+from raft_zmq.cli.backup import check_file, restore_file, revoked_clients
 from raft_zmq.cli.plugins import plugin
 from raft_zmq.client.command_line import CommandGroup
 from raft_zmq.local import cluster as local_cluster
@@ -90,7 +90,8 @@ def up(
     if backup:
         check_file(backup)  # before any node starts
     restore = partial(restore_file, backup, timeout_s=START_TIMEOUT_S) if backup else None
-    cluster = local_cluster.up(directory, node_ids, common if raft_on else {**common, **own}, own_of, restore)
+    revoked = revoked_clients(backup) if backup else ()
+    cluster = local_cluster.up(directory, node_ids, common if raft_on else {**common, **own}, own_of, restore, revoked)
     running = ", ".join(node.node_id for node in cluster.nodes)
     click.echo(f"Started {running}. Watch them at http://{HOST}:{cluster.nodes[0].http_port}/")
     click.echo(f"Next: {_raftctl(directory)} status")

@@ -2,7 +2,7 @@
 
 import shlex
 import signal
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -27,18 +27,19 @@ def up(
     settings: Mapping[str, Setting] | None = None,
     settings_of: Mapping[str, Mapping[str, Setting]] | None = None,
     restore: Callable[[RaftClient], object] | None = None,
+    revoked: Collection[str] = (),
 ) -> LocalCluster:
     """Start the nodes and wait until they are ready. A stopped cluster in the directory is restarted.
 
     Without `names`, start the nodes of that cluster, or NODES new ones. `settings` are added to the settings file of
-    every node, and `settings_of` to those of individual nodes. `restore` bootstraps the cluster from a backup. If
-    startup fails, the function stops the nodes and removes the added settings.
+    every node, and `settings_of` to those of individual nodes. `restore` bootstraps the cluster from a backup, in which
+    the clients in `revoked` are revoked. If startup fails, the function stops the nodes and removes the added settings.
 
     Raises SettingsError if the directory contains a running cluster or a cluster with different nodes, and
     OutcomeUnknownError if the nodes are not ready in time.
     """
     cluster = _existing(directory, names) or folder.create(directory, names or folder.numbered(NODES))
-    folder.create_keys(directory)
+    folder.create_keys(directory, revoked)
     before = cluster.settings, cluster.settings_of
     cluster.settings = {**cluster.settings, **(settings or {})}
     cluster.settings_of = {**cluster.settings_of}

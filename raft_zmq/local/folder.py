@@ -1,7 +1,8 @@
 """The files of a local cluster: `cluster.yaml`, `client.yaml` and the settings of each node."""
 
+import itertools
 import shlex
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from pathlib import Path
 from typing import TypeAlias
 
@@ -11,7 +12,7 @@ import yaml
 from raft_zmq.client import config
 from raft_zmq.errors import SettingsError
 from raft_zmq.keys import key_folder
-from raft_zmq.keys.pairs import Role
+from raft_zmq.keys.pairs import ClientKeys, Role
 from raft_zmq.local.ports import HOST, free_ports
 from raft_zmq.own_files import make_directory, replacing
 from raft_zmq.yaml_file import read_yaml
@@ -19,6 +20,7 @@ from raft_zmq.yaml_file import read_yaml
 Setting: TypeAlias = str | int | float | bool
 
 CLUSTER_ID = "local"
+ADMIN = "admin"  # the client of client.yaml, until it is revoked
 
 
 class LocalNode(msgspec.Struct):
@@ -76,11 +78,12 @@ def create(directory: Path, names: Sequence[str]) -> LocalCluster:
     return cluster
 
 
-def create_keys(directory: Path) -> None:
-    """Create the keys directory, or upgrade one from an older version."""
+def create_keys(directory: Path, revoked: Collection[str] = ()) -> None:
+    """Create the keys directory, or upgrade one from an older version. Its admin gets a name that is not `revoked`."""
     keys = directory / "keys"
     if not keys.exists() or key_folder.is_outdated(keys):
-        key_folder.generate(keys, {"admin": Role.ADMIN})
+        names = itertools.chain([ADMIN], (f"{ADMIN}-{number}" for number in itertools.count(2)))
+        key_folder.generate(keys, {next(name for name in names if name not in revoked): Role.ADMIN})
 
 
 def load(directory: Path) -> LocalCluster:
@@ -104,9 +107,15 @@ def write_client_config(directory: Path, cluster: LocalCluster) -> None:
     client = config.ClientConfig(
         cluster_id=CLUSTER_ID,
         endpoints=tuple(config.Endpoint(node.node_id, f"{HOST}:{node.client_port}") for node in cluster.nodes),
-        keys=key_folder.load_client_keys(directory / "keys", "admin") if encrypted else None,
+        keys=_admin_keys(directory / "keys") if encrypted else None,
     )
     _write(directory / "client.yaml", config.to_yaml(client), mode=0o600)
+
+
+def _admin_keys(keys: Path) -> ClientKeys:
+    """Return the keys of ADMIN, or else those of the first client with the admin role."""
+    admins = [name for name, record in key_folder.read_clients(keys).items() if record.role is Role.ADMIN]
+    return key_folder.load_client_keys(keys, admins[0] if admins and ADMIN not in admins else ADMIN)
 
 
 def write_node_settings(directory: Path, cluster: LocalCluster, node: LocalNode) -> Path:

@@ -198,3 +198,23 @@ def test_cluster_runs_without_the_calls_that_macos_lacks(folder, tmp_path):
         done = raftctl_local(*command, f"--dir={folder}", environment=environment)
         assert done.returncode == 0, (command, done.stderr)
     assert running(folder) == []
+
+
+@pytest.mark.backups
+def test_cluster_and_its_backup_start_after_the_first_admin_is_revoked(folder, tmp_path):
+    def raftctl(*arguments: str) -> str:
+        return check_output([sys.executable, "-m", "raft_zmq.cli.ctl", *arguments], text=True, timeout=TIMEOUT_S)
+
+    local.up(folder, ["n1"])
+    local.down(folder)
+    (folder / "keys" / "clients.yaml").write_text("admin: {role: none}\nops: {role: admin}\n")
+    local.up(folder)
+    client, backup = ("--config", str(folder / "client.yaml")), str(tmp_path / "last.backup")
+    wait_until(lambda: "revoke admin" in raftctl(*client, "log"), "the revocation to be recorded")
+    raftctl(*client, "put", "color", "blue")
+    raftctl(*client, "backup", backup)
+    local.down(folder)
+
+    shutil.rmtree(folder)
+    raftctl("local", "up", "--nodes", "1", "--dir", str(folder), "--restore", backup)
+    assert raftctl(*client, "get", "color") == "blue\n"
