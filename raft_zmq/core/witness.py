@@ -22,7 +22,7 @@ Position = tuple[int, int]  # (term, index) of an entry
 
 def record(state: State) -> None:
     """On the leader, note how much of the committed log each member has acknowledged."""
-    if not state.progress:  # a single server has no witness
+    if not state.config.detect_old_copies or not state.progress:  # a single server has no witness
         return
     held = {progress.incarnation: progress.match_index for progress in state.progress.values()}
     held[state.config.incarnation] = state.log.stable_index

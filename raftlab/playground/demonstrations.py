@@ -47,7 +47,6 @@ def figure_8(run: Run) -> None:
 def crash_during_the_sync(run: Run) -> None:
     """The two followers that complete the majority for a write crash before their slow disks have synced it."""
     leader = run.elect()
-    run.wait(AGREEMENT_S)  # idle servers sync once more after an election
     others = run.others(leader)
     slow, behind = others[:2], others[2:]
     run.cut(leader, behind)
@@ -55,7 +54,6 @@ def crash_during_the_sync(run: Run) -> None:
         run.cluster.act("slow_disk", name)
     run.write(leader)
     run.wait(ELECTION_S * 2 / 3)
-    run.cluster.act("cut", leader)  # a heartbeat in flight would tell the followers what they have forgotten
     run.kill([leader, *slow])
     for name in slow:
         run.cluster.act("start", name)

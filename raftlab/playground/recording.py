@@ -48,6 +48,7 @@ from raftlab.texts import Text, said
 OPTIONS: dict[str, Any] = {
     "pre_vote": False,
     "check_quorum": False,
+    "detect_old_copies": False,  # its syncs would change the runs of shared links
     "election_timeout_s_min": 0.3,
     "election_timeout_s_max": 0.6,
     "heartbeat_interval_s": 0.1,
