@@ -239,6 +239,7 @@ _TEXTS = {
     CountedClaim: "claim lock {name}",
     ReleaseLock: "release lock {name}",
     AdvanceClock: "advance clock",
+    Revoke: "revoke {names}",
 }
 _TEXT_BYTES_MAX = 60  # per key or value
 
@@ -282,15 +283,13 @@ def describe(command: bytes) -> str:
             found = decode_operation(found.operation)
     except UNREADABLE:
         return ""
-    if isinstance(found, Revoke):
-        return f"revoke {', '.join(found.names)}"
     text = _TEXTS.get(type(found), f"{type(found).__name__.lower()} {{key}}")
     return text.format_map({name: _text(value) for name, value in msgspec.structs.asdict(found).items()})
 
 
-def _text(value: bytes | int | tuple[tuple[bytes, object], ...] | None) -> str:
+def _text(value: bytes | int | tuple[tuple[bytes, object] | str, ...] | None) -> str:
     if isinstance(value, tuple):
-        return _text(b", ".join(key for key, _ in value))
+        return _text(b", ".join(item.encode() if isinstance(item, str) else item[0] for item in value))
     if not isinstance(value, bytes):
         return "missing" if value is None else str(value)
     return describe_bytes(value)
