@@ -96,13 +96,13 @@ class ClientPort:
             self._send_batch(routing_id, batch)
 
     def clients_with_old_keys(self) -> tuple[str, ...]:
-        """The clients that have recently used a key which the rotation in progress will retire."""
+        """The clients that have recently used a key which the rotation in progress will retire, unless revoked."""
         if self._keys is None:
             return ()
 
         current, since_s = self._keys.current, self._clock() - OLD_KEY_SHOWN_S
         recent = (key for key in current.old_client_keys if self._heard_at_s.get(key, since_s) > since_s)
-        return tuple(sorted({current.clients[key].name for key in recent}))
+        return tuple(sorted({current.clients[key].name for key in recent} - self._keys.revoked))
 
     def close(self) -> None:
         """Close immediately and drop unsent responses."""

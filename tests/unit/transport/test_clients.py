@@ -134,6 +134,20 @@ def test_client_with_an_old_key_is_named_until_it_has_been_silent(tmp_path: Path
         assert node.port.clients_with_old_keys() == ()
 
 
+def test_revoked_client_cannot_hold_up_a_rotation(tmp_path: Path) -> None:
+    """The log revokes it, but this node's list still accepts its key."""
+    key_folder.generate(tmp_path, CLIENTS)
+    old_keys = key_folder.load_client_keys(tmp_path, "app")
+    with (tmp_path / "cluster.secret").open("a") as file:
+        file.write(f"next {'n' * 32}\n")
+
+    with closing(Node("n1", tmp_path)) as node, client_of(node, old_keys) as connection:
+        node.ring.revoked = frozenset({"app"})
+        connection.send([Status(1)])
+        until(lambda: node.counters.requests_rejected["revoked_key"], node)
+        assert node.port.clients_with_old_keys() == ()
+
+
 def test_many_responses_are_split_into_batches(plain: Node) -> None:
     responses = [Done(number, b"") for number in range(CLIENT_BATCH_MAX + 10)]
     with client_of(plain, None) as connection:
