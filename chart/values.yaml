@@ -43,8 +43,8 @@ auth:
   # Name of a Secret with the key `cluster.secret`, a random string of at least 32 characters (default: the chart
   # creates one)
   existingSecret: ""
-  # Authorized clients, by name. The role is admin, read-write, read-only, or none to revoke the client. Running nodes
-  # apply changes within two minutes.
+  # Authorized clients, by name. The role is admin, read-write, read-only, or none to revoke the name forever. Running
+  # nodes apply changes within two minutes.
   clients:
     lab:
       role: admin
