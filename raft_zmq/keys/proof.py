@@ -2,7 +2,7 @@
 
 A configuration that is issued during a rotation must accept the old node key at first, and outlives the rotation. So
 on each connection with that key, the client sends a random challenge before any request. The answer needs the client's
-secret key, which follows only from the new secret. Whoever has only the retired secret therefore gets no request.
+secret key, which follows only from the new secret. A server with only the retired secret therefore gets no request.
 """
 
 from typing import Final
