@@ -2,6 +2,7 @@
 
 import os
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -10,7 +11,7 @@ from raftlab.experiments.own_deployment.folder_checks import read_deployment
 from raftlab.foreign.description.reading import read_running
 from raftlab.foreign.description.server_format import Chart
 from raftlab.foreign.draft.writing import describe_folder
-from raftlab.foreign.manifests.rendering import objects_of, render
+from raftlab.foreign.manifests.rendering import objects_of, render, render_all
 from tests.released import extract
 
 NODES = """\
@@ -54,7 +55,7 @@ def test_draft_names_the_chart_and_reads_its_output():
 def test_helm_gets_the_values_the_release_and_the_namespace():
     entry = Chart(chart="deploy/chart", release="db", values=("five.yaml",), set={"tls.list": "b,c=d"})
 
-    (nodes,) = objects_of(render(entry, Path(), "own"))
+    (nodes,) = objects_of(render_all(SimpleNamespace(manifests=(entry,), namespace="own"), Path()))
 
     assert (nodes["metadata"], nodes["spec"]["replicas"]) == ({"name": "db", "namespace": "own"}, 5)
     assert nodes["spec"]["template"]["spec"]["containers"][0]["args"] == ["b,c=d"]

@@ -12,12 +12,13 @@ from tests.waiting import TIMEOUT_S, wait_until
 
 ROOM_BYTES = 100
 # A limit on the file size causes a short write, like a full disk.
+# The code is compiled first: if exec of a string is interrupted, Python kills itself with SIGINT at exit.
 PROGRAM = f"""
 import click, os, resource, signal, sys
 from raft_zmq.client import command_line
 resource.setrlimit(resource.RLIMIT_FSIZE, ({ROOM_BYTES}, {ROOM_BYTES}))
 signal.signal(signal.SIGINT, signal.default_int_handler)
-command = click.Command("it", callback=lambda: exec(sys.argv[1]))
+command = click.Command("it", callback=lambda: exec(compile(sys.argv[1], "it", "exec")))
 command_line.run(command_line.CommandGroup(commands=[command]), "write", ["it"])
 """
 
