@@ -30,11 +30,13 @@ _OUR_CHART = re.compile(r"raft-\d")
 _INSTANCE = "app.kubernetes.io/instance"
 # Not the chart's version, which no upgrade would update.
 _STABLE_LABELS = (_INSTANCE, "app.kubernetes.io/component", "app.kubernetes.io/managed-by")
+# No retry would help: the user's role may not read Secrets, Helm did not install the release, or it has a parent chart.
+_EXCUSED = re.compile("is forbidden|release: not found|They are for the chart")
 _NOT_IGNORED = 1  # exit code of `git check-ignore`
 
 
 def save(release: Release, backup: Path) -> list[str]:
-    """Write the files that can be read, and describe the result. The backup is valid without them."""
+    """Write the files, and describe the result. Raises RaftLabError if one is missing without an excuse."""
     secret_file = _beside(backup, "secret")
     said = _set_aside(secret_file) if _exported_metadata(secret_file) else []  # from an earlier backup by hand
 
@@ -43,8 +45,9 @@ def save(release: Release, backup: Path) -> list[str]:
         # Beside a saved file, a restore would take the user's for part of the backup.
         moved = [line for file in files if file not in others for line in _set_aside(file)]
         lacks = f"The backup lacks the release's values and Secret, because it did not write the existing {others[0]}."
-        return [f"{lacks} Repeat it with another name.", *said, *moved]
+        raise RaftLabError("\n".join([f"{lacks} Repeat it with another name.", *said, *moved]))
 
+    has_failed = False
     for kind, read in (("values", _read_values), ("secret", _read_secret)):
         file = _beside(backup, kind)
         try:
@@ -52,6 +55,10 @@ def save(release: Release, backup: Path) -> list[str]:
         except (RaftLabError, OSError) as error:
             said.append(f"The backup lacks the release's {kind}, which a restore needs for the old clients: {error}")
             said += _set_aside(file)
+            has_failed |= not _EXCUSED.search(str(error))
+
+    if has_failed:
+        raise RaftLabError("\n".join(said))
     return said
 
 

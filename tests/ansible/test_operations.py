@@ -32,6 +32,7 @@ esac
 HELM = """#!/bin/sh
 case "$*" in
   version*) echo {version} ;;
+  *" history "*) echo 'Error: release: not found' >&2; exit 1 ;;
   *" get values "*) echo '{own_values}' ;;
   *) echo "$@" >{folder}/options; cat >{folder}/values ;;
 esac
@@ -297,8 +298,7 @@ def test_own_play_with_its_own_configuration_can_use_the_role(play, tmp_path):
 @pytest.mark.slow
 def test_backup_is_restored(play, tmp_path):
     """A backup may have any name, even that of an archive."""
-    (tmp_path / "kubectl").write_text(KUBECTL)
-    (tmp_path / "kubectl").chmod(0o755)
+    install_stubs(tmp_path)
     cluster = RunningCluster(tmp_path / "my cluster", ["n1"], {"auth": "none"})
     options = {**ELSEWHERE, "lab_tools_dir": str(tmp_path), "backup": str(tmp_path / "my backup.tar.gz")}
     options["checkout"] = tmp_path  # this callback writes to `build`, which a running lab may use

@@ -2,11 +2,12 @@
 
 import json
 import subprocess
+from contextlib import nullcontext
 
 import pytest
 import yaml
 
-from raft_zmq.errors import SettingsError
+from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.last_backup.release_files import put_back, save
 from raftlab.remote import programs
 from raftlab.remote.kubernetes.release import Release
@@ -32,6 +33,7 @@ class Cluster:
     def __init__(self):
         self.created = []
         self.commands = []
+        self.error = "secrets is forbidden"
         self.outputs = {
             "get statefulset": json.dumps({"items": [NODES]}),
             "get secret keys --output=json": json.dumps(SECRET),
@@ -50,7 +52,7 @@ class Cluster:
             self.created.append(json.loads(options["input"]))
 
         found = [output for words, output in self.outputs.items() if words in " ".join(command)]
-        return subprocess.CompletedProcess(command, 0 if found else 1, "".join(found), "" if found else "forbidden")
+        return subprocess.CompletedProcess(command, 0 if found else 1, "".join(found), "" if found else self.error)
 
 
 @pytest.fixture
@@ -127,7 +129,9 @@ def test_file_of_the_user_is_neither_changed_nor_restored(cluster, tmp_path, kin
     if not may_read:
         cluster.outputs.clear()
 
-    assert "did not write" in " ".join(save(RELEASE, tmp_path / "prod"))
+    with pytest.raises(RaftLabError, match="did not write"):
+        save(RELEASE, tmp_path / "prod")
+
     assert own.read_text() == "mine: true"
     assert str(own) not in str(put_back(RELEASE, tmp_path / "prod"))
 
@@ -139,7 +143,8 @@ def test_backup_does_not_get_the_keys_of_an_earlier_one_by_hand(cluster, tmp_pat
     if has_values:
         (tmp_path / "a.values.yaml").write_text("mine: true")
 
-    save(RELEASE, tmp_path / "a")
+    with pytest.raises(RaftLabError) if has_values else nullcontext():
+        save(RELEASE, tmp_path / "a")
     put_back(RELEASE, tmp_path / "a")
 
     assert [secret["data"] for secret in cluster.created] == ([] if has_values else [KEYS])
@@ -159,17 +164,48 @@ def test_backup_does_not_get_the_keys_of_an_earlier_one_by_hand(cluster, tmp_pat
 def test_secret_that_a_backup_leaves_alone_is_not_restored(cluster, tmp_path, text):
     (tmp_path / "prod.secret.yaml").write_text(text)
 
-    save(RELEASE, tmp_path / "prod")
+    with pytest.raises(RaftLabError, match="did not write"):
+        save(RELEASE, tmp_path / "prod")
     put_back(RELEASE, tmp_path / "prod")
 
     assert (tmp_path / "prod.secret.yaml").read_text() == text
     assert cluster.created == []
 
 
-def test_unparsable_file_of_the_user_does_not_fail_the_backup(cluster, tmp_path):
+def test_unparsable_file_of_the_user_is_named(cluster, tmp_path):
     (tmp_path / "prod.secret.yaml").write_text("a: {{ template")
 
-    assert "did not write" in save(RELEASE, tmp_path / "prod")[0]
+    with pytest.raises(RaftLabError, match=r"did not write the existing .*prod\.secret\.yaml"):
+        save(RELEASE, tmp_path / "prod")
+
+
+@pytest.mark.parametrize(
+    ("program", "problem", "saved"),
+    [
+        ("helm", "helm is not on PATH", ["a.secret.yaml"]),
+        ("kubectl", "The connection to the server was refused", []),
+    ],
+)
+def test_file_that_cannot_be_saved_fails_the_backup(cluster, backup, monkeypatch, program, problem, saved):
+    def run(command, **options):
+        if command[0] == program:
+            raise SettingsError(problem)
+        return cluster.run(command, **options)
+
+    monkeypatch.setattr(programs, "run", run)
+
+    with pytest.raises(RaftLabError, match=problem):
+        save(RELEASE, backup)
+
+    assert [file.name for file in backup.parent.glob("a.*")] == saved, "the earlier backup's files are moved away"
+
+
+def test_release_from_helm_template_has_no_values_to_save(cluster, tmp_path):
+    del cluster.outputs["history raft"]
+    cluster.error = "Error: release: not found"
+
+    assert "lacks the release's values" in save(RELEASE, tmp_path / "a")[0]
+    assert (tmp_path / "a.secret.yaml").exists()
 
 
 def test_backup_without_permission_does_not_get_the_keys_of_an_earlier_one(cluster, backup):
@@ -313,7 +349,8 @@ def test_every_command_names_the_cluster_and_the_namespace(cluster, backup):
 def test_earlier_secret_does_not_vouch_for_a_file_of_the_user(backup):
     backup.with_suffix(".values.yaml").write_text("mine: true")
 
-    save(RELEASE, backup)
+    with pytest.raises(RaftLabError):
+        save(RELEASE, backup)
 
     assert not put_back(RELEASE, backup)["values_file"]
     assert backup.with_name("earlier.a.secret.yaml").exists()
