@@ -128,8 +128,11 @@ class Scenario:
         )
         yield (
             "increment a counter by 1, 5 and -2",
-            "1, 6, 4",
-            [(Invocation("incr", counter, amount), total) for amount, total in ((1, 1), (5, 6), (-2, 4))],
+            "1, 6, 4, and then the value 4",
+            [
+                *((Invocation("incr", counter, amount), total) for amount, total in ((1, 1), (5, 6), (-2, 4))),
+                (Invocation("get", counter), "4"),
+            ],
         )
 
     def _check(self, title: str, expected: str, operations: list[tuple[Invocation, HistoryOutput]]) -> None:

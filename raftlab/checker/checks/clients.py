@@ -81,9 +81,16 @@ def acknowledged_writes(run: Run) -> Checked:
         detail = primaries.summary(run, len(lost), checked)
         lost = [] if run.primary.asynchronous else lost
 
-    result = _after_last_read(run, Checked(checked, detail, lost, missing))
+    result = _after_last_read(run, Checked(checked, detail, lost, missing, untested_parts=_unread(histories)))
     emptied = empty_majority(run)
     return _after_losing_disks(run, result, emptied) if emptied else result
+
+
+def _unread(histories: Histories) -> list[str]:
+    """A sentence about the acknowledged writes that no read of their key follows, if there are any."""
+    writes = histories.acknowledged_writes
+    unread = histories.count_unread(writes)
+    return [f"The loss of {unread} of {len(writes)} acknowledged writes, because no read followed."] if unread else []
 
 
 def _after_last_read(run: Run, result: Checked) -> Checked:
@@ -108,7 +115,7 @@ def _after_last_read(run: Run, result: Checked) -> Checked:
         return replace(result, missing=[*result.missing, doubt])
 
     part = f"Lost writes since {elected}, because no read followed and the logs do not decide it."
-    return replace(result, untested_parts=[part])
+    return replace(result, untested_parts=[*result.untested_parts, part])
 
 
 def _after_losing_disks(run: Run, result: Checked, emptied: EmptyMajority) -> Checked:

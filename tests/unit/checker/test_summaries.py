@@ -31,7 +31,9 @@ def test_brief_pass_has_only_its_limits_and_the_verdict(tmp_path):
 
     result = CliRunner().invoke(report, [str(tmp_path), "--verdict=brief"])
 
-    assert (result.exit_code, result.output) == (0, "Not tested: Snapshots.\nVERDICT: passed, 14 of 14 checks passed\n")
+    unread, *rest = result.output.splitlines()
+    assert unread.startswith("Not tested: The loss of")
+    assert (result.exit_code, rest) == (0, ["Not tested: Snapshots.", "VERDICT: passed, 14 of 14 checks passed"])
     assert json.loads((tmp_path / "verdict.json").read_text())["ok"]
 
 
