@@ -8,7 +8,6 @@ import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
-import click
 import msgspec
 
 from raft_zmq.errors import RaftLabError
@@ -16,7 +15,7 @@ from raftlab.described_file import to_yaml
 from raftlab.foreign.cluster import local_cluster
 from raftlab.foreign.description.command_files import FOLDER, PART, fill_folder, program, split_variables
 from raftlab.foreign.description.reading import read_server
-from raftlab.foreign.description.server_format import HttpClient, ServerDescription
+from raftlab.foreign.description.server_format import ServerDescription
 from raftlab.foreign.smoke_test.first_operations import begin
 from raftlab.remote.linux.process_group import run
 
@@ -47,8 +46,6 @@ def copy_server(file: Path, target: Path) -> ServerCopy:
     node = _copy_named(server.node, home, target)
     client = _copy_named(server.client, home, target) if isinstance(server.client, str) else server.client
     checks = {name: _copy_named(check, home, target) for name, check in server.checks.items() if isinstance(check, str)}
-    if isinstance(client, HttpClient) and client.headers:
-        click.echo(f"The report's {FILE} contains your HTTP headers. Remove any secrets before you publish it.")
     server = msgspec.structs.replace(server, node=node, client=client, mit="", image="", manifest="", **checks)
     (target / FILE).write_text(to_yaml(server), encoding="utf-8")
     try:
@@ -58,6 +55,15 @@ def copy_server(file: Path, target: Path) -> ServerCopy:
         commands = _start(target / FILE)
     files = sorted(str(path.relative_to(target)) for path in target.rglob("*") if path.is_file())
     return ServerCopy(files, commands, _version(server, target))
+
+
+def starts(file: Path) -> bool:
+    """Whether the server starts and passes the smoke test."""
+    try:
+        _start(file)
+    except RaftLabError:
+        return False
+    return True
 
 
 def _copy_named(command: str, home: Path, target: Path) -> str:

@@ -14,7 +14,7 @@ from raft_zmq import version
 from raft_zmq.errors import SettingsError
 from raftlab.checker.check import check_run
 from raftlab.checker.explaining.finding_text import KINDS
-from raftlab.checker.reading.gather import REPEAT_FILE, gather
+from raftlab.checker.reading.gather import OUTPUT, REPEAT_FILE, gather
 from raftlab.checker.verdict import Violation
 from raftlab.checker.words import counted, listed
 from raftlab.described_file import to_yaml
@@ -23,7 +23,9 @@ from raftlab.experiments.minimize import Repeater, Repetition, in_words, kind, s
 from raftlab.experiments.other_servers.server_platform import ForeignServer
 from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.experiments.show import evidence, folded, paragraphs
-from raftlab.foreign.server_copy import FILE, ServerCopy, copy_server
+from raftlab.foreign.credentials import Credentials
+from raftlab.foreign.description.reading import read_server
+from raftlab.foreign.server_copy import FILE, ServerCopy, copy_server, starts
 from raftlab.installed import write_wheel
 
 FOLDER = "bug-report"  # inside the failed run's directory; it contains the next five
@@ -32,7 +34,7 @@ RUN = "run"
 EXPERIMENT = "experiment.yaml"
 ISSUE = "issue.md"
 REPEAT = "repeat.sh"
-LEFT_OUT = "environment variables, hidden files, private keys, or the path of your home directory"
+LEFT_OUT = "your environment variables, hidden files, private keys, or the path of your home directory"
 
 TITLES = {  # by failure, most serious first
     **{str(finding.__struct_config__.tag): described.title for finding, described in KINDS.items()},
@@ -81,9 +83,11 @@ def write_bug_report(
 
         often = how_often(experiment, outcomes)
         say(often)
-        _write_script(folder, experiment, seed)
         _hide_paths(folder)
-        (folder / ISSUE).write_text(_describe(folder, often, copied), encoding="utf-8")
+        credentials = Credentials(read_server(server), server.parent)
+        masked = mask_credentials(folder, credentials)
+        _write_script(folder, experiment, seed)
+        (folder / ISSUE).write_text(credentials.masked(_describe(folder, often, copied)), encoding="utf-8")
         shutil.make_archive(str(folder), "zip", run, FOLDER)
     except BaseException:  # even after Ctrl-C
         shutil.rmtree(folder, ignore_errors=True)
@@ -91,9 +95,24 @@ def write_bug_report(
 
     say(f"The report includes your files: {', '.join(copied.files)}")
     say(f"It does not include {LEFT_OUT}.")
+    if masked:
+        say(f"Credentials were replaced with XXXX, or their archive was left out: {', '.join(masked)}")
+    if masked and not starts(folder / SERVER / FILE):
+        say(f"The server does not work without them. Say in {ISSUE} what the reader must fill in.")
     if not copied.version:
         say(f"Could not determine your server's version. Add it to {ISSUE}.")
     return folder
+
+
+def mask_credentials(folder: Path, credentials: Credentials) -> list[str]:
+    """Mask the credentials in all files of the report. Returns the names of the files that had any."""
+    files = sorted(filter(Path.is_file, folder.rglob("*")))
+    for file in files:
+        if file.is_relative_to(folder / SERVER):
+            credentials.find_in_server(file)
+        elif file.name.endswith(OUTPUT):
+            credentials.find_in_output(file)
+    return [str(file.relative_to(folder)) for file in files if credentials.mask_file(file)]
 
 
 def most_telling(violations: Sequence[Violation]) -> Violation:
