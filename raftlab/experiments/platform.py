@@ -53,6 +53,7 @@ class Platform(Cluster):
     injectors: Sequence[Injector] = ()  # the first one that supports an action handles it
     nodes = 0  # the required cluster size; 0 for any
     why_no_overlap = ""  # set if random faults must run one at a time
+    in_memory = False  # whether a node loses its data when it exits
     all_s = math.inf  # timeout for all experiments
     clock_error_s = 0.0  # how far the clients' clock can be ahead of `now_s`
     utc_offset_s: float = 0.0  # from `now_s` to Unix time

@@ -59,7 +59,7 @@ def test_server_that_keeps_nothing_on_disk_can_say_so(tmp_path):
         file.write("in_memory: true\n")
     code, output = run_experiment(tmp_path, "power-failure")
     assert code == 2
-    assert "The server keeps nothing on disk, so it cannot survive this fault." in output
+    assert "The server keeps nothing on disk, so it may lose its data once a majority" in output
 
 
 @pytest.mark.nightly
@@ -190,6 +190,8 @@ def test_workflow_shows_the_cause_on_the_page_of_the_run(tmp_path):
 def test_bug_report_repeats_the_failure_elsewhere(tmp_path):
     """In another folder with another home, and only the zip file."""
     write_server(tmp_path, "acknowledges-alone")
+    server = tmp_path / "server.yaml"
+    server.write_text(server.read_text().replace("node: ", "node: API_TOKEN=sw0rdfish ", 1))
     (tmp_path / "short.yaml").write_text(SHORT.replace("3s", "5s"))  # longer than a stall of the leader or the clients
     code, output = run_experiment(tmp_path, "short.yaml")
     assert code == 1, output
@@ -205,6 +207,7 @@ def test_bug_report_repeats_the_failure_elsewhere(tmp_path):
     assert str(tmp_path) not in text
     elsewhere = tmp_path / "elsewhere"
     shutil.unpack_archive(issue.parent.with_suffix(".zip"), elsewhere)
+    assert [file for file in elsewhere.rglob("*.*") if b"sw0rdfish" in file.read_bytes()] == []
     shutil.rmtree(tmp_path / "artifacts")
     installed = elsewhere / "bug-report" / ".venv"
     installed.mkdir()

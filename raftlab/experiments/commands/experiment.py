@@ -162,7 +162,7 @@ def _run(
 
     options = {option: value for option, value in options.items() if value and option in options_of(kind)}
     platform = kind(**options)
-    selection = select(name, place, platform)
+    selection = select(name, place, platform, repeats=bool(duration))
     results.impossible.update(selection.impossible)
     results.untested.extend([*platform.untested(), *selection.left_out])
 

@@ -7,10 +7,10 @@ from msgspec.structs import replace
 
 from raft_zmq.errors import SettingsError
 from raftlab.described_file import item_line
-from raftlab.experiments.other_servers.described_server import NOT_FROM_OUTSIDE
+from raftlab.experiments.other_servers.described_server import IN_MEMORY, NOT_FROM_OUTSIDE
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Experiment, Step, length_s
-from raftlab.experiments.plan.targets import why_too_few
+from raftlab.experiments.plan.targets import count_restarted, why_too_few
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.platforms import PLATFORMS
 
@@ -48,14 +48,17 @@ class _UnsupportedError(Exception):
         self.why = why
 
 
-def select(name: str, place: str, platform: Platform) -> Selection:
-    """Select one experiment, or `all`. Raises SettingsError if a single one was requested and is unsupported."""
+def select(name: str, place: str, platform: Platform, *, repeats: bool = False) -> Selection:
+    """Select one experiment, or `all`. Raises SettingsError if a single one was requested and is unsupported.
+
+    `repeats` means that the steps will be drawn many times, to fill a duration.
+    """
     selection = Selection({}, {}, [])
     arguments = catalog.names() if name == "all" else [name]
 
     for argument in arguments:
         try:
-            experiment, left_out = _adapt(catalog.find(argument), place, platform)
+            experiment, left_out = _adapt(catalog.find(argument), place, platform, repeats)
         except _UnsupportedError as error:
             if name != "all":
                 raise SettingsError(_explain(error, place, platform)) from None
@@ -75,7 +78,7 @@ def _explain(error: _UnsupportedError, place: str, platform: Platform) -> str:
     return message
 
 
-def _adapt(path: Path, place: str, platform: Platform) -> tuple[Experiment, list[str]]:
+def _adapt(path: Path, place: str, platform: Platform, repeats: bool) -> tuple[Experiment, list[str]]:
     """Fit an experiment to the platform. Also returns which of its random steps were left out, and why."""
     experiment = catalog.read(path)
     if experiment.duration and platform.why_no_overlap:
@@ -90,6 +93,11 @@ def _adapt(path: Path, place: str, platform: Platform) -> tuple[Experiment, list
             if not experiment.duration or not supported:
                 raise _UnsupportedError(f"{path}:{item_line(path, 'steps', number)}", why)
             left_out[step.action] = f"{step.action} in {experiment.name}: {why}"
+
+    # Nothing shows from outside that a node has caught up, so each restart may erase one more copy for good.
+    restarted = count_restarted(supported, nodes)
+    if platform.in_memory and restarted > (0 if repeats else nodes // 2):
+        raise _UnsupportedError(path, IN_MEMORY)
 
     for situation in experiment.situations:
         if why := platform.cannot_reach(situation):

@@ -31,7 +31,7 @@ from raftlab.remote.linux import sockets, system_calls
 
 NOT_FROM_OUTSIDE = "is not supported with --server."
 NEEDS = {"failover": "failover", "old_leader_read": "failover", "snapshot_catch_up": "snapshots"}  # by situation
-IN_MEMORY = "The server keeps nothing on disk, so it cannot survive this fault."
+IN_MEMORY = "The server keeps nothing on disk, so it may lose its data once a majority of the nodes has restarted."
 
 
 def lacked(behavior: Behavior, situation: str) -> str:
@@ -56,7 +56,7 @@ def not_tested(behavior: Behavior) -> list[str]:
     if behavior.asynchronous:
         gaps.append("lost writes: allowed by server.yaml")
     if behavior.in_memory:
-        gaps.append("durability: server.yaml has `in_memory: true`, so the nodes may lose their data when all stop")
+        gaps.append("durability: server.yaml has `in_memory: true`, so restarts of a majority may lose the data")
     return gaps
 
 
@@ -82,23 +82,16 @@ class DescribedServer(Deployment):
         return f"{action} {self._impossible.get(action, NOT_FROM_OUTSIDE)}"
 
     def forbids(self, step: Step) -> str:
-        """Why the step makes no sense for this server; "" if it can run.
-
-        An in-memory server loses its data if a majority stops at once, and has no disk to inject faults into.
-        """
+        """Why the step makes no sense for this server; "" if it can run."""
         if self.nodes == 1 and step.action in NetworkFaults.actions:
             return "A single node sends no messages."
         if not self._carries_messages and step.action in NetworkFaults.actions:
             return NO_PROXY
-        if self._server.in_memory and step.kind.ends_process and step.target in ("all", "majority", "random_majority"):
-            return IN_MEMORY
         if self._server.in_memory and step.action in DiskFaults.actions:
             return "The server keeps nothing on disk, so disk faults have no effect."
         return ""
 
     def cannot_reach(self, situation: str) -> str:
-        if self._server.in_memory and situation == "snapshot_catch_up":  # which restarts two of three nodes
-            return IN_MEMORY
         return lacked(self.behavior, situation)
 
     def untested(self) -> list[str]:

@@ -16,7 +16,7 @@ from raftlab.checker.printed_verdict import new_console, print_wrapped
 from raftlab.checker.words import counted, listed
 from raftlab.experiments.judging import recovery
 from raftlab.experiments.other_servers.deployment import DATA, Deployment, Pace
-from raftlab.experiments.other_servers.described_server import IN_MEMORY, lacked, not_tested
+from raftlab.experiments.other_servers.described_server import lacked, not_tested
 from raftlab.experiments.plan.experiment_format import SHAPES, Experiment, Step, seconds
 from raftlab.experiments.plan.targets import Effect, Fault
 from raftlab.experiments.platform import Injector
@@ -194,8 +194,6 @@ class RunningDatabase(Deployment):
             return "Pods can only be fully isolated; partial partitions are not supported."
         if step.kind.cuts_links and not self.is_raft and step.target in ("all", "majority"):
             return "A primary-replica database does not need a quorum."
-        if self._file.in_memory and step.kind.ends_process and step.target in ("all", "majority", "random_majority"):
-            return IN_MEMORY
         if step.target == "minority" and 0 < self.nodes < 3:
             return "A minority requires at least three pods."
         if step.action == "kill" and step.target == "majority":

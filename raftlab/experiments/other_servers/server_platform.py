@@ -62,6 +62,7 @@ class ServerPlatform(LivePlatform):
         self.time_factor = self._pace.time_factor
         self.all_s = self._pace.all_s
         self.why_no_overlap = deployment.why_no_overlap
+        self.in_memory = self.behavior.in_memory
         self.active = []
         self._crashes: dict[str, int] = {}  # exit codes of nodes that crashed, and that a later step restarted
 
@@ -137,7 +138,8 @@ class ServerPlatform(LivePlatform):
     def save(self, results: Sequence[Result]) -> None:
         """Remember whether the next experiment can use the cluster."""
         super().save(results)
-        self._is_intact |= verdict(results) == "passed" and not self._processes.ended()
+        has_lost_data = any(self._deployment.wipes(fault.step.action) for fault in self.faults)  # it may not catch up
+        self._is_intact |= verdict(results) == "passed" and not self._processes.ended() and not has_lost_data
 
     def wait_until_healthy(self, limit_s: float) -> bool:  # noqa: ARG002
         """Return True at once, because the server is known to work when the experiment starts.

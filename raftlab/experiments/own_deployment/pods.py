@@ -128,10 +128,7 @@ class DeployedPods(RunningPods):
         return obstacle(read_workloads(self._applied.release, self._pods().values()))
 
     def forbids(self, step: Step) -> str:
-        """Why the step cannot run on these pods; "" if it can, as the rolling update always does.
-
-        Nodes without a disk can survive a rolling update, although it restarts all of them.
-        """
+        """Why the step cannot run on these pods; "" if it can, as the rolling update always does."""
         return "" if step in ROLLING_UPDATE.steps else super().forbids(step)
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:

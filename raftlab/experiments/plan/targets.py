@@ -152,6 +152,13 @@ def why_too_few(step: Step, nodes: int) -> str:
     return ""
 
 
+def count_restarted(steps: Iterable[Step], nodes: int) -> int:
+    """The most nodes whose processes these steps can end, if each step hits other nodes than those before it."""
+    node_ids = [str(number) for number in range(nodes)]
+    ending = (step for step in steps if step.kind.ends_process)
+    return sum(len(_nodes(step.target, node_ids, node_ids[0], (), random.Random(0))) for step in ending)
+
+
 def find_leader(
     writes: Mapping[str, Sequence[float]], sent: Mapping[str, int], delayed: bool = True, forwards: bool = False
 ) -> tuple[str, Effect]:

@@ -144,6 +144,18 @@ def test_in_memory_server_is_spared(tmp_path):
         select("overlapping-faults", "local", server(tmp_path, "in_memory: true"))
 
 
+@pytest.mark.parametrize("name", ["rolling-restart", "leaders-killed-in-a-row", "majority-down", "snapshot-catch-up"])
+def test_majority_restarts_only_if_the_server_promises_durability(name, tmp_path):
+    assert name in select("all", "local", server(tmp_path)).chosen
+    assert "keeps nothing on disk" in select("all", "local", server(tmp_path, "in_memory: true")).impossible[name]
+
+
+@pytest.mark.parametrize("repeats", [False, True])
+def test_in_memory_server_loses_one_node_only_once(repeats, tmp_path):
+    chosen = select("all", "local", server(tmp_path, "in_memory: true"), repeats=repeats).chosen
+    assert ("leader-killed" in chosen, "leader-isolated" in chosen) == (not repeats, True)
+
+
 def fault(action, at_s, state="installed"):
     step = Step(action=action, target="random_node")
     return Fault(step, ("n1",), at_s=at_s, end_s=at_s + 2, effect=Effect(state, "nothing"))

@@ -36,6 +36,18 @@ def test_data_that_a_node_lost_is_named(tmp_path, more, action, detail):
     assert recovery(describe(tmp_path, more), action, answering=("n2", "n3")) == ("failed", detail)
 
 
+@pytest.mark.parametrize(("more", "is_reused"), [("", True), ("in_memory: true", False)])
+def test_next_experiment_gets_no_node_that_has_lost_its_data(tmp_path, monkeypatch, more, is_reused):
+    monkeypatch.setattr(server_platform.LivePlatform, "save", lambda *_: None)
+    platform = describe(tmp_path, more)
+    platform.faults = [Fault(Step(action="kill", target="leader"), ("n1",))]
+    platform._processes, platform._is_intact = SimpleNamespace(ended=dict), False
+
+    platform.save([SimpleNamespace(kind="lost_writes", status="passed", findings=(), value="")])
+
+    assert platform._is_intact == is_reused
+
+
 @pytest.mark.parametrize(("stops_s", "status"), [(6.5, "failed"), (7.5, "failed"), (99, "passed")])
 def test_node_that_stops_soon_after_the_fault_fails(tmp_path, monkeypatch, stops_s, status):
     """The leader of openraft does so when it notices that a follower has forgotten its log. The last reads take 2 s."""
