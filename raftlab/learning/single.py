@@ -1,7 +1,6 @@
 """Grade one submission."""
 
 import contextlib
-import tempfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -10,8 +9,9 @@ import click
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.learning.classroom.archives import is_archive
 from raftlab.learning.classroom.grading import by_file, find
+from raftlab.learning.classroom.own_copy import OwnCopy, copy_around, empty_copy
 from raftlab.learning.classroom.platforms import StudentReport, write_result
-from raftlab.learning.classroom.submissions import gather
+from raftlab.learning.classroom.submissions import gather, guess_in
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.explain import Failure, Result
 from raftlab.learning.lessons.grade import Lesson, run_all
@@ -33,16 +33,15 @@ def grade_single(
     """
     results: list[Result] = []
     problem = ""
+    guesses: list[str] = []
     for lessons in by_file(course.lessons):
         file = None
         try:
-            with (
-                _found(submission, lessons, as_handed_in=bool(platform)) as (file, shown),
-                in_child(file, RUNS / file.stem, kind=lessons[0].kind) as examine,
-            ):
-                for result in run_all(examine, lessons, only, secret):
-                    results.append(result)
-                    output.show(result, shown)
+            with _found(submission, lessons, as_handed_in=bool(platform)) as (file, folder, gathered):
+                guesses += filter(None, [guess_in(folder, file)])
+                for result in _run(file, folder, lessons, only, secret):
+                    results.append(gathered.in_result(result) if gathered else result)
+                    output.show(results[-1], submission / file.relative_to(folder))
         except RaftLabError as error:
             if not platform and not results and _may_be_a_class(submission, file):
                 raise SettingsError(f"{error}\nTo grade the submissions in it, add: --table marks.csv") from error
@@ -53,8 +52,11 @@ def grade_single(
     failures = [result.failure for result in results if result.failure]
     if not problem:
         output.end(marks, results)
+    for guess in guesses:
+        click.echo("\n" + for_terminal(guess), err=True)
     if platform:
-        summary = problem or (_summary(failures[0]) if failures else "")
+        parts = [*guesses, problem or (_summary(failures[0]) if failures else "")]
+        summary = "\n".join(filter(None, parts))
         written = write_result(platform, StudentReport(course, marks, results, summary))
         click.echo("\n" + for_terminal(Text("Wrote {0}.", written)), err=True)
     has_passed = not failures and not any(result.unreadable for result in results)
@@ -69,21 +71,27 @@ def _may_be_a_class(submission: Path, file: Path | None) -> bool:
 
 
 @contextlib.contextmanager
-def _found(submission: Path, lessons: Sequence[Lesson], *, as_handed_in: bool) -> Iterator[tuple[Path, Path]]:
-    """Yield the file to grade and the path to show to the student.
+def _found(
+    submission: Path, lessons: Sequence[Lesson], *, as_handed_in: bool
+) -> Iterator[tuple[Path, Path, OwnCopy | None]]:
+    """Yield the file to grade, the path that it was found in, and the copy if that path is one.
 
     On a platform, notebooks and archives score the same as they do with --table.
     """
     if not as_handed_in or not submission.is_dir():
-        file = find(submission, lessons)
-        yield file, file
+        yield find(submission, lessons), submission, None
         return
-    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
-        try:
-            file = find(Path(folder), lessons, gather([("", submission)], Path(folder)))
-            yield file, submission / file.relative_to(folder)
-        except RaftLabError as error:
-            raise SettingsError(str(error).replace(folder, str(submission))) from error
+    with empty_copy(submission) as copy:
+        yield find(copy.folder, lessons, gather([("", submission)], copy.folder)), copy.folder, copy
+
+
+def _run(file: Path, submission: Path, lessons: Sequence[Lesson], only: str, secret: str) -> Iterator[Result]:
+    """Run the scenarios in a copy of the file's folder."""
+    with copy_around(file, submission) as (copy, copied):
+        # Other languages are built from the original, whose build is cached.
+        program = copied if file.suffix.lower() == ".py" and copied.exists() else file
+        with in_child(program, RUNS / file.stem, copied.parent, lessons[0].kind) as examine:
+            yield from map(copy.in_result, run_all(examine, lessons, only, secret))
 
 
 def _summary(failure: Failure) -> str:

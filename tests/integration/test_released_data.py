@@ -17,6 +17,7 @@ from raft_zmq.client import config
 from raft_zmq.client.client import RaftClient
 from raft_zmq.local import cluster as local
 from raftlab.events.sources import read_folder
+from raftlab.learning.classroom.mark_table import MarkTable, columns
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.marks import marks_of, total
 from raftlab.learning.runtime.load import load
@@ -179,6 +180,22 @@ def test_released_course_file_and_marks_are_read(tmp_path):
     options = ("--course=course/raft-course.yaml", "--secret=any", "--table=marks.csv")
     code, output = raftlab(files, "grade", "submissions", *options)
     assert (code, corrections()) == (0, before), output
+
+
+@pytest.mark.parametrize("table", sweep(["marks.csv", "marks.xlsx"], "marks.csv"))
+def test_table_of_the_last_release_keeps_every_override(tmp_path, table):
+    """The submissions of Ben and Cem never ran, and got 0. The teacher has changed all grades but Cem's."""
+    files = extract("0.12.0-files", tmp_path)
+
+    code, output = raftlab(files, "grade", "submissions", "--course=course/raft-course.yaml", f"--table={table}")
+
+    assert code == 0, output
+    assert [(row["points"], row["remark"]) for row in MarkTable(files / table, columns(LESSONS), "").rows] == [
+        ("4.5", "appeal"),
+        ("7", "ran it myself"),
+        ("", ""),
+        ("0", "copied"),
+    ]
 
 
 def test_released_course_is_graded(tmp_path):

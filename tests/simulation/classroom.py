@@ -156,7 +156,9 @@ def points_of(table: Path) -> dict[str, Points]:
     """The points of each submission, by lesson."""
     with table.open(encoding="utf-8-sig", newline="") as rows:
         return {
-            row["submission"].removeprefix("'"): [int(row[f"{lesson.number}. {lesson.title}"]) for lesson in LESSONS]
+            row["submission"].removeprefix("'"): [
+                int(row[f"{lesson.number}. {lesson.title}"] or 0) for lesson in LESSONS
+            ]
             for row in csv.DictReader(rows)
         }
 

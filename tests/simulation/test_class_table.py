@@ -20,6 +20,7 @@ from raftlab.learning.lessons.explain import Failure, Result
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.scenarios.election import start_election
 from raftlab.learning.lessons.syllabus import Course
+from raftlab.learning.new import TEMPLATE
 from raftlab.learning.runtime.languages import built
 from tests.sampling import nightly
 from tests.simulation.mistakes import SOLUTION
@@ -177,10 +178,8 @@ def test_new_compiler_gives_another_try(school, monkeypatch, tmp_path):
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.chdir(tmp_path)
     (school.folder / "raft.go").write_text("package main; func main() {}")
-    for took in ("s)", "(unchanged)"):
-        school.grade()
-        assert school.reports[-1].endswith(took)
-        assert "`go` is not on PATH" in school.rows()[-1]["first problem"]
+    school.grade()
+    assert "`go` is not on PATH" in school.rows()[-1]["first problem"]
     (tmp_path / "go").write_text('#!/bin/sh\n: > "$3"\n')
     (tmp_path / "go").chmod(0o755)
     school.grade()
@@ -268,13 +267,81 @@ def test_correction_follows_a_new_maximum(school):
     assert any(line.startswith("The scale has changed") for line in school.reports)
 
 
-def test_correction_of_other_work_is_replaced(school):
-    correct(school, "3-1", FULL, "12")
+@pytest.mark.parametrize("points", ["0", ""])
+def test_correction_survives_other_work_and_is_flagged(points, school):
+    correct(school, "3-1", FULL, points)
     school.write("3-1", "def on_message(): pass")
     school.run = fail_one
+
+    for secret in ("", "", "other"):
+        school.grade(secret)
+        row = school.rows()[1]
+        assert (row["points"], row["computed points"]) == (points, str(LESSON.points - 1))
+        assert row["first problem"].startswith("Review: The student has submitted other work")
+        assert any(": 3-1. The" in line for line in school.reports)
+
+
+def missing_module(*_):
+    raise SettingsError("Cannot import my_raft.py")
+
+
+def crashes_everywhere(*_):
+    yield Result(lesson=1, scenario="NewerTerm", failure=Failure(problem="FileNotFoundError", rule="", hint=""))
+
+
+def imports_late(*_):
+    yield Result(lesson=1, scenario="OneVote")
+    yield Result(lesson=1, scenario="NewerTerm", failure=Failure(problem="ModuleNotFoundError", rule="", hint=""))
+
+
+@pytest.mark.parametrize("run", [missing_module, crashes_everywhere, imports_late])
+def test_work_that_did_not_run_has_no_grade_and_runs_again(run, school):
+    for name in ("waits", "zero"):
+        school.write(name)
+    school.run = run
     school.grade()
-    assert school.rows()[1]["points"] == "15"
-    assert school.reports[-1].endswith("Changed points: 3-1 had 12.")
+    assert [(row["points"], row["first problem"][:18]) for row in school.rows()[-2:]] == [
+        ("", "Review: Not graded")
+    ] * 2
+    assert school.rows()[-1]["1. Leader election"] == ""
+    assert "marks.csv: waits, zero." in school.reports[-1]
+
+    correct(school, "zero", "", "0")
+    del school.run
+    school.grade()
+    assert [(row["points"], row["computed points"]) for row in school.rows()[-2:]] == [(FULL, FULL), ("0", FULL)]
+    assert "previous scale" not in school.rows()[0]
+
+
+RAFT = "class Raft:\n    def on_message(self): self.node.send(1)\n"
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "is_guess"),
+    [
+        ("my_raft (1).py", f"{RAFT}fixed = 1", True),
+        ("my_raft.py.txt", f"{RAFT}fixed = 1", True),
+        ("new/my_raft.py", f"{RAFT}fixed = 1", True),
+        ("raft.go", "package main\nfunc main() {}", True),
+        ("backup.py", f"import base\n{RAFT}\n".replace("\n", "\r\n"), False),
+        ("base.py", RAFT, False),
+        ("tests/fake.py", RAFT, False),
+        ("template.py", TEMPLATE.read_text(), False),
+    ],
+    ids=lambda value: str(value)[:14],
+)
+def test_guess_between_edited_files_is_flagged(name, text, is_guess, tmp_path):
+    school = Class(tmp_path)
+    school.write("ana", f"import base\n{RAFT}")
+    (school.folder / "ana" / name).parent.mkdir(exist_ok=True)
+    (school.folder / "ana" / name).write_text(text)
+    school.write("ben")
+
+    school.grade()
+
+    row = school.rows()[0]
+    guess = f"my_raft.py was graded, but the submission also contains {name}"
+    assert (row["first problem"].startswith(f"Review: {guess}"), guess in row["automated feedback"]) == (is_guess,) * 2
 
 
 @pytest.mark.slow
@@ -407,7 +474,7 @@ def test_no_submission_stops_the_others(school, monkeypatch):
         school.write(name, f"def on_message(): {name}")
     school.grade()
     rows = {row["submission"]: row for row in school.rows()}
-    assert [rows[name]["points"] for name in ("broken", "endless", "last")] == ["1", "1", "1"]
+    assert [rows[name]["points"] for name in ("broken", "endless", "last")] == ["", "", "1"]
     assert "RecursionError: maximum depth" in rows["broken"]["first problem"]
     assert "did not finish within" in rows["endless"]["first problem"]
     assert rows["last"]["first problem"] == "NewerTerm: x"
@@ -465,12 +532,12 @@ def test_whole_class_in_real_lessons(tmp_path, monkeypatch):
     table = tmp_path / "marks.csv"
     rows = {row["submission"]: row for row in csv.DictReader(table.read_text("utf-8-sig").splitlines())}
     assert {name: row["points"] for name, row in rows.items()} == {
-        "'=1+1.py": "0",
+        "'=1+1.py": "",
         "Ana García_1_file_": str(short.points),
-        "empty": "0",
-        "late.zip": "0",
+        "empty": "",
+        "late.zip": "",
         "package": str(short.points),
-        "packed": "0",
+        "packed": "",
         "plain folder": str(short.points),
         "pair": str(short.points),
         "random.py": str(short.points),
@@ -484,5 +551,5 @@ def test_whole_class_in_real_lessons(tmp_path, monkeypatch):
     content = table.read_text()
     table.write_text("\n".join(content.splitlines()[:3]) + "\n")  # as after an interruption
     second = CliRunner().invoke(grade, ["class", "--table", "marks.csv"])
-    assert second.output.count("unchanged") == 2
+    assert second.output.count("unchanged") == 1
     assert table.read_text() == content

@@ -220,7 +220,8 @@ def test_course_with_a_raft_and_a_service():
     write(NAME, "lessons: [1, 8]\nweights: {1: 7, 8: 3}")
     run(grade, "class", "--table", "marks.csv")
     (row,) = csv.DictReader(read("marks.csv").splitlines())
-    assert (row["points"], row["possible"], row["similar to"]) == ("3", "10", "the public example (100%)")
+    assert (row["points"], row["possible"], row["similar to"]) == ("", "10", "the public example (100%)")
+    assert row["first problem"].startswith("Review: Not graded. The scenarios that ran earn 3.")
     assert "SyntaxError" in row["automated feedback"]
 
 

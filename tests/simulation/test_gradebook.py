@@ -140,7 +140,7 @@ def test_students_who_submitted_but_get_no_grade_are_named(tmp_path):
     _, without_points = copied(tmp_path, "garciaana,80,83,x,55\nliben,,83,x,56\n", CANVAS, "Raft")
 
     assert re.search(r"but not graded in \S+: Ben Li 1 of 3", without_row)
-    assert re.search(r"without points in \S+: liben 1 of 2", without_points)
+    assert re.search(r"without points in \S+: liben\. .* 1 of 2", without_points)
 
 
 def test_only_numbers_are_points(tmp_path):
@@ -201,8 +201,9 @@ def test_unusable_request_changes_nothing(marks, column, problem, tmp_path):
         (MOODLE.replace("83.00", "10").replace("Maximum Grade", "Bestwertung"), "Grade", ",8.31,10"),
         (CANVAS.replace(",83,", ",10.00,"), "Raft", ",56,8.31,90"),
         (BLACKBOARD.replace("83", "10"), "Raft", ",0042,8.31"),
+        ("Maximum Grade,Identifier,Grade\n10,48213,\n,Average,\n", "Grade", ",48213,8.31"),
     ],
-    ids=["Moodle", "Moodle in another language", "Canvas", "Blackboard"],
+    ids=["Moodle", "Moodle in another language", "Canvas", "Blackboard", "Moodle, rearranged"],
 )
 def test_mark_is_converted_to_the_maximum_of_the_platform(file, column, line, tmp_path):
     lines, output = copied(tmp_path, 'Ana,69,83,x,"48213, 55, 0042"\n', file, column)
@@ -224,10 +225,10 @@ def test_lines_above_the_header_are_left_out(title, delimiter, tmp_path):
 
 @pytest.mark.parametrize(("header", "option"), [("Feedback comments", ""), ("Kommentar", "Kommentar")])
 def test_feedback_follows_the_comment_of_the_teacher(header, option, tmp_path):
-    """It replaces that of an earlier import, and the platform shows it as text."""
+    """The platform shows it as text."""
     marks, grades = tmp_path / "marks.csv", tmp_path / "Grades.csv"
     marks.write_text("submission,points,id,automated feedback\nAna,7,1,Automated feedback: <b> & more\n")
-    grades.write_text(f"Identifier,Grade,{header}\nParticipant 1,,Good. Automated feedback: old\n")
+    grades.write_text(f"Identifier,Grade,{header}\nParticipant 1,,Good.\n")
     filled, _ = fill(marks, grades, "Grade", option)
     assert filled.read_text("utf-8-sig").endswith(",7,Good. Automated feedback: &lt;b&gt; &amp; more\n")
     assert ("only in" in fill(marks, grades, "Grade")[1][-1]) == bool(option)
@@ -250,3 +251,92 @@ def test_edited_row_of_maxima_is_used_or_reported(row, grade, said, tmp_path):
 
     assert lines[-2].endswith(f",56,{grade},90")
     assert said in output
+
+
+class Moodle:
+    """A gradebook that imports each filled file, and that a teacher edits between exports."""
+
+    def __init__(self, folder):
+        self.marks, self.file = folder / "marks.csv", folder / "Grades.csv"
+        self.file.write_text("Identifier,Full name,Grade,Feedback comments\nP 1,Ana,,\nP 2,Ben,,\n")
+
+    def export(self, ana, ben, *, imports=True, replace=False):
+        """Return the grade and feedback of both students in the filled file."""
+        rows = [f"{name},{points},Automated feedback: {points} <ok>." for name, points in (("Ana", ana), ("Ben", ben))]
+        self.marks.write_text("\n".join(["submission,points,automated feedback", *rows]))
+        self.filled, remarks = fill(self.marks, self.file, "Grade", replace=replace)
+        self.said, text = " ".join(remarks), self.filled.read_text("utf-8-sig")
+        if imports:
+            self.file.write_text(re.sub(r",(\d),", r",\1.00,", text))
+        return [line.split(",", 2)[2].replace("Automated feedback: ", "") for line in text.splitlines()[1:]]
+
+    def edit(self, old, new):
+        assert old in self.file.read_text()
+        self.file.write_text(self.file.read_text().replace(old, new, 1))
+
+
+@pytest.mark.parametrize("cell", ["8.00", "EX", ""])
+def test_second_export_replaces_only_its_own_grades(cell, tmp_path):
+    moodle = Moodle(tmp_path)
+    moodle.export(6, 5)
+    moodle.edit("6.00", cell)
+
+    for _ in range(2):
+        assert moodle.export(7, 9) == [f"{cell},6 &lt;ok&gt;.", "9,9 &lt;ok&gt;."]
+        assert f"did not write them: Ana {cell or 'no grade'} (table: 7)" in moodle.said
+    assert moodle.export(7, 9, replace=True)[0] == "7,7 &lt;ok&gt;."
+
+
+def test_second_export_keeps_the_comments_of_the_teacher(tmp_path):
+    moodle = Moodle(tmp_path)
+    moodle.export(6, 5)
+    moodle.edit("6 &lt;ok&gt;.", "6 <ok>. See me.")
+    moodle.edit("5 &lt;ok&gt;", "unfair")
+
+    assert moodle.export(7, 9) == ["7,7 &lt;ok&gt;. See me.", "9,unfair."]
+    assert "the feedback for Ben" in moodle.said
+
+
+def test_export_that_was_not_imported_is_not_taken_for_an_edit(tmp_path):
+    moodle = Moodle(tmp_path)
+    moodle.export(6, 5)
+    moodle.export(7, 5, imports=False)
+
+    assert [row[0] for row in moodle.export(8, 4)] == ["8", "4"]
+    assert "lacks the grades of the last export" in moodle.said
+
+
+def test_edited_result_is_not_overwritten(tmp_path):
+    moodle = Moodle(tmp_path)
+    moodle.export(6, 5)
+    moodle.filled.write_text("my changes")
+
+    with pytest.raises(SettingsError, match="has been edited"):
+        moodle.export(6, 5)
+    assert moodle.filled.read_text() == "my changes"
+
+
+@pytest.mark.parametrize("other", ["Lab 10 (12)", "Lab 1 (resit) (12)", "Lab 1.5 [Total Pts: 5 Score] |12"])
+def test_column_is_matched_by_its_whole_name(other, tmp_path):
+    with pytest.raises(SettingsError, match="found 0"):
+        copied(tmp_path, "Ana,7,83,x,55\n", f"ID,{other}\n55,\n", "Lab 1")
+
+    lines, output = copied(tmp_path, "Ana,7,83,x,55\n", f"ID,{other},Lab 1 (13)\n55,,\n", "Lab 1")
+    assert (lines[1], 'the column "Lab 1 (13)"' in output) == ("55,,7", True)
+
+
+@pytest.mark.parametrize("unit", ["Percentage", "Letter", "Complete/Incomplete", "Porcentaje"])
+def test_column_with_another_unit_is_refused(unit, tmp_path):
+    with pytest.raises(SettingsError, match=f'holds "{unit}", not points'):
+        copied(tmp_path, "Ben,7,83,x,li_b\n", BLACKBOARD.replace("Score", unit), "Raft")
+
+
+def test_rows_to_review_are_named(tmp_path):
+    marks, grades = tmp_path / "marks.csv", tmp_path / "Grades.csv"
+    marks.write_text("submission,points,first problem\nAna,7,Review: two files\nBen,,Review: Not graded.\n")
+    grades.write_text("Name,Grade\nAna,\nBen,\n")
+
+    filled, remarks = fill(marks, grades, "Grade")
+
+    assert filled.read_text("utf-8-sig") == "Name,Grade\nAna,7\nBen,\n"
+    assert re.search(r"without points in \S+: Ben\. .* Review these grades: Ana\.", " ".join(remarks))

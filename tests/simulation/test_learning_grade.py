@@ -357,18 +357,18 @@ def test_result_has_the_last_lines_that_the_class_prints(tmp_path):
     assert len(one_vote.printed) == PRINTED_LINES_MAX + 1
 
 
-def test_output_without_end_is_named_at_once(tmp_path):
+def test_printing_costs_no_points(tmp_path):
     file = tmp_path / "prints.py"
     line = "            self.voted_for = candidate\n"
-    file.write_text(SOLUTION.read_text().replace(line, f"{line}            while True: print('vote')\n"))
-    here = results_of(file, LESSONS[0])[-1]
+    prints = "import sys; print('\\ud800'); sys.stdout.buffer.write(b'raw'); print('vote\\n' * 10**6)"
+    file.write_text(SOLUTION.read_text().replace(line, f"{line}            {prints}\n"))
+    (scenario,) = LESSONS[0].scenarios(only="OneVote")
+
     with in_child(file) as examine_in_child:
-        in_process = list(run_lesson(examine_in_child, LESSONS[0]))[-1]
-    for result in (here, in_process):
-        assert result.failure
-        assert "printed more than 100,000 characters" in result.failure.problem
-        assert result.failure.code == "while True: print('vote')"
-        assert result.printed[-1] == "n1: vote"
+        result = examine_in_child(LESSONS[0], scenario)
+
+    assert result.failure is None
+    assert "n1: vote" in result.printed
 
 
 @pytest.mark.parametrize(

@@ -130,7 +130,7 @@ def test_failure_in_the_cluster_marks_its_line(page: Page, code: str, message: s
     ("code", "message"),
     [
         ("while True: pass", "did not return within 2 s"),
-        nightly("while True: print('here')", "printed more than 100,000 characters"),
+        nightly("while True: print('here')", "did not return within 2 s"),
         nightly("sum(iter(int, 1))", "Is there an infinite loop?"),
     ],
 )

@@ -2,6 +2,7 @@
 
 import hashlib
 import os
+import zlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 
@@ -16,6 +17,8 @@ from raftlab.learning.classroom.mark_table import (
     POINTS,
     POSSIBLE,
     PREVIOUS,
+    PROBLEM,
+    REVIEW,
     MarkTable,
     Row,
     column,
@@ -28,6 +31,9 @@ from raftlab.learning.classroom.mark_table import (
 from raftlab.learning.classroom.submissions import fingerprint
 from raftlab.learning.lessons.grade import ALL_LESSONS
 from raftlab.learning.lessons.syllabus import rounded
+
+UNMEASURED = "!"  # in the digest of a submission that did not run
+RESUBMITTED = f"{REVIEW} The student has submitted other work since you changed the points, which were kept."
 
 
 def earlier_of(table: Path) -> Path:
@@ -47,6 +53,11 @@ def digest_of(submission: Submission, rules: str) -> str:
     """
     student = hashlib.sha256(os.fsencode(submission.id or submission.name)).hexdigest()[:12]
     return f"x{student}-{fingerprint(submission.files)}.{rules}"
+
+
+def unmeasured(digest: str, problem: str) -> str:
+    """The key of a row without a grade. No submission has this digest, so the next run grades it again."""
+    return f"{digest}{UNMEASURED}{zlib.crc32(problem.encode()):08x}"
 
 
 class ClassRows:
@@ -137,15 +148,16 @@ class ClassRows:
 
 
 def _regraded(before: Row, new: Row) -> Row:
-    """The regraded row. A teacher's correction is kept unless the student has submitted different work."""
+    """The regraded row. A teacher's correction is kept, and flagged if the student has submitted different work."""
     row = {**{column(each): "" for each in ALL_LESSONS if column(each) in before}, **new, NAME: before[NAME]}
     old_maximum, maximum = number(before[POSSIBLE]), number(new[POSSIBLE])
     if _has_other_scale(before, new):
         row[PREVIOUS] = text_cell(f"{before[POINTS]} of {before[POSSIBLE]}")
     files, dot, _ = before[DIGEST].partition(".")  # older digests do not separate files and rules
     is_same_work = not dot or new[DIGEST].startswith(files)
-    has_same_points = all(before[name] == new[name] for name in filter(LESSON.match, new))
-    if _is_corrected(before) and (is_same_work or has_same_points):
+    if _is_corrected(before):
+        if not is_same_work or before[PROBLEM].startswith(RESUBMITTED):
+            row[PROBLEM] = f"{RESUBMITTED} {new[PROBLEM].removeprefix(REVIEW).strip()}".strip()
         points = number(before[POINTS])
         row[POINTS] = before[POINTS]
         if points and old_maximum and maximum and old_maximum != maximum:
@@ -158,13 +170,20 @@ def _has_other_scale(before: Row, new: Row) -> bool:
 
     Tables from before version 0.3.0 have no computed points, and were scored differently.
     """
-    return bool(before[POSSIBLE]) and (not before[COMPUTED] or number(before[POSSIBLE]) != number(new[POSSIBLE]))
+    if not before[POSSIBLE] or not before[POINTS]:
+        return False
+    is_old = not before[COMPUTED] and UNMEASURED not in before[DIGEST]
+    return is_old or number(before[POSSIBLE]) != number(new[POSSIBLE])
 
 
 def _is_corrected(row: Row) -> bool:
-    """Whether the teacher has changed the points. In older tables, they were the sum of the lessons."""
+    """Whether the teacher has changed or deleted the points. In older tables, they were the sum of the lessons."""
+    if UNMEASURED in row[DIGEST]:
+        return bool(row[POINTS])
+    if row[COMPUTED]:
+        return number(row[POINTS]) != number(row[COMPUTED])
     lessons = sum(number(cell) or 0 for name, cell in row.items() if LESSON.match(name))
-    return bool(row[POINTS]) and number(row[POINTS]) != (number(row[COMPUTED]) if row[COMPUTED] else lessons)
+    return bool(row[POINTS]) and number(row[POINTS]) != lessons
 
 
 def _changes(replaced: Sequence[tuple[Row, Row]], earlier: Path) -> Iterator[str]:
@@ -176,8 +195,9 @@ def _changes(replaced: Sequence[tuple[Row, Row]], earlier: Path) -> Iterator[str
     changed = [
         f"{old[NAME]} had {old[POINTS]}"
         for old, new in replaced
-        if number(old[POINTS]) != number(new[POINTS]) and not _has_other_scale(old, new)
+        if old[POINTS] and number(old[POINTS]) != number(new[POINTS]) and not _has_other_scale(old, new)
     ]
     yield f"The replaced rows were saved to {earlier}." + (f" Changed points: {', '.join(changed)}." if changed else "")
-    if kept := [f"{new[NAME]} {new[POINTS]} (computed: {new[COMPUTED]})" for _, new in replaced if _is_corrected(new)]:
+    corrected = (new for _, new in replaced if _is_corrected(new))
+    if kept := [f"{row[NAME]} {row[POINTS] or 'none'} (computed: {row[COMPUTED] or 'none'})" for row in corrected]:
         yield f"Your corrections were kept and scaled to the current maximum. Check them: {', '.join(kept)}"

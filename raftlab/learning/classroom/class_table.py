@@ -1,10 +1,8 @@
 """Grade a whole class, producing a spreadsheet and an HTML summary."""
 
 import contextlib
-import shutil
 import tempfile
 import time
-import zlib
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
@@ -14,12 +12,12 @@ import raftlab
 from raft_zmq.errors import SettingsError
 from raft_zmq.own_files import check_target
 from raftlab.learning.classroom import class_page, grading
-from raftlab.learning.classroom.archives import CONVERTER
-from raftlab.learning.classroom.class_rows import ClassRows, digest_of, earlier_of, unsaved_of
+from raftlab.learning.classroom.class_rows import ClassRows, digest_of, earlier_of, unmeasured, unsaved_of
 from raftlab.learning.classroom.course_file import NAME as COURSE_FILE
 from raftlab.learning.classroom.course_file import as_line
 from raftlab.learning.classroom.exports import Submission, read_export
 from raftlab.learning.classroom.feedback import feedback
+from raftlab.learning.classroom.last_export import record_of
 from raftlab.learning.classroom.mark_table import (
     BROKEN,
     COMPUTED,
@@ -30,10 +28,12 @@ from raftlab.learning.classroom.mark_table import (
     POINTS,
     POSSIBLE,
     PROBLEM,
+    REVIEW,
     SIMILAR,
     Row,
     column,
     columns,
+    for_review,
     printable,
     text_cell,
 )
@@ -44,10 +44,9 @@ from raftlab.learning.classroom.workers import in_order
 from raftlab.learning.lessons.explain import Result
 from raftlab.learning.lessons.marks import LessonMarks, marks_of
 from raftlab.learning.lessons.syllabus import Course
-from raftlab.learning.runtime.languages import LANGUAGES, PROGRAMS
+from raftlab.learning.runtime.languages import PROGRAMS
 
 PROBLEM_CHARACTERS_MAX = 1000
-REVIEW = "Review:"  # prefix that flags a submission with scenarios that could not run
 # The code that determines the score. It can differ between commits with the same version number.
 GRADERS = (Path(raftlab.__file__).parent, Path(raft_zmq.__file__).parent)
 
@@ -59,7 +58,8 @@ def grade_class(
     export: Path, table: Path, course: Course, secret: str, report: Report, jobs: int = 1, encoding: str = ""
 ) -> None:
     """Grade all submissions in a folder or an archive. Unchanged submissions keep their rows. Raises SettingsError."""
-    own = (table, page_of(table), earlier_of(table), unsaved_of(table), PROGRAMS.parent, Path(COURSE_FILE))
+    beside = (page_of(table), earlier_of(table), unsaved_of(table), record_of(table))
+    own = (table, *beside, PROGRAMS.parent, Path(COURSE_FILE))
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
         found = read_export(export, Path(scratch), own, encoding)
         if not found.submissions:
@@ -79,11 +79,8 @@ def grade_class(
             f"Submissions that are nearly identical to another one or to the public example: {count}. "
             f'The "{SIMILAR}" column lists the matches. No points were deducted.'
         )
-    if to_review := [row[NAME] for row in rows.by_digest.values() if row[PROBLEM].startswith(REVIEW)]:
-        report(
-            f"Review these grades: {', '.join(to_review)}. Some scenarios could not run. "
-            f'The "{PROBLEM}" column gives the reason.'
-        )
+    for remark in for_review(list(rows.by_digest.values()), table):
+        report(remark)
     for reason, names in found.left_out.items():
         report(f"Not graded because {reason}: {', '.join(map(printable, names))}")
     write(page_of(table), class_page.render(export, list(rows.by_digest.values()), course).encode())
@@ -101,23 +98,17 @@ def _grade_all(
     todo: list[Job] = []
     for submission in submissions:
         digest = digest_of(submission, rules)
-        known = next((each for each in (digest, digest + _tools()) if rows.knows(each)), "")
-        todo.append((submission, known or digest, bool(known)))
+        todo.append((submission, digest, rows.knows(digest)))
     compared = []
     with contextlib.closing(in_order(partial(_grade, course, secret), todo, jobs)) as outcomes:
         for number, ((submission, digest, _), (row, runs, took_s)) in enumerate(zip(todo, outcomes, strict=True), 1):
             row_now = rows.add(submission, row) if row else rows.keep(submission, digest)
             compared.append((row_now[DIGEST], printable(submission.name), runs))
             took = f"{took_s:.0f} s" if row else "unchanged"
-            report(f"{number} of {len(todo)}  {row_now[POINTS]:>5} points  {printable(submission.name)}  ({took})")
+            report(
+                f"{number} of {len(todo)}  {row_now[POINTS] or 'no':>5} points  {printable(submission.name)}  ({took})"
+            )
     return compared
-
-
-def _tools() -> str:
-    """A digest suffix for submissions that did not run, so that installing a compiler or bsdtar regrades them."""
-    programs = filter(None, map(shutil.which, [CONVERTER, *(language.compiler for language in LANGUAGES.values())]))
-    versions = [(Path(program).name, Path(program).stat().st_size) for program in programs]
-    return f"{zlib.crc32(str(versions).encode()):08x}"
 
 
 def _grade(course: Course, secret: str, job: Job) -> tuple[Row | None, Runs, float]:
@@ -127,27 +118,36 @@ def _grade(course: Course, secret: str, job: Job) -> tuple[Row | None, Runs, flo
     graded = grading.grade(submission, course.lessons, secret, only_reads=is_known)
     if is_known:
         return None, graded.runs, 0.0
+    return _row(submission, digest, graded, course, secret), graded.runs, time.monotonic() - began_s
+
+
+def _row(submission: Submission, digest: str, graded: grading.Graded, course: Course, secret: str) -> Row:
+    """The submission's row. Work that did not run gets no points, which is not the same as 0."""
     marks = marks_of(graded.results, course.lessons)
     mark, maximum = course.mark(marks)
+    points = "" if graded.problem else str(mark)
+
+    doubts = [*graded.guesses, *(each.warning for each in marks if each.warning)]
+    if graded.problem:
+        doubts.insert(0, f"Not graded. The scenarios that ran earn {mark}." if mark else "Not graded.")
     problem = graded.problem or _first_problem(graded.results, marks, secret)
-    if warning := " ".join(each.warning for each in marks if each.warning):
-        problem = f"{REVIEW} {warning} {problem}".rstrip()
+    problem = printable(" ".join([REVIEW, *doubts, problem]) if doubts else problem)
+
     row = {
         NAME: text_cell(printable(submission.name)),
-        POINTS: str(mark),
+        POINTS: points,
         POSSIBLE: str(maximum),
         **{
-            column(lesson): str(each.points) if each.possible else ""
+            column(lesson): str(each.points) if each.possible and graded.has_measured(lesson) else ""
             for lesson, each in zip(course.lessons, marks, strict=True)
         },
-        COMPUTED: str(mark),
-        PROBLEM: text_cell(printable(problem)[:PROBLEM_CHARACTERS_MAX]),
+        COMPUTED: points,
+        PROBLEM: text_cell(problem[:PROBLEM_CHARACTERS_MAX]),
         BROKEN: _broken_rules(graded.results),
-        FEEDBACK: printable(feedback(marks, graded.results, graded.problem, course.language)),
-        DIGEST: digest if graded.results else digest + _tools(),
+        FEEDBACK: printable(feedback(marks, graded.results, [*graded.guesses, graded.problem], course.language)),
+        DIGEST: unmeasured(digest, problem) if graded.problem else digest,
     }
-    row |= {ID: text_cell(printable(submission.id))} if submission.id else {}
-    return row, graded.runs, time.monotonic() - began_s
+    return row | ({ID: text_cell(printable(submission.id))} if submission.id else {})
 
 
 def _first_problem(results: Sequence[Result], marks: Sequence[LessonMarks], secret: str) -> str:

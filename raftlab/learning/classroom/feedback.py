@@ -11,9 +11,9 @@ TITLE = Text("Automated feedback:")
 PART_CHARACTERS_MAX = 500  # the student's program controls the length of error messages
 
 
-def feedback(marks: Sequence[LessonMarks], results: Sequence[Result], problem: str, language: str) -> str:
-    """Build the feedback. `problem` is the reason that grading did not finish, or ""."""
-    parts = [TITLE, problem]
+def feedback(marks: Sequence[LessonMarks], results: Sequence[Result], notes: Sequence[str], language: str) -> str:
+    """Build the feedback. `notes` say which file was graded, or why grading did not finish."""
+    parts = [TITLE, *notes]
     for each in marks if results else ():
         points = Text("Lesson {0} ({1}): {2} of {3} points", each.lesson, each.title, each.points, each.possible)
         parts += [Text("{0}; {1}.", points, each.remark) if each.remark else Text("{0}.", points)]

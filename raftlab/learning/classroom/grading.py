@@ -1,10 +1,11 @@
 """Grade one submission in a class. Nothing that it contains may prevent the others from being graded."""
 
 import contextlib
+import re
 import shutil
 import signal
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 from pathlib import Path
 from types import FrameType
@@ -13,8 +14,9 @@ import msgspec
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.learning.classroom.exports import Submission
+from raftlab.learning.classroom.own_copy import OwnCopy
 from raftlab.learning.classroom.similarity import Runs, runs_of
-from raftlab.learning.classroom.submissions import find_raft, find_service, gather
+from raftlab.learning.classroom.submissions import find_raft, find_service, gather, guess_in
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.explain import Result
 from raftlab.learning.lessons.grade import Lesson, run_all
@@ -24,13 +26,28 @@ from raftlab.learning.runtime.limits import SUBMISSION_S_MAX
 from raftlab.mit.solution import defines_make, source_files
 from raftlab.texts import Text, changed, said
 
+# Failures that say nothing about the student's rules. The machine can cause them.
+NOT_MEASURED = re.compile("ModuleNotFoundError|The scenario did not run")
+
 
 class Graded(msgspec.Struct):
     """The outcome of grading a submission."""
 
     results: list[Result] = []
     problem: str = ""  # why some scenarios have no result
+    guesses: list[str] = []  # the choices between edited files
     runs: Runs = frozenset()  # token runs for the similarity check
+
+    def has_measured(self, lesson: Lesson) -> bool:
+        """Whether the lesson's points count. If there is a problem, all its scenarios must have run without a crash."""
+        results = [result for result in self.results if result.lesson == lesson.number]
+        return not self.problem or (len(results) == lesson.points and not _crashes(results))
+
+
+def _crashes(results: Iterable[Result]) -> list[str]:
+    """The problems of the failures that violate no rule: exceptions, exits and timeouts."""
+    failures = (result.failure for result in results if result.failure)
+    return [failure.problem for failure in failures if failure.attempted and not failure.rule]
 
 
 def by_file(lessons: Sequence[Lesson]) -> list[list[Lesson]]:
@@ -51,20 +68,33 @@ def find(folder: Path, lessons: Sequence[Lesson], missing: Sequence[str] = ()) -
 def grade(submission: Submission, lessons: Sequence[Lesson], secret: str, *, only_reads: bool = False) -> Graded:
     """Run the lessons or, with `only_reads`, just read the sources."""
     graded = Graded()
-    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
+        folder = Path(scratch).resolve()
+        copy = OwnCopy(folder, Path(submission.name))
         with _noting_problem(graded), _limit_time(SUBMISSION_S_MAX):
-            missing = gather(submission.files, Path(folder))
+            missing = gather(submission.files, folder)
             for some in by_file(lessons):
                 with _noting_problem(graded):
-                    file = find(Path(folder), some, missing)
+                    file = find(folder, some, missing)
                     graded.runs = graded.runs.union(*map(runs_of, _sources(file)))
-                    for result in () if only_reads else run(file, some, secret):
-                        graded.results.append(result)
-        graded.problem = changed(
-            graded.problem,
-            lambda part: part.replace(f"{folder}/{submission.name}", folder).replace(folder, submission.name),
-        )
+                    if not only_reads:
+                        graded.guesses += filter(None, [guess_in(folder, file)])
+                        _measure(graded, map(copy.in_result, run(file, some, secret)))
+        graded.problem = changed(graded.problem, lambda part: part.replace(f"{folder}/{submission.name}", str(folder)))
+        graded.problem = copy.in_text(graded.problem)
     return graded
+
+
+def _measure(graded: Graded, results: Iterable[Result]) -> None:
+    """Add the results of one file. Raises SettingsError if they show that it did not run."""
+    start = len(graded.results)
+    graded.results += results  # which keeps those before a timeout
+    crashes = _crashes(graded.results[start:])
+
+    if crashes and len(crashes) == len(graded.results) - start:
+        raise SettingsError(crashes[0])
+    if unmeasured := next(filter(NOT_MEASURED.search, crashes), ""):
+        raise SettingsError(unmeasured)
 
 
 def _sources(file: Path) -> list[Path]:
@@ -76,13 +106,10 @@ def _sources(file: Path) -> list[Path]:
 
 
 def run(file: Path, lessons: Sequence[Lesson], secret: str) -> Iterator[Result]:
-    """Run the lessons in a scratch folder, and delete the build afterwards."""
+    """Run the lessons in the file's folder, which is a copy, and delete the build afterwards."""
     program = file if defines_make(file) else built(file)
     try:
-        with (
-            tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch,
-            in_child(file, scratch=Path(scratch), kind=lessons[0].kind) as examine,
-        ):
+        with in_child(file, scratch=file.parent, kind=lessons[0].kind) as examine:
             yield from run_all(examine, lessons, secret=secret, explain=False)
     finally:
         if program != file:

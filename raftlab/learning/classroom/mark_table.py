@@ -3,7 +3,7 @@
 import os
 import re
 import unicodedata
-from collections.abc import Container, Iterable, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
@@ -14,6 +14,7 @@ NAME, POINTS, POSSIBLE, DIGEST, ID = "submission", "points", "possible", "digest
 PROBLEM, BROKEN = "first problem", "broken rules"
 # Older tables lack these columns, so their names must be unlikely to clash with a teacher's own columns.
 COMPUTED, SIMILAR, FEEDBACK, PREVIOUS = "computed points", "similar to", "automated feedback", "previous scale"
+REVIEW = "Review:"  # starts the problem of a row that the teacher must check
 HEADER = (NAME, POINTS, DIGEST)  # any two identify the header row
 FORMULA = ("=", "+", "-", "@", "\t", "\r")  # spreadsheets treat cells that start with these as formulas
 LESSON = re.compile(r"(\d+)\. ")
@@ -96,6 +97,18 @@ class MarkTable:
         cells = [*self._titles, list(self._columns.values()), *rows]
         if cells != self._sheet.cells:  # rewriting a workbook drops its cached formula values
             write(self._file, self._sheet.encode(cells))
+
+
+def for_review(rows: Sequence[Row], table: Path) -> Iterator[str]:
+    """Sentences that name the rows without a grade, and the other rows that the teacher must check."""
+    reason = f'The "{PROBLEM}" column gives the reasons.'
+    if names := [row[NAME] for row in rows if row[NAME] and not row[POINTS]]:
+        yield (
+            f"Submitted, but without points in {table}: {', '.join(names)}. {reason} Remove the cause and grade "
+            "again, or enter the points."
+        )
+    if names := [row[NAME] for row in rows if row[POINTS] and row[PROBLEM].startswith(REVIEW)]:
+        yield f"Review these grades: {', '.join(names)}. {reason}"
 
 
 def _key(text: str) -> str:

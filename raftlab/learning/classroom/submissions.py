@@ -16,6 +16,7 @@ from raftlab.learning.classroom.archives import Space, is_archive, is_useless
 from raftlab.learning.classroom.untouched import is_untouched
 from raftlab.learning.runtime.languages import LANGUAGES, is_program_file
 from raftlab.learning.runtime.other_interfaces import reject_go_rpc_project
+from raftlab.learning.runtime.sources import sources_of
 from raftlab.mit.solution import defines_make, several_solutions
 from raftlab.texts import Text
 
@@ -94,12 +95,10 @@ def gather(files: Files, folder: Path) -> list[str]:
 
 
 def _renamed(file: Path, target: Path) -> Path:
-    """Rename the file, unless that would replace a solution with a template."""
-    content_before = target.read_bytes() if target.is_file() else b""
-    file.replace(target)
-    if content_before and is_untouched(target):
-        target.write_bytes(content_before)
-    return target
+    """Rename the file. It gets a longer name if another edited file has this one."""
+    if target.is_file() and not target.samefile(file) and not is_untouched(target):
+        target = target.with_stem(file.name)
+    return file.replace(target)
 
 
 def _places(files: Files) -> Iterator[tuple[Path, Path]]:
@@ -159,6 +158,36 @@ def find_raft(submission: Path) -> Path:
     )
     other_scripts = [path for path in scripts if not is_service(path)]  # loading these reports what is missing
     return _choose(submission, *kinds, other_scripts)
+
+
+def guess_in(submission: Path, chosen: Path) -> str:
+    """A sentence that names the other edited files that could have been graded instead of this one, or ""."""
+    if not submission.is_dir():
+        return ""
+    _, imported = sources_of(chosen)
+    rivals = [
+        path.relative_to(submission).as_posix()
+        for path in _own_files(submission)
+        if _could_replace(path, chosen) and path.resolve() not in imported and _lines(path) != _lines(chosen)
+    ]
+    names = ", ".join(name for name in rivals if not TEST.search(name))
+    graded = chosen.relative_to(submission).as_posix()
+    return Text("{0} was graded, but the submission also contains {1}.", graded, names) if names else ""
+
+
+def _could_replace(path: Path, chosen: Path) -> bool:
+    if path.suffix.lower() not in SOURCES or is_untouched(path):
+        return False
+    if is_service(chosen):
+        return is_service(path)
+    if path.suffix.lower() == ".py":
+        return HAS_RAFT.search(path.read_bytes()) is not None
+    has_other_programs = defines_make(chosen) or is_program_file(chosen)  # the course's, or the program's source
+    return defines_make(path) or (_is_main(path) and not has_other_programs)
+
+
+def _lines(file: Path) -> list[bytes]:
+    return [line.rstrip() for line in file.read_bytes().splitlines() if line.strip()]
 
 
 def has_raft(path: Path) -> bool:

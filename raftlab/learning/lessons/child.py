@@ -33,7 +33,8 @@ def in_child(file: Path, runs: Path | None = None, scratch: Path | None = None, 
         return
     reject_other_interface(file)
     program = built(file)
-    with contextlib.closing(Host(program, kind, is_class=not is_program(program), scratch=scratch)) as host:
+    host = Host(program, kind, is_class=not is_program(program), scratch=scratch, shows_import=runs is not None)
+    with contextlib.closing(host):
         yield partial(examine, host.program, runs=runs)
 
 

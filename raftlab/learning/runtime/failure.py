@@ -87,4 +87,4 @@ def expect_progress(
 
 
 class EndlessLoopError(BaseException):
-    """A call into the student's class never returns or prints too much. `except Exception` cannot catch this."""
+    """A call into the student's class never returns. `except Exception` cannot catch this."""

@@ -43,7 +43,8 @@ def main(file: str, method: str = "", *, is_free: bool = False) -> None:
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(2, 1)  # the class may print
     assert isinstance(sys.stdout, TextIOWrapper)
-    sys.stdout.reconfigure(line_buffering=True)  # so that output is not lost in an infinite loop
+    # Output must not be lost in an infinite loop, and no character may fail a scenario.
+    sys.stdout.reconfigure(line_buffering=True, errors="backslashreplace")
     if not is_free:
         limit_process()
     serve: Serve = partial(_run_program, file)

@@ -90,7 +90,17 @@ def _java(source: Path, program: Path) -> Command:
     """Each server is a separate process, so startup time matters more than peak performance."""
     text, package = _java_text(source)
     options = [*JAVA_MEMORY, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dfile.encoding=UTF-8"]
-    return ["java", *options, "-cp", program.parent, package + (_java_main_class(text) or source.stem)]
+    java = 'exec java "-Duser.home=$HOME" "-Djava.io.tmpdir=${TMPDIR:-/tmp}" "$@"'  # Java ignores both variables
+    return [
+        "/bin/sh",
+        "-c",
+        java,
+        "java",
+        *options,
+        "-cp",
+        program.parent,
+        package + (_java_main_class(text) or source.stem),
+    ]
 
 
 def _java_main_class(text: str) -> str | None:

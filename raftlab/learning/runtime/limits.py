@@ -5,6 +5,8 @@
 
 import contextlib
 import os
+import site
+from pathlib import Path
 
 from raftlab.texts import Text
 
@@ -31,7 +33,7 @@ BUILD_S_MAX = 300.0  # the first build also compiles Go's standard library
 FAILURES_MAX = 3  # unresponsive servers allowed before the remaining scenarios fail without running
 PRINTED_LINES_MAX = 12  # per scenario, unless it runs alone
 PRINTED_CHARACTERS_MAX = 200  # per line
-CALL_CHARACTERS_MAX = 100_000  # printed by a Python class during one event
+CALL_CHARACTERS_MAX = 100_000  # printed by a Python class during one event; the rest is dropped
 
 HIDDEN = ("RAFTLAB_SECRET",)  # environment variables withheld from student code
 
@@ -67,3 +69,10 @@ def limited_command(*command: str) -> list[str]:
 def environment() -> dict[str, str]:
     """The environment for student processes. A fixed hash seed keeps set order, and thus scores, reproducible."""
     return {name: value for name, value in os.environ.items() if name not in HIDDEN} | {"PYTHONHASHSEED": "0"}
+
+
+def environment_in(folder: Path) -> dict[str, str]:
+    """Like `environment`, with this folder as the home and temporary directory."""
+    shared = {name: value for name, value in environment().items() if not name.startswith("XDG_")}
+    own = dict.fromkeys(("HOME", "TMPDIR", "TMP", "TEMP"), str(folder))
+    return shared | own | {"PYTHONUSERBASE": site.getuserbase()}  # where `pip install --user` has put modules

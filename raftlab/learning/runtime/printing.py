@@ -3,18 +3,13 @@
 import sys
 from collections.abc import Callable
 from io import TextIOBase
-from typing import Self
+from typing import Any, Self
 
-from raftlab.learning.runtime.failure import EndlessLoopError
 from raftlab.learning.runtime.limits import CALL_CHARACTERS_MAX
-from raftlab.texts import Text
 
 
 class Printing(TextIOBase):
-    """Forwards the class's output inside a `with` block.
-
-    Raises EndlessLoopError in a class that prints too much, which ends a loop long before it would time out.
-    """
+    """Forwards the class's output inside a `with` block, and drops what exceeds the limit."""
 
     def __init__(self, pass_on: Callable[[str], object]) -> None:
         self._pass_on = pass_on
@@ -28,15 +23,11 @@ class Printing(TextIOBase):
     def __exit__(self, *_: object) -> None:
         sys.stdout, sys.stderr = self._before
 
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._before[0], name)  # such as `buffer`
+
     def write(self, text: str) -> int:
-        self._left -= len(text)
-        if self._left < 0:
-            raise EndlessLoopError(
-                Text(
-                    "Your class printed more than {0} characters in one call. Print less, or look for an infinite "
-                    "loop.",
-                    f"{CALL_CHARACTERS_MAX:,}",
-                )
-            )
-        self._pass_on(text)
+        if self._left >= 0:
+            self._pass_on(text if len(text) <= self._left else f"{text[: self._left]}…\n")
+            self._left -= len(text)
         return len(text)

@@ -13,6 +13,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import time
 import weakref
 from abc import ABC, abstractmethod
@@ -37,6 +38,7 @@ from raftlab.learning.runtime.limits import (
     PROCESS_LIMITS,
     RESPONSE_S_MAX,
     environment,
+    environment_in,
 )
 from raftlab.learning.runtime.program import Print, ProgramError
 from raftlab.learning.runtime.responses import decode, explain_invalid, is_debug_message
@@ -65,12 +67,21 @@ class Host:
     """The host for one program. `program` is its server class. Raises SettingsError if the file defines none."""
 
     def __init__(
-        self, file: Path, kind: Kind = RAFT, *, is_class: bool = True, scratch: Path | None = None, free: bool = False
+        self,
+        file: Path,
+        kind: Kind = RAFT,
+        *,
+        is_class: bool = True,
+        scratch: Path | None = None,
+        free: bool = False,
+        shows_import: bool = False,
     ) -> None:
         """Start the host process, and load the program.
 
-        With `free`, the program runs without limits and inherits this process's output, as on a real node.
+        `scratch` is its working directory. With `shows_import`, what it prints while it loads goes to standard error.
+        With `free`, it runs without limits and inherits this process's output and home directory, as on a real node.
         """
+        self._output = None if free or shows_import else subprocess.DEVNULL
         self._file, self._scratch, self.is_free = file.resolve(), scratch, free
         self.is_class, self._method = is_class, kind.method
         self.name = Text("Your class") if is_class else Text("Your program")
@@ -89,19 +100,19 @@ class Host:
     def _start(self) -> Loaded:
         options = [*([self._method] if self.is_class else []), *(["--free"] if self.is_free else [])]
         control, theirs = socket.socketpair()
-        output = subprocess.DEVNULL if self._scratch else None
+        home = None if self.is_free else tempfile.TemporaryDirectory(prefix="raftlab-", ignore_cleanup_errors=True)
         with theirs:
             process = subprocess.Popen(
                 [sys.executable, "-P", "-m", "raftlab.learning.runtime.host", self._file, *options],
                 stdin=theirs.fileno(),
-                stdout=output,
-                stderr=output,
+                stdout=self._output,
+                stderr=self._output,
                 cwd=self._scratch,
-                env=environment(),
+                env=environment_in(Path(home.name)) if home else environment(),
                 start_new_session=True,
             )
         self._process, self._control = process, control
-        self.close = weakref.finalize(self, _end, process, control)
+        self.close = weakref.finalize(self, _end, process, control, home)
         self._started, self._is_interrupted = 0, False
         ready = select.poll()
         ready.register(control, select.POLLIN)
@@ -193,11 +204,15 @@ class Host:
         return RESPONSE_S_MAX if self._is_interrupted else CALL_S_MAX
 
 
-def _end(process: "subprocess.Popen[bytes]", control: socket.socket) -> None:
-    """Kill all processes that the program has started."""
+def _end(
+    process: "subprocess.Popen[bytes]", control: socket.socket, home: tempfile.TemporaryDirectory[str] | None
+) -> None:
+    """Kill all processes that the program has started, and delete its home directory."""
     control.close()
     send_signal(process)
     process.wait()
+    if home:
+        home.cleanup()
 
 
 class Lifetime:

@@ -19,7 +19,7 @@ from raftlab.learning.runtime.limits import (
     PRINTED_LINES_MAX,
     PROCESS_LIMITS,
     PROCESS_S_MAX,
-    environment,
+    environment_in,
     limited_command,
 )
 from raftlab.remote.linux.process_group import send_signal
@@ -167,7 +167,7 @@ class Simulation:
                 stderr=output,
                 pass_fds=passed,
                 cwd=self._folder,
-                env=environment() | GO_ENVIRONMENT,
+                env=environment_in(self._folder) | GO_ENVIRONMENT,
                 start_new_session=True,
             )
 

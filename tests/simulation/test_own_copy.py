@@ -1,0 +1,81 @@
+"""A submission runs in its own copy, with its own home and temporary directory."""
+
+import csv
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from raftlab.learning.classroom import own_copy
+from raftlab.learning.command import grade
+from tests.simulation.mistakes import SOLUTION
+
+pytestmark = pytest.mark.grader
+
+CLEANS_UP = """
+import glob, os, tempfile, helper
+open("settings.json").close()
+for folder in (".", os.path.dirname(__file__), os.path.expanduser("~"), tempfile.gettempdir()):
+    for old in glob.glob(folder + "/*.csv"):
+        os.remove(old)
+"""
+
+
+@pytest.fixture
+def home(tmp_path, monkeypatch):
+    """The working, home and temporary directory, with a submission in `nora`."""
+    monkeypatch.chdir(tmp_path)
+    for variable in ("HOME", "TMPDIR"):
+        monkeypatch.setenv(variable, str(tmp_path))
+    Path("nora").mkdir()
+    for name in ("marks.csv", "nora/trace.csv", "nora/settings.json", "nora/helper.py"):
+        Path(name).touch()
+    return tmp_path
+
+
+@pytest.mark.parametrize("arguments", [["nora/my_raft.py"], ["nora"], ["nora", "--platform=gradescope"]], ids=" ".join)
+def test_submission_reads_its_files_and_deletes_none(arguments, home):
+    Path("nora/my_raft.py").write_text(SOLUTION.read_text() + CLEANS_UP, encoding="utf-8")
+
+    done = CliRunner().invoke(grade, [*arguments, "--only", "NewerTerm"])
+
+    assert (done.exit_code, "passed" in done.output) == (0, True), done.exception
+    assert len(list(home.rglob("*.csv"))) == 2
+
+
+def test_submission_in_a_class_reads_its_files_and_deletes_none(home):
+    Path("nora/my_raft.py").write_text(f"{SOLUTION.read_text()}{CLEANS_UP}raise ValueError(__file__)", encoding="utf-8")
+    Path("class").mkdir()
+    Path("nora").rename("class/nora")
+    Path("class/ben.py").touch()
+
+    CliRunner().invoke(grade, ["class", "--table=table.csv", "--lesson=1", "--jobs=1"])
+
+    _, row = csv.DictReader(Path("table.csv").read_text("utf-8-sig").splitlines())
+    assert row["first problem"].endswith("ValueError: nora/my_raft.py")
+    assert len(list(home.rglob("*.csv"))) == 3
+
+
+@pytest.mark.usefixtures("home")
+@pytest.mark.parametrize("place", ["at the import", "in a call"])
+def test_messages_name_the_original(place):
+    line = "        if message.term > self.current_term:\n" if place == "in a call" else "ELECTION_TIMEOUT_S = "
+    code = " " * (len(line) - len(line.lstrip())) + "print(__file__); raise ValueError(__file__)\n"
+    Path("nora/my_raft.py").write_text(SOLUTION.read_text().replace(line, code + line, 1), encoding="utf-8")
+
+    done = CliRunner().invoke(grade, ["nora/my_raft.py", "--only", "NewerTerm"])
+
+    said = " ".join(f"{done.output} {done.exception}".split())
+    assert ("ValueError: nora/my_raft.py" in said, "raftlab-" in said) == (True, False), said
+
+
+def test_huge_folder_is_not_copied(home, monkeypatch):
+    monkeypatch.setattr(own_copy, "ENTRIES_MAX", 5)
+    file = home / "my_raft.py"
+    file.write_text("import helper\nopen('data/a b.json')")
+    for name in ("helper.py", "data/a b.json"):
+        Path(name).parent.mkdir(exist_ok=True)
+        Path(name).touch()
+
+    with own_copy.copy_around(file, file) as (copy, _):
+        assert {path.name for path in copy.folder.rglob("*.*")} == {"my_raft.py", "helper.py", "a b.json"}
