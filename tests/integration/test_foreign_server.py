@@ -57,7 +57,7 @@ def test_server_that_keeps_nothing_on_disk_can_say_so(tmp_path):
     assert re.search("FAILED lost-write: .* in_memory: true", output)
     with (tmp_path / "server.yaml").open("a") as file:
         file.write("in_memory: true\n")
-    code, output = run_experiment(tmp_path, "power-failure")
+    code, output = run_experiment(tmp_path, "rolling-restart")
     assert code == 2
     assert "The server keeps nothing on disk, so it may lose its data once a majority" in output
 

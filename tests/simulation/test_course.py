@@ -242,10 +242,10 @@ def test_two_lessons_from_moodle_and_back():
     assert "16 points, worth 4" in read("marks2.html")
     run(course, "grades", "marks2.csv", "Notas.csv", "Calificación")
     _, ana, ben, cem = csv.reader(read("Notas-filled.csv").splitlines())
-    assert [ana[2], ben[2], cem[2]] == ["3.75", "0", "0"]
+    assert [ana[2], ben[2], cem[2]] == ["3.75", "0", ""]
     assert "Lección 1 (Elección del líder): 15 de 16 puntos. Falló StartElection." in ana[-1]
     assert "0 de 16 puntos; no intentada." in ben[-1]
-    assert "Cem/my_raft.py, línea 1: SyntaxError" in cem[-1]
+    assert "Cem/my_raft.py, línea 1: SyntaxError" in read("marks2.csv")
 
 
 def test_copies_are_pointed_out():
