@@ -1,5 +1,5 @@
 ---
-# Keeps the collected logs in artifacts/, and the tools. `make clean` deletes them.
+# Saves the data in artifacts/ first. Keeps the collected logs there, and the tools, which `make clean` deletes.
 - name: Remove the lab
   hosts: localhost
   gather_facts: false
@@ -20,7 +20,14 @@
         quiet: true
       when: lab_platform_asked == "auto" and lab_platform_used == "local"
 
-    # These two come first, because they refuse to remove what is not the lab's.
+    - name: Back up the local nodes' data  # now, because a failure must delete nothing
+      ansible.builtin.include_role:
+        name: ../../roles/last_backup
+      vars:
+        last_backup_local_dir: "{{ lab_local_dir }}"
+      when: lab_platform_used != "kubernetes" and lab_local_dir is exists
+
+    # These two delete first, because they refuse to remove what is not the lab's, or what they cannot save.
     - name: Remove the cluster
       ansible.builtin.import_role:
         name: ../../roles/kind_cluster

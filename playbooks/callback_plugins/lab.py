@@ -52,8 +52,8 @@ OUTPUT = Path("build/output.log")  # what a long task writes here, to $LAB_PROGR
 POLL_S = 0.2
 COLUMNS = 80  # used if there is no terminal and COLUMNS is not set
 NO_TASK = "No task matched, so nothing was done. Check --tags, --skip-tags and --limit."
-# The target, or an indented command, alone or after a label as in "Next steps"
-UNBROKEN_LINE = re.compile(r" {2}Target: | {4}(\S*ansible-playbook |\w+( \w+)+ {2,}\S)")
+# The target, the command for a backup, or an indented command, alone or after a label as in "Next steps"
+UNBROKEN_LINE = re.compile(r" {2}Target: |.* To (restore|unpack) it: | {4}(\S*ansible-playbook |\w+( \w+)+ {2,}\S)")
 # It names no command, because `make lab` without this run's options would delete the data.
 INTERRUPTED = "Interrupted. To try again, run the same command with the same options."
 DEBUG_ACTIONS = ("debug", "ansible.builtin.debug", "ansible.legacy.debug")

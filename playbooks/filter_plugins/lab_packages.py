@@ -12,7 +12,6 @@ class Situation(NamedTuple):
     """What tasks/packages.yml has found. The defaults need the most."""
 
     is_local: bool = False
-    has_local_nodes: bool = True
     replaces_cluster: bool = True
     has_images: bool = False
     has_own_raft: bool = True
@@ -24,7 +23,6 @@ def needed_packages(step: str, situation: Situation) -> set[str]:
         "preflight": situation.is_local,  # otherwise it checks the chart's values
         "cluster": not situation.replaces_cluster,  # otherwise it saves the data
         "build": situation.is_local or not situation.has_own_raft,
-        "destroy": not situation.has_local_nodes,
         "scale": True,
         "upgrade": not situation.has_own_raft,  # the images' tag covers its modules
     }.get(step, False)

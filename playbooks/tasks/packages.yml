@@ -27,7 +27,6 @@
     lab_missing: >-
       {{ lab_later_steps | lab_missing_packages(
            is_local=lab_platform_used | default('') == 'local',
-           has_local_nodes=lab_has_local_nodes,
            replaces_cluster=kind_cluster_plan | default('') == 'replace',
            has_images=images_found.rc | default(1) == 0,
            has_own_raft=lab_raft != '') }}

@@ -45,13 +45,13 @@ class Saver:
 
         file = Path(f"{self.prefix}-local{volumes.SUFFIX}")
         _copy_local_files(directory, file)
-        self._announce(f"Saved a copy of the nodes' files in {os.path.relpath(file)}.", file)
+        self._announce("Saved a copy of the nodes' files.", file)
 
     def kind(self, name: str, scope: Release) -> None:
         states = volumes.node_states(name)
         objects = self._objects_on_kind(scope, states)
 
-        settled = selection.disposable_volumes(objects)
+        settled: set[str] = set()
         for statefulset in selection.needed_releases(objects):
             with suppress(RaftLabError):
                 file = self._backup_file(statefulset)
@@ -65,7 +65,7 @@ class Saver:
         _check_the_rest(objects, settled)
 
     def _objects_on_kind(self, scope: Release, states: dict[str, str]) -> list[Object]:
-        """List the releases and claims. If the cluster does not respond, no volume is known to be disposable."""
+        """List the releases and claims; none if the whole cluster goes, and it does not respond."""
         if scope.namespace:
             return selection.read_objects(scope, self.timeout_s)
         if set(states.values()) == {"running"}:
@@ -77,7 +77,7 @@ class Saver:
 
     def kubernetes(self, scope: Release) -> None:
         objects = selection.read_objects(scope, self.timeout_s)
-        settled = selection.disposable_volumes(objects)
+        settled: set[str] = set()
         for statefulset in selection.needed_releases(objects):
             nodes, file = self._pods(scope, statefulset), self._backup_file(statefulset)
             its_volumes = selection.volumes_of(statefulset, objects)
@@ -104,16 +104,16 @@ class Saver:
         """Copy the needed volumes of a kind cluster, print where the copies are, and return the volumes' names."""
         copies = volumes.copy_volumes(states, is_needed, self.prefix)
         for copy in copies:
-            saved = f"Saved a copy of {', '.join(sorted(copy.claims.values()))} in {os.path.relpath(copy.file)}."
+            saved = f"Saved a copy of {', '.join(sorted(copy.claims.values()))}."
             if copy.has_node_data:
                 self._announce(saved, copy.file)
             else:
-                click.echo(f"{saved} `tar -xf` unpacks it.")
+                click.echo(f"{saved} To unpack it: tar -xf {shlex.quote(os.path.relpath(copy.file))}")
         return {volume for copy in copies for volume in copy.claims}
 
     def _announce(self, saved: str, file: Path) -> None:
         setting = f"backup={shlex.quote(os.path.relpath(file))}"  # Ansible splits it again after the shell has
-        click.echo(f"{saved}\n  Restore it  {self.restore_command} -e {shlex.quote(setting)}")
+        click.echo(f"{saved} To restore it: {self.restore_command} -e {shlex.quote(setting)}")
 
 
 def _copy_local_files(directory: Path, file: Path) -> None:

@@ -1,7 +1,6 @@
 """Backups from running nodes. Only `raftctl` talks to them, in a pod or on this machine."""
 
 import json
-import os
 import subprocess
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -55,7 +54,7 @@ def back_up(nodes: Nodes, file: Path, wait_s: float = 0) -> str:
         raise RaftLabError("The cluster has no leader.")
 
     nodes.download(file)
-    return f"Saved a backup in {os.path.relpath(file)}."
+    return "Saved a backup."
 
 
 def back_up_any_node(nodes: Nodes, file: Path) -> str:
@@ -76,10 +75,7 @@ def back_up_any_node(nodes: Nodes, file: Path) -> str:
         except RaftLabError as error:
             problems.append(str(error))
         else:
-            return (
-                f"Saved a backup in {os.path.relpath(file)}. It has the data of {status['node_id']} alone, because the "
-                "cluster is not working, and may lack the last writes."
-            )
+            return f"Saved a backup of {status['node_id']} alone, which may lack the broken cluster's last writes."
     raise RaftLabError("\n".join(problems))
 
 

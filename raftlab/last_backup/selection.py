@@ -6,8 +6,6 @@ import re
 from raftlab.remote.kubernetes.objects import Object, field_of, is_chart_statefulset, labels_of, name_of
 from raftlab.remote.kubernetes.release import Release
 
-DISPOSABLE = "raft-zmq/disposable"  # a label of the StatefulSet, so it does not pass to a release installed later
-
 
 def read_objects(scope: Release, timeout_s: float) -> list[Object]:
     """The StatefulSets and claims. An empty namespace or name means all. Raises RaftLabError."""
@@ -23,13 +21,7 @@ def read_objects(scope: Release, timeout_s: float) -> list[Object]:
 
 def needed_releases(objects: list[Object]) -> list[Object]:
     """The StatefulSets of the chart that need a backup."""
-    kept = [nodes for nodes in filter(is_chart_statefulset, objects) if DISPOSABLE not in labels_of(nodes)]
-    return [nodes for nodes in kept if volumes_of(nodes, objects)]
-
-
-def disposable_volumes(objects: list[Object]) -> set[str]:
-    marked = [nodes for nodes in filter(is_chart_statefulset, objects) if DISPOSABLE in labels_of(nodes)]
-    return {volume for nodes in marked for volume in volumes_of(nodes, objects)}
+    return [nodes for nodes in filter(is_chart_statefulset, objects) if volumes_of(nodes, objects)]
 
 
 def claims_by_volume(objects: list[Object]) -> dict[str, Object]:

@@ -107,10 +107,11 @@ def test_images_of_a_server_must_build(refusal, tmp_path):
 
 
 @pytest.mark.backups
-def test_volumes_of_a_stopped_cluster_must_be_copied(refusal):
+@pytest.mark.parametrize("playbook", ["cluster", "destroy"])
+def test_volumes_of_a_stopped_cluster_must_be_copied(refusal, playbook):
     cases = '"docker cp"*local-path*) echo input/output error >&2; exit 1 ;;'
 
-    said, calls = refusal("playbooks/cluster.yml", cases=cases)
+    said, calls = refusal(f"playbooks/{playbook}.yml", cases=cases)
 
     assert "Cannot copy the volumes of raft-lab-control-plane: input/output error Nothing was deleted." in said
     assert "docker start" not in calls

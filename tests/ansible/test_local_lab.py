@@ -88,14 +88,38 @@ def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_pa
         (tmp_path / "file").touch()  # a file in place of the folder also stops root
         refused = " ".join(replace(last_backup_dir=str(tmp_path / "file")).output.split())
         assert "Cannot save the data in" in refused
-        assert "Nothing was deleted. To delete the lab and its data without a backup, run `" in refused
+        assert "Nothing was deleted. To delete the data without a backup, repeat the command with `" in refused
 
-        assert "Saved a copy of the nodes' files" in " ".join(replace().output.split())
+        assert "Saved a copy" in " ".join(replace().output.split())
         restore(play, lab)
         assert raftctl(folder, "get", "key") == "kept"
-        assert "Saved a backup in" in replace().output, "restored data is not disposable"
+        assert "Saved a backup." in replace().output
     finally:
         raftctl(folder, "local", "down", f"--dir={folder}")
+
+
+@pytest.mark.backups
+@pytest.mark.slow
+@pytest.mark.parametrize("can_save", [True, False])
+def test_lab_is_removed_only_with_a_backup_or_on_request(
+    play: Run, lab: dict[str, str], tmp_path: Path, can_save: bool
+) -> None:
+    folder, artifacts = tmp_path / "build" / "local", tmp_path / "artifacts"
+    raftctl(folder, "local", "up", "--nodes=1", f"--dir={folder}")
+    try:
+        raftctl(folder, "put", "key", "kept")
+        if can_save:
+            assert play("playbooks/destroy.yml", **lab).returncode == 0
+            assert [b"kept" in backup.read_bytes() for backup in artifacts.glob("*.backup")] == [True]
+        else:
+            artifacts.touch()  # a file in place of the folder also stops root
+            assert "Nothing was deleted" in play("playbooks/destroy.yml", **lab).text()
+            assert raftctl(folder, "get", "key") == "kept"
+            assert play("playbooks/destroy.yml", "--skip-tags=backup", **lab).returncode == 0
+        assert not folder.exists()
+    finally:
+        if folder.exists():
+            raftctl(folder, "local", "down", f"--dir={folder}")
 
 
 @pytest.mark.backups
@@ -192,7 +216,6 @@ def test_converging_run_keeps_the_data(play: Run, lab: dict[str, str], tmp_path:
 
         raftctl(folder, "local", "down", f"--dir={folder}")
         assert "Saved a copy" in play("playbooks/deploy.yml", lab_nodes="1", **lab).output
-        assert "Saved a" not in play("playbooks/deploy.yml", lab_nodes="1", **lab).output
         restore(play, lab)
         assert raftctl(folder, "get", "key") == "kept"
     finally:

@@ -142,7 +142,6 @@ def test_other_steps_need_packages():
     "command",
     [
         *NEED_NO_PACKAGES,
-        "playbooks/destroy.yml",
         "playbooks/preflight.yml -e lab_platform=local",
         "site.yml --tags=cluster,build -e lab_converge=true",
     ],

@@ -44,6 +44,7 @@ def test_lab_keeps_a_namespace_it_did_not_create(new_home, tmp_path):
     shared = {"lab_platform": "kubernetes", "lab_kube_context": new_home.context, "lab_registry": "registry.invalid"}
     assert new_home.play("playbooks/destroy.yml", **shared, **settings).returncode == 0
     assert contents() == (objects, labels)
+    assert list(new_home.artifacts.glob(f"*-{new_home.namespace}.raft.backup"))
 
 
 @pytest.mark.alone
@@ -113,8 +114,7 @@ def test_converging_runs_apply_only_changes_and_keep_the_data(new_home):
     assert changes("--tags=deploy", lab_chart_values=values) == 0
     assert new_home.raftctl("get", "key") == "kept\n"
 
-    # Without lab_converge, a deployment deletes the data. It saves a backup only if the user has written something.
-    assert "Saved a backup in" in new_home.play("playbooks/deploy.yml").text()
-    assert "Saved a backup in" not in new_home.play("playbooks/deploy.yml").text()
+    # Without lab_converge, a deployment deletes the data, after a backup.
+    assert "Saved a backup." in new_home.play("playbooks/deploy.yml").text()
     (backup,) = new_home.artifacts.glob(f"*-{new_home.namespace}.raft.backup")
     assert b"kept" in backup.read_bytes()

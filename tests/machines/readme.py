@@ -116,7 +116,7 @@ TUTORIAL_STEPS = {
     ),
     "mv raft_zmq/core/rules.py.bak raft_zmq/core/rules.py": Step(r"\A\Z"),
     "make lab lab_converge=false SKIP_TAGS=cluster": Step(r"Saved a .*VERDICT: passed"),
-    "make destroy": Step(r"✓ Remove the lab"),
+    "make destroy": Step(r"Saved a .*✓ Remove the lab|✓ Remove the lab.*Saved a "),
 }
 STEPS = README_STEPS | TUTORIAL_STEPS
 

@@ -1,4 +1,11 @@
 ---
+- name: Back up the data
+  ansible.builtin.include_role:
+    name: ../../roles/last_backup
+  vars:
+    last_backup_context: kind-{{ kind_cluster_name }}
+    last_backup_kind_cluster: "{{ kind_cluster_name }}"
+
 - name: List the Helm releases  # Helm stores each revision in a Secret
   ansible.builtin.command:
     argv:

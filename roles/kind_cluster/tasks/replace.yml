@@ -7,13 +7,6 @@
   changed_when: false
   when: kind_cluster_node_image != ""
 
-- name: Back up the data that may be needed  # not the disposable data of a run without lab_converge
-  ansible.builtin.include_role:
-    name: ../../roles/last_backup
-  vars:
-    last_backup_context: kind-{{ kind_cluster_name }}
-    last_backup_kind_cluster: "{{ kind_cluster_name }}"
-
 - name: Delete the previous run's cluster
   ansible.builtin.import_tasks: delete.yml
   vars:

@@ -20,7 +20,7 @@
   ansible.builtin.fail:
     msg: >-
       The cluster {{ kind_cluster_name }} does not start: {{ item.stderr }}. A run without lab_converge saves its
-      volumes and replaces it. `{{ kind_cluster_destroy_command }}` deletes it without a backup.
+      volumes and replaces it.
   loop: "{{ kind_cluster_resumed.results | selectattr('rc') }}"
 
 - name: Add the context to the kubeconfig if it is missing

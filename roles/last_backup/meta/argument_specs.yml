@@ -3,15 +3,11 @@ argument_specs:
   main:
     short_description: Back up the data that a run is about to delete. A failure ends the run.
     description:
-      - Nodes that a run without C(lab_converge) has started are marked as disposable, until a run converges them.
-        This role backs up all others. On kind and locally, it copies the files that no backup covers.
+      - On kind and locally, it copies the files that no backup covers. C(--skip-tags=backup) skips the role.
     options:
       last_backup_dir:
         type: path
         description: Directory for the backups.
-      last_backup_source_dir:
-        type: path
-        description: Project directory.
       last_backup_local_dir:
         type: str
         description: Directory of the local nodes. Empty for releases on Kubernetes.
@@ -33,6 +29,6 @@ argument_specs:
       last_backup_restore_command:
         type: str
         description: Command that the role suggests for restoring a file.
-      last_backup_destroy_command:
+      last_backup_skip_option:
         type: str
-        description: Command that an error suggests for removing the lab.
+        description: Option with which the user's command skips tags, for an error to suggest.

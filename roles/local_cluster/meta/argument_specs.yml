@@ -3,7 +3,7 @@ argument_specs:
   main:
     short_description: Start the nodes as local processes.
     description:
-      - Deletes the previous run's data, after a backup if it may be needed. Sets C(local_cluster_is_new).
+      - Deletes the previous run's data, after a backup. Sets C(local_cluster_is_new).
       - With C(local_cluster_converge), it keeps the data, and sets C(local_cluster_digest), which identifies the nodes.
         It restarts them unless C(local_cluster_is_current).
     options: &options
@@ -25,7 +25,7 @@ argument_specs:
         description: Project directory.
       local_cluster_backup:
         type: str
-        description: Backup from which new nodes start. Their data is not disposable.
+        description: Backup from which new nodes start.
       local_cluster_converge:
         type: bool
         description: Whether to keep the data, and to leave up-to-date nodes running.

@@ -16,13 +16,6 @@
     images_raft: "{{ local_cluster_implementation }}"
   when: local_cluster_implementation != ""
 
-- name: Mark the data as needed
-  ansible.builtin.file:
-    path: "{{ local_cluster_disposable_file }}"
-    state: absent
-  changed_when: false  # the nodes stay the same
-  when: local_cluster_converge and local_cluster_disposable_file is exists
-
 - name: Compare the running nodes with this checkout
   ansible.builtin.include_tasks: compare.yml
   when: local_cluster_converge
@@ -36,12 +29,12 @@
     images_raft_runs_here: true
   when: local_cluster_implementation != "" and local_cluster_is_replaced
 
-- name: Back up the data that may be needed
+- name: Back up the data
   ansible.builtin.include_role:
     name: ../../roles/last_backup
   vars:
     last_backup_local_dir: "{{ local_cluster_dir }}"
-  when: local_cluster_is_replaced and (local_cluster_disposable_file is not exists or local_cluster_backup != "")
+  when: local_cluster_is_replaced
 
 - name: Report what will be deleted
   ansible.builtin.debug:

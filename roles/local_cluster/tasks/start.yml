@@ -38,13 +38,6 @@
           local nodes: expected {{ local_cluster_nodes }} processes and a leader, found:
           {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}.
           Their logs are in {{ local_cluster_dir }}.
-  always:
-    - name: Mark the data as disposable
-      ansible.builtin.file:
-        path: "{{ local_cluster_disposable_file }}"
-        state: touch
-        mode: "0644"
-      when: not local_cluster_converge and local_cluster_exists and local_cluster_backup == ""
 
 - name: Store the hash of your own Raft
   ansible.builtin.copy:

@@ -3,7 +3,6 @@
 local_cluster_raftctl: ["{{ ansible_playbook_python }}", -m, raft_zmq.cli.ctl]
 local_cluster_exists: "{{ (local_cluster_dir ~ '/cluster.yaml') is exists }}"
 local_cluster_is_replaced: "{{ local_cluster_dir is exists and not local_cluster_converge }}"
-local_cluster_disposable_file: "{{ local_cluster_dir }}/disposable"  # if it exists, a later run saves no backup
 
 # Identifies the user's own Raft, which the nodes' version does not cover.
 local_cluster_raft_file: "{{ local_cluster_dir }}/own-raft"

@@ -18,14 +18,13 @@
       vars:
         raft_release_output: --output=jsonpath={.items[*].metadata.labels.name}
 
-    - name: Back up the data that may be needed
+    - name: Back up the data
       ansible.builtin.include_role:
         name: ../../roles/last_backup
       vars:
         last_backup_context: "{{ raft_release_context }}"
         last_backup_namespace: "{{ raft_release_namespace }}"
         last_backup_release: "{{ raft_release_name if raft_release_given else '' }}"
-      when: raft_release_is_replaced
 
     - name: Report what will be deleted
       ansible.builtin.debug:

@@ -17,10 +17,6 @@
     - name: Create or claim the namespace
       ansible.builtin.include_tasks: namespace.yml
 
-- name: Mark the data as needing a backup before deletion  # before anything can fail
-  ansible.builtin.import_tasks: mark.yml
-  when: raft_release_converge and not raft_release_new_cluster
-
 - name: Hash the chart  # for raft_release_label, by which a later run notices a changed chart
   ansible.builtin.find:
     paths: ["{{ raft_release_chart }}"]
@@ -53,10 +49,6 @@
           raft_release_name }} in namespace {{ raft_release_namespace }}.
       changed_when: true
       when: ansible_check_mode
-  always:
-    - name: Mark the data as disposable  # also after a failure, or the next run would insist on a backup
-      ansible.builtin.import_tasks: mark.yml
-      when: not raft_release_converge
 
 - name: Wait for the nodes  # also without a change, because an earlier run may have failed here
   ansible.builtin.import_tasks: wait.yml

@@ -36,7 +36,7 @@ class FakeNodes:
 def test_cluster_with_a_leader_provides_a_whole_backup():
     nodes = FakeNodes(a=("follower", 2, 9), b=("leader", 2, 9))
 
-    assert back_up_any_node(nodes, FILE) == "Saved a backup in last.backup."
+    assert back_up_any_node(nodes, FILE) == "Saved a backup."
     assert nodes.saved == ["cluster"]
 
 
@@ -55,14 +55,14 @@ def test_election_is_awaited(monkeypatch):
 def test_without_a_leader_the_last_term_counts_before_the_length_of_the_log():
     nodes = FakeNodes(a=("follower", 1, 9), b=("follower", 2, 5))
 
-    assert "It has the data of b alone" in back_up_any_node(nodes, FILE)
+    assert "backup of b alone" in back_up_any_node(nodes, FILE)
     assert nodes.saved == ["--node=b"]
 
 
 def test_next_node_is_asked_if_a_backup_fails():
     nodes = FakeNodes(failing=["cluster", "--node=a"], a=("leader", 2, 9), b=("follower", 2, 8))
 
-    assert "It has the data of b alone" in back_up_any_node(nodes, FILE)
+    assert "backup of b alone" in back_up_any_node(nodes, FILE)
 
 
 def test_cluster_that_was_never_started_needs_no_backup():

@@ -33,9 +33,9 @@ LIST_MACHINES = "docker ps --all --filter=label=io.x-k8s.kind.cluster=lab --form
 BACKUP, COPY = "now-demo.raft.backup", "now-demo.raft.volumes.tar.gz"
 
 
-def statefulset(namespace="demo", *, name="raft", ours=True, disposable=False):
+def statefulset(namespace="demo", *, name="raft", ours=True):
     metadata = {"name": name, "namespace": namespace}
-    metadata["labels"] = SERVER | ({"raft-zmq/disposable": "true"} if disposable else {})
+    metadata["labels"] = dict(SERVER)
     metadata["annotations"] = {"raft-zmq/replicas": "1"} if ours else {}
     return {"metadata": metadata, "spec": {"replicas": 1, "template": {"spec": {"containers": [{"name": "raft"}]}}}}
 
@@ -93,22 +93,20 @@ def lab(tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("objects", "files"),
     [
-        pytest.param([statefulset(disposable=True), claim()], [], id="a plain run's release"),
-        pytest.param([statefulset(), claim()], [BACKUP], id="installed by hand"),
+        pytest.param([statefulset(), claim()], [BACKUP], id="running"),
         pytest.param([statefulset(), claim(bound=False)], [], id="failed install"),
         pytest.param([claim()], [COPY], id="uninstalled"),
         pytest.param([statefulset(ours=False)], [], id="another chart"),
         pytest.param([statefulset(ours=False), claim()], [COPY], id="another chart with a volume"),
-        pytest.param([statefulset(ours=False, disposable=True), claim()], [COPY], id="another chart with our label"),
-        pytest.param([statefulset("raft", disposable=True), claim()], [COPY], id="same name in another namespace"),
+        pytest.param([statefulset("raft"), claim()], [COPY], id="same name in another namespace"),
         pytest.param(
-            [statefulset(disposable=True), claim("data-raft-2-0"), claim("raft-backups")],
+            [statefulset(), claim("data-raft-2-0"), claim("raft-backups")],
             ["now-demo.raft-2.volumes.tar.gz", "now-demo.raft-backups.volumes.tar.gz"],
             id="similar names",
         ),
     ],
 )
-def test_everything_is_saved_that_is_not_known_to_be_disposable(lab, objects, files, namespace):
+def test_every_volume_is_saved(lab, objects, files, namespace):
     lab.install(*objects)
 
     assert lab.save(namespace) == files
@@ -130,8 +128,8 @@ def test_cluster_without_a_leader_is_copied_from_all_machines_while_they_are_pau
         "docker unpause control-plane",
     ]
     assert capsys.readouterr().out.splitlines() == [
-        f"Saved a copy of demo/data-raft-0, demo/data-raft-1 in {os.path.relpath(lab.folder / COPY)}.",
-        f"  Restore it  restore -e backup={os.path.relpath(lab.folder / COPY)}",
+        "Saved a copy of demo/data-raft-0, demo/data-raft-1. "
+        f"To restore it: restore -e backup={os.path.relpath(lab.folder / COPY)}"
     ]
     assert (lab.folder / COPY).stat().st_mode & 0o077 == 0
     with tarfile.open(lab.folder / COPY) as archive:
@@ -149,12 +147,12 @@ def test_idle_cluster_is_copied_as_it_is(lab, state, capsys):
     assert "another storage class" in capsys.readouterr().out
 
 
-def test_cluster_with_nothing_to_copy_is_not_paused(lab, capsys):
-    lab.install(statefulset(disposable=True), claim())
+def test_working_cluster_is_not_paused_and_gets_one_line(lab, capsys):
+    lab.install(statefulset(), claim())
 
-    assert lab.save() == []
+    assert lab.save() == [BACKUP]
     assert "docker pause control-plane" not in lab.calls()
-    assert capsys.readouterr().out == ""
+    assert len(capsys.readouterr().out.splitlines()) == 1
 
 
 def test_workers_volume_is_copied_although_the_control_plane_has_none(lab):
@@ -172,8 +170,8 @@ def test_volumes_are_copied_if_they_cannot_be_listed(lab):
     assert lab.save() == [COPY]
 
 
-def test_nothing_is_disposable_without_the_api_server(lab):
-    lab.install(statefulset(disposable=True), claim())
+def test_volumes_are_copied_without_the_api_server(lab):
+    lab.install(statefulset(), claim())
     (lab.folder / "objects").unlink()
 
     assert lab.save() == [COPY]
@@ -232,7 +230,7 @@ def test_two_clusters_of_one_release_get_a_file_each(lab, on_kind, capsys):
         lab.saver.kubernetes(Release("shared", "demo"))
 
     assert lab.files() == [BACKUP, "now-demo.raft.second.backup"]
-    assert capsys.readouterr().out.count("Saved a backup in") == 2
+    assert capsys.readouterr().out.count("Saved a backup.") == 2
 
 
 def test_on_another_cluster_a_silent_release_is_an_error_but_an_empty_one_is_not(lab):
@@ -281,7 +279,7 @@ def test_working_local_cluster_gets_a_backup_instead_of_a_copy(tmp_path, capsys)
         cluster.down(folder)
 
     assert list(tmp_path.glob("now-*")) == [backup]
-    assert capsys.readouterr().out.startswith(f"Saved a backup in {os.path.relpath(backup)}.")
+    assert capsys.readouterr().out == f"Saved a backup. To restore it: restore -e backup={os.path.relpath(backup)}\n"
 
 
 def test_empty_directory_gets_no_copy(tmp_path):
