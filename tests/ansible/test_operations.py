@@ -24,7 +24,7 @@ case "$*" in
   *" exec "*" -- raftctl "*)
     while [ "$1" != raftctl ]; do shift; done; shift
     exec {sys.executable} -m raft_zmq.cli.ctl --config="$CLUSTER" "$@" ;;
-  *" rollout status "*) ;;
+  *" rollout status "* | *" diff "*) ;;
   *) echo "unexpected command: $*" >&2; exit 1 ;;
 esac
 """
@@ -33,14 +33,16 @@ HELM = """#!/bin/sh
 case "$*" in
   version*) echo {version} ;;
   *" history "*) echo 'Error: release: not found' >&2; exit 1 ;;
+  *" status "*) echo '{{"info": {{"status": "deployed"}}, "manifest": ""}}' ;;
+  *--dry-run*) cat >/dev/null; echo '{{"config": {changed_values}, "manifest": ""}}' ;;
   *" get values "*) echo '{own_values}' ;;
   *) echo "$@" >{folder}/options; cat >{folder}/values ;;
 esac
 """
 
 
-def install_stubs(folder, version="v3.19.5", registry="localhost:5001", own_values=None):
-    helm = HELM.format(folder=folder, version=version, own_values=json.dumps(own_values))
+def install_stubs(folder, version="v3.19.5", registry="localhost:5001", own_values=None, changed_values='{"a": 1}'):
+    helm = HELM.format(folder=folder, version=version, own_values=json.dumps(own_values), changed_values=changed_values)
     for name, script in (("kubectl", KUBECTL.replace("REGISTRY", registry)), ("helm", helm)):
         (folder / name).write_text(script)
         (folder / name).chmod(0o755)
@@ -93,6 +95,29 @@ def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, opti
     assert options == {word for word in words if word.startswith(("--force", "--server"))}
     assert json.loads((tmp_path / "values").read_text()) == values
     assert "the nodes run server:2, instead of server:1" in done.output
+
+
+@pytest.mark.upgrades
+def test_upgrade_without_a_change_adds_no_revision(play, tmp_path):
+    install_stubs(tmp_path, changed_values="null")
+
+    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), **ELSEWHERE)
+
+    assert done.returncode == 0, done.output
+    assert "changed=0" in done.output
+    assert not (tmp_path / "options").exists()
+
+
+@pytest.mark.nightly
+@pytest.mark.upgrades
+def test_check_mode_shows_the_differences(play, tmp_path):
+    install_stubs(tmp_path)
+
+    done = play("playbooks/upgrade.yml", "--check", "--diff", lab_tools_dir=str(tmp_path), **ELSEWHERE)
+
+    assert "Changed values: a" in done.output
+    assert "changed=1" in done.output
+    assert not (tmp_path / "options").exists()
 
 
 @pytest.mark.smoke

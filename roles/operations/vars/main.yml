@@ -2,6 +2,9 @@
 operations_kubectl: [kubectl, "--context={{ operations_context }}", "--namespace={{ operations_namespace }}"]
 operations_helm: [helm, "--kube-context={{ operations_context }}", "--namespace={{ operations_namespace }}"]
 operations_uninstall: "{{ (operations_helm + ['uninstall', operations_release]) | map('quote') | join(' ') }}"
+operations_upgrade: >-  # the arguments after the release's name
+  {{ [operations_chart, '--reset-then-reuse-values', '--values=-', '--wait']
+     + ['--timeout=' ~ operations_ready_timeout_s ~ 's'] + tools_helm_options.stdout | split }}
 operations_labels: app.kubernetes.io/instance={{ operations_release }},app.kubernetes.io/component=server
 operations_restored_file: "{{ operations_backup | regex_replace('[.]volumes[.]tar[.]gz$', '.volumes.backup') }}"
 operations_release_files:

@@ -6,3 +6,4 @@
     cmd: case $(helm version --short) in v4*) echo --server-side=true --force-conflicts ;; esac
   register: tools_helm_options
   changed_when: false
+  check_mode: false

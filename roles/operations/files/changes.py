@@ -1,0 +1,114 @@
+"""Prints what a `helm upgrade` would change, or nothing. It prints no secret, and needs only what Ansible has.
+
+Usage: changes.py CONTEXT NAMESPACE RELEASE CHART [OPTION...], with the input of that upgrade.
+"""
+
+import difflib
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+Document = dict[str, Any]
+
+RUN_ONCE = ("Job", "Pod")  # these may be gone when they have finished
+
+
+def describe_changes(old: Document, new: Document) -> Iterator[str]:
+    """Compare two of Helm's records of a release."""
+    if old["info"]["status"] != "deployed":
+        yield f"Revision {old['version']} has the status {old['info']['status']}."
+
+    old_values, new_values = old.get("config") or {}, new.get("config") or {}
+    if names := sorted(name for name in old_values | new_values if old_values.get(name) != new_values.get(name)):
+        yield f"Changed values: {', '.join(names)}"
+
+    secrets: list[object] = []
+    before, after = _texts(old, secrets), _texts(new, secrets)
+    for name in sorted(before | after):
+        lines = (texts.get(name, "").splitlines() for texts in (before, after))
+        yield from difflib.unified_diff(*lines, name, name, lineterm="")
+
+
+def _texts(release: Document, secrets: list[object]) -> dict[str, str]:
+    """Each object and hook as YAML, by its kind and name."""
+    hooks = [hook["manifest"] for hook in release.get("hooks") or []]
+    texts: dict[str, str] = {}
+    for found in _objects("\n---\n".join([release["manifest"], *hooks])):
+        if found["kind"] == "Job":  # it cannot be updated, so each revision gives it a new name
+            found["metadata"].pop("name", None)
+
+        name = f"{found['kind']} {found['metadata'].get('name', '')}".strip()
+        texts[name] = texts.get(name, "") + yaml.safe_dump(_for_display(found, secrets))
+    return texts
+
+
+def _objects(manifest: str) -> list[Document]:
+    return [found for found in yaml.safe_load_all(manifest) if found]
+
+
+def _for_display(part: Any, secrets: list[object]) -> Any:
+    """Replace what may be a password with its number in `secrets`, so that a change still shows."""
+    if isinstance(part, list):
+        return [_for_display(item, secrets) for item in part]
+    if isinstance(part, str) and "\n" in part:  # a file in a ConfigMap, which is compared line by line
+        return part.split("\n")
+    if not isinstance(part, dict):
+        return part
+
+    # The user's variables, probe headers and sidecars can hold one too.
+    hidden = {"data", "stringData"} if part.get("kind") == "Secret" else {"value", "args", "command"}
+    return {
+        key: _placeholder(value, secrets) if key in hidden else _for_display(value, secrets)
+        for key, value in part.items()
+    }
+
+
+def _placeholder(secret: object, secrets: list[object]) -> str:
+    if secret not in secrets:
+        secrets.append(secret)
+    return f"(hidden {secrets.index(secret) + 1})"
+
+
+def describe_drift(kubectl: list[str], manifest: str) -> Iterator[str]:
+    """Name the objects that were changed or deleted in the cluster, which an upgrade puts back."""
+    lasting = "\n".join(json.dumps(found, default=str) for found in _objects(manifest) if found["kind"] not in RUN_ONCE)
+    only_names = os.environ | {"KUBECTL_EXTERNAL_DIFF": "diff -q -N"}
+    done = subprocess.run(
+        [*kubectl, "diff", "--filename=-"], input=lasting, capture_output=True, text=True, env=only_names
+    )
+
+    if done.returncode:  # its error message could quote an object
+        names = [Path(line.removesuffix(" differ")).name for line in done.stdout.splitlines()]
+        yield f"Changed in the cluster: {', '.join(names) or 'unknown, because `kubectl diff` failed'}"
+
+
+def _read_release(command: list[str]) -> Document:
+    try:
+        done = subprocess.run([*command, "--output=json"], stdout=subprocess.PIPE)
+    except FileNotFoundError:
+        sys.exit("helm is not on PATH. Install it.")
+
+    if done.returncode:
+        sys.exit(done.returncode)
+    return dict(json.loads(done.stdout))
+
+
+def main(context: str, namespace: str, release: str, *upgrade: str) -> None:
+    helm = ["helm", f"--kube-context={context}", f"--namespace={namespace}"]
+    kubectl = ["kubectl", f"--context={context}", f"--namespace={namespace}"]
+
+    new = _read_release([*helm, "upgrade", release, *upgrade, "--dry-run=server"])
+    old = _read_release([*helm, "status", release])
+
+    for line in list(describe_changes(old, new)) or describe_drift(kubectl, new["manifest"]):
+        print(line)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
