@@ -17,7 +17,8 @@
         that: logs_platform != "local"
         fail_msg: >-
           Expected a release on Kubernetes, found a lab with local processes. Test those with `ansible-playbook
-          site.yml`, or select a context from `kubectl config get-contexts` with -e kube_context=NAME.
+          {{ (lab_root ~ '/site.yml') | relpath | quote }}`, or select a context from `kubectl config get-contexts`
+          with -e kube_context=NAME.
         quiet: true
 
     - name: Run the client and collect the logs

@@ -15,8 +15,8 @@
       ansible.builtin.assert:
         that: (kind_cluster_build_dir ~ "/kind.yaml") is not exists
         fail_msg: >-
-          The lab is a kind cluster, which cannot be removed without Docker. Make `docker version` work, then run
-          `make destroy` again.
+          The lab is a kind cluster, which cannot be removed without Docker. Make `docker version` work, then try
+          again.
         quiet: true
       when: lab_platform_asked == "auto" and lab_platform_used == "local"
 

@@ -8,8 +8,7 @@
   vars:
     lab_step: scenario
     lab_after_interruption: &after_interruption >-
-      The nodes are still running, and the lab is clearing its faults. `ansible-playbook playbooks/destroy.yml` stops
-      them and deletes their data.
+      The nodes are still running, and the lab is clearing its faults. The lab's playbook destroy.yml removes them.
   tasks:
     - name: Select the target
       ansible.builtin.import_tasks: tasks/target.yml

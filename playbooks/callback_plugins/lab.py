@@ -70,7 +70,7 @@ FAILED_PULL = re.compile(
 PULL_ADVICE = (
     "Docker could not pull an image. If the registry limits the pulls from your network, run `docker login`. "
     "Otherwise, check the image's name, the connection, and the proxy in Docker's own settings. Then try again.\n"
-    "To run the lab without images: `make lab LAB_PLATFORM=local`."
+    "To run the lab without images, set LAB_PLATFORM=local."
 )
 
 
@@ -264,13 +264,12 @@ def unlocked_stdout() -> TextIO:
 
 
 def wrap(line: str, width: int) -> str:
-    """Break a long line between words. A command in backticks stays whole if it fits, so that it can be copied."""
+    """Break a long line between words. A command in backticks stays whole, so that it can be copied."""
     if UNBROKEN_LINE.match(line):
         return line
 
     indent = line[: len(line) - len(line.lstrip())]
-    room = width - len(indent) - 1  # punctuation may follow
-    line = re.sub("`[^`]+`", lambda code: code[0].replace(" ", "\0") if len(code[0]) <= room else code[0], line)
+    line = re.sub("`[^`]+`", lambda code: code[0].replace(" ", "\0"), line)
     wrapped = textwrap.fill(line, width, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False)
     return wrapped.replace("\0", " ")
 

@@ -23,6 +23,7 @@ WHERE_THE_LAB_IS = (
     "lab_namespace",
     "lab_release",
 )
+_ROOT = Path(__file__).resolve().parents[2]
 _SHORT_NAMES = {"lab_raft": "RAFT", "lab_server": "SERVER"}
 # The argument of `-e`, if it sets one variable. The Makefile passes a template.
 _ONE_SETTING = re.compile(r"(\w+)=(\S*|\{\{[^{}]*\}\})")
@@ -53,12 +54,12 @@ def collected_context(run_dir: str) -> str:
     return str(json.loads(file.read_bytes()).get("context", "")) if file.exists() else ""
 
 
-def path_command(activate: str, tools_dir: str, root: str) -> str:
+def path_command(activate: str, tools_dir: str) -> str:
     """What puts the lab's commands on PATH; "" if they are there. `activate` exists in a virtual environment."""
     if os.environ.get("VIRTUAL_ENV") == str(Path(activate).parent.parent):
         return ""
     if Path(activate).is_file():
-        return f"source {shlex.quote(activate.replace(f'{root}/', ''))}"
+        return f"source {shlex.quote(activate.removeprefix(f'{Path.cwd()}/'))}"
     return f"export PATH={shlex.quote(tools_dir)}:$PATH" if Path(tools_dir).is_dir() else ""
 
 
@@ -75,7 +76,7 @@ def changed_from(settings: Settings, in_file: Settings) -> Settings:
 def repeat_command(changed: Settings, uses_make: bool, values_file: str) -> str:
     """The command is saved in the run's directory, so it refers to the chart's values, which may hold secrets."""
     settings = {name: values_file if name == "lab_chart_values" else value for name, value in changed.items()}
-    return _command("make lab" if uses_make else "ansible-playbook site.yml", settings, uses_make)
+    return _command("make lab" if uses_make else f"ansible-playbook {_path('site.yml')}", settings, uses_make)
 
 
 def start_over_command(changed: Settings, uses_make: bool, values_file: str, platform: str, converges: bool) -> str:
@@ -89,18 +90,19 @@ def start_over_command(changed: Settings, uses_make: bool, values_file: str, pla
 
 def destroy_command(changed: Settings, uses_make: bool) -> str:
     settings = {name: value for name, value in changed.items() if name in WHERE_THE_LAB_IS}
-    return _command("make destroy" if uses_make else "ansible-playbook playbooks/destroy.yml", settings, uses_make)
+    program = "make destroy" if uses_make else f"ansible-playbook {_path('playbooks/destroy.yml')}"
+    return _command(program, settings, uses_make)
 
 
 def restore_command(changed: Settings) -> str:
     """The caller adds the file, and the namespace to restore it into."""
     settings = {name: value for name, value in changed.items() if name in WHERE_THE_LAB_IS and name != "lab_namespace"}
-    return _command("ansible-playbook playbooks/restore.yml", settings, uses_make=False)
+    return _command(f"{_ansible_playbook()} {_path('playbooks/restore.yml')}", settings, uses_make=False)
 
 
 def collect_command(context: str, changed: Settings) -> str:
     release = {name: value for name, value in changed.items() if name in ("lab_namespace", "lab_release")}
-    program = "ansible-playbook playbooks/collect_logs.yml playbooks/validate.yml"
+    program = f"{_ansible_playbook()} {_path('playbooks/collect_logs.yml')} {_path('playbooks/validate.yml')}"
     return _command(program, {"kube_context": context, **release}, uses_make=False)
 
 
@@ -116,10 +118,18 @@ def corrected_command(selection: Settings, settings: Settings) -> str:
     kept = {name: settings[name] for name in settings if _is_in_environment(name) and name not in names_of_clusters}
     added = {**kept, **selection}
 
-    # Only `make` has .venv on its PATH.
-    program = os.path.relpath(sys.argv[0]) if os.environ.get("MAKELEVEL") else "ansible-playbook"
     arguments = _without_settings(sys.argv[1:], names_of_clusters | set(added))
-    return _command(shlex.join([program, *arguments]), added, uses_make=False)
+    return _command(f"{_ansible_playbook()} {shlex.join(arguments)}", added, uses_make=False)
+
+
+def _ansible_playbook() -> str:
+    """The program as the user's shell finds it. Only `make` has .venv on its PATH."""
+    return shlex.quote(os.path.relpath(sys.argv[0])) if os.environ.get("MAKELEVEL") else "ansible-playbook"
+
+
+def _path(in_checkout: str) -> str:
+    """The path for a shell in the user's directory, which may be that of another Ansible project."""
+    return shlex.quote(os.path.relpath(_ROOT / in_checkout))
 
 
 def _is_in_environment(setting: str) -> bool:

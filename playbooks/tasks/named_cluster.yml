@@ -37,7 +37,7 @@
     - lab_step != "validate" or lab_evidence is exists  # the logs of an experiment do not name their cluster
     - lab_ignored | length > 0
   vars:
-    lab_evidence: "{{ [validate_source_dir, validate_dir, 'evidence.json'] | path_join }}"
+    lab_evidence: "{{ validate_dir }}/evidence.json"
     lab_ignored: "{{ lab_target_inputs | lab_refusals(lab_target[0]) }}"
     lab_setting: "{{ lab_ignored[0].setting }}"
     lab_context: "{{ lab_ignored[0].context }}"

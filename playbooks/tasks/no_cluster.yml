@@ -9,7 +9,7 @@
 - name: Say that the lab has no cluster
   ansible.builtin.fail:
     msg: |-
-      Found no cluster of the lab. `ansible-playbook site.yml` creates one.
+      Found no cluster of the lab. `ansible-playbook {{ (lab_root ~ '/site.yml') | relpath | quote }}` creates one.
       {% if lab_has_local_nodes %}
       To act on its local nodes, add -e lab_platform=local.
       {% endif %}

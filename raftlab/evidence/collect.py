@@ -9,6 +9,7 @@ from pathlib import Path
 import click
 
 from raft_zmq.errors import RaftLabError, SettingsError
+from raftlab.checker.explaining.remedy import PLAYBOOKS
 from raftlab.checker.formats.evidence_file import Diagnosis, Manifest, Period, write_manifest
 from raftlab.checker.formats.standing import Standing, working_leaders
 from raftlab.checker.reading.gather import CLUSTER_FOLDER, FAULTS_FOLDER
@@ -107,7 +108,7 @@ def _other_releases(release: Release) -> str:
     options = [f"`-e lab_namespace={space} -e lab_release={name}`" for space, name in releases_in_cluster(release)]
     if options:
         return f"To select a release that this cluster has, add {' or '.join(options)}."
-    return f"{SELECT_RELEASE}, or install it with `ansible-playbook playbooks/deploy.yml`."
+    return f"{SELECT_RELEASE}, or install it with `ansible-playbook {PLAYBOOKS}/deploy.yml`."
 
 
 def _down(release: Release, sets: list[Object], pods: list[Object], standings: list[Standing]) -> set[str]:

@@ -159,9 +159,9 @@ class Runner:
 
         console.print(Text(f"{status.upper()}  {experiment.name}", RESULT_STYLES[status]))
         if not self._parent:
-            console.print(f"Report: {folder}/report.html")
+            console.print(Text(f"Report: {shlex.quote(str(folder / 'report.html'))}"))
         if status == "failed" and files.outputs and platform.starts_nodes:  # only for a server under test
-            console.print(f"To write a bug report: raftlab experiment bug-report {folder}")
+            console.print(Text(f"To write a bug report: raftlab experiment bug-report {shlex.quote(str(folder))}"))
         console.print()
 
         text = evidence(files, found.violations) if is_of_server else ""

@@ -1,5 +1,6 @@
 """The `raftlab grade` command."""
 
+import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -107,7 +108,9 @@ def grade(
     if only:
         course = Course([each for each in course.lessons if any(each.scenarios(only=only))], language=course.language)
     if not course.lessons:
-        raise SettingsError(f"Unknown scenario {only!r}. Run `raftlab grade {file}` to see the names.")
+        raise SettingsError(
+            f"Unknown scenario {only!r}. Run `raftlab grade {shlex.quote(str(file))}` to see the names."
+        )
     output = JsonOutput(file, course) if as_json else TextOutput(course, hint, secret, only)
     if not grade_single(file, course, output, only=only, secret=secret, platform=platform):
         raise SystemExit(1)

@@ -1,5 +1,6 @@
 """The `raftlab new` command."""
 
+import shlex
 import shutil
 from pathlib import Path
 
@@ -36,4 +37,4 @@ def new(file: Path, service: bool) -> None:
     click.echo(for_terminal(Text("Wrote {0}. The rules are in {1} and in this guide:", file, source)))
     click.echo(f"  {find_guide(language_of_terminal())}")
     click.echo(for_terminal(Text("Implement them, and run:")))
-    click.echo(f"  raftlab grade {file}")
+    click.echo(f"  raftlab grade {shlex.quote(str(file))}")

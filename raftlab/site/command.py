@@ -1,5 +1,6 @@
 """The command `raftlab site`."""
 
+import shlex
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -47,7 +48,8 @@ def site(folder: Path, build_only: bool, port: int, course: Path | None) -> None
         click.echo(f"Building the site in {folder}. This takes about a minute.")
         build(folder, chosen)
     if build_only:
-        click.echo(f"The site is in {folder}. Copy it to any static host, or serve it with:\n  raftlab site {folder}")
+        click.echo(f"The site is in {folder}. Copy it to any static host, or serve it with:")
+        click.echo(f"  raftlab site {shlex.quote(str(folder))}")
         return
     try:
         server = _Server((HOST, port), partial(_Handler, directory=str(folder)))

@@ -162,7 +162,7 @@ def test_only_logs_from_another_cluster_are_rejected(tmp_path, collected_from, i
     if collected_from:
         (tmp_path / "evidence.json").write_text(json.dumps({"context": collected_from}))
     reject = task("playbooks/tasks/named_cluster.yml", "Reject a name")
-    logs = {"validate_source_dir": str(tmp_path), "validate_dir": "."}
+    logs = {"validate_dir": str(tmp_path)}
     variables = {"lab_step": "validate", "lab_named_contexts": {"kube_context": "mine"}, **logs, **reject["vars"]}
 
     assert all(holds(each, **variables) for each in reject["when"]) == is_rejected

@@ -1,6 +1,8 @@
 """What a person sees of a playbook: steps, messages and errors. The rest goes to build/ansible.log."""
 
+import json
 import re
+import shlex
 import signal
 import subprocess
 import sys
@@ -8,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from playbooks.callback_plugins.lab import wrap
 from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT, write_playbook
 from tests.waiting import wait_until
 
@@ -87,6 +90,12 @@ def test_long_message_is_wrapped_between_words(tmp_path: Path) -> None:
     assert max(map(len, lines)) <= 80
     assert " ".join(lines[1:-1]).split() == message.split()
     assert lines[-2] == f"  {command}."
+
+
+def test_command_that_is_longer_than_a_line_stays_whole() -> None:
+    command = f"`kubectl {'--option ' * 12}get pods`"
+
+    assert f"  {command}." in wrap(f"  To see them, run {command}.", 80).splitlines()
 
 
 def test_error_explains_the_failed_step() -> None:
@@ -216,7 +225,7 @@ def next_steps(*settings: str) -> str:
     """The output of validate.yml for the logs of a simulated run."""
     subprocess.run([sys.executable, "-m", "raftlab", "experiment", "run", "three-writes"], check=True)
     (logs,) = {history.parent for history in Path.cwd().rglob("history.jsonl")}
-    options = [f"--extra-vars={setting}" for setting in (f"validate_dir={logs}", *settings)]
+    options = [f"--extra-vars={setting}" for setting in (json.dumps({"validate_dir": str(logs)}), *settings)]
     return run(*options, playbook=str(ROOT / "playbooks" / "validate.yml"))
 
 
@@ -230,6 +239,24 @@ def test_checking_only_the_logs_advises_nothing_about_the_nodes() -> None:
     assert "Election Safety" not in shown
     assert not re.search("raftctl|helm", shown)
     assert f"Get the commands  {long_command}\n" in shown, "a command stays on one line"
+
+
+@pytest.mark.verdicts
+@pytest.mark.nightly
+def test_next_steps_work_in_another_project() -> None:
+    """These tests run outside the checkout."""
+    Path("my runs").mkdir()
+    Path("artifacts").symlink_to("my runs")
+
+    shown = next_steps("lab_platform_used=local", '{"lab_local_dir": "my nodes"}')
+
+    rows = re.findall(r"(?m)^    (\w.*?)  +(.*)$", shown.partition("Next steps")[2])
+    steps = {label: shlex.split(command) for label, command in rows}
+    assert steps["Open the report"][0].startswith("my runs/")
+    assert Path(*steps["Open the report"]).is_file()
+    assert Path(steps["Read the logs"][2]).is_dir()
+    assert Path(steps["Remove the lab"][1]).is_file()
+    assert steps["Start the nodes"][-1] == "my nodes"
 
 
 @pytest.mark.verdicts

@@ -7,6 +7,7 @@ import subprocess
 import pytest
 import yaml
 
+from playbooks.filter_plugins import lab_commands
 from playbooks.filter_plugins.lab_commands import changed_from, destroy_command, repeat_command, start_over_command
 from tests.ansible.conftest import ROOT
 
@@ -57,6 +58,24 @@ def test_lab_is_removed_where_it_is():
     changed = {"lab_cluster_name": "scratch", "lab_nodes": 4}
 
     assert destroy_command(changed, True) == "make destroy lab_cluster_name=scratch"
+
+
+@pytest.mark.parametrize(
+    "suggest",
+    [
+        lambda: repeat_command({}, False, ""),
+        lambda: destroy_command({}, False),
+        lambda: lab_commands.restore_command({}),
+        lambda: lab_commands.collect_command("prod", {}),
+    ],
+    ids=["repeat", "destroy", "restore", "collect"],
+)
+def test_playbook_is_found_from_another_project(tmp_path, monkeypatch, suggest):
+    (tmp_path / "my lab").symlink_to(ROOT)
+    monkeypatch.setattr(lab_commands, "_ROOT", tmp_path / "my lab")
+    monkeypatch.chdir(tmp_path)
+
+    assert (tmp_path / shlex.split(suggest())[1]).is_file()
 
 
 def test_odd_text_reaches_ansible_whole():

@@ -50,7 +50,7 @@ lab_targets:
   restore: *operations
   scale: *operations
   upgrade: *operations
-  validate: "{{ [[validate_source_dir, validate_dir] | path_join | lab_collected_context] }}"
+  validate: "{{ [validate_dir | lab_collected_context] }}"
 lab_own_release: "{{ [raft_release_context, raft_release_namespace, raft_release_name] }}"
 
 # A playbook that uses no cluster has a description of its own.

@@ -1,14 +1,19 @@
 """The commands that resolve an inconclusive verdict."""
 
+import os
 import shlex
+from pathlib import Path
 
 from raftlab.checker.explaining.ending import active_faults
 from raftlab.checker.facts import Run
 from raftlab.checker.formats.evidence_file import Manifest
 from raftlab.checker.verdict import Ending, Remedy
 
-CHECK = "ansible-playbook playbooks/check.yml"
-COLLECT = "ansible-playbook playbooks/collect_logs.yml playbooks/validate.yml"
+_IN_CHECKOUT = Path(__file__).parents[3] / "playbooks"
+# An installed package has no playbooks beside it, and runs in the lab's directory.
+PLAYBOOKS = shlex.quote(os.path.relpath(_IN_CHECKOUT)) if (_IN_CHECKOUT / "check.yml").exists() else "playbooks"
+CHECK = f"ansible-playbook {PLAYBOOKS}/check.yml"
+COLLECT = f"ansible-playbook {PLAYBOOKS}/collect_logs.yml {PLAYBOOKS}/validate.yml"
 
 
 def check_command(context: str, namespace: str, release: str, playbooks: str = CHECK) -> str:

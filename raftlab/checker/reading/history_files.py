@@ -1,5 +1,6 @@
 """Find the histories in a directory, and read each in its own format."""
 
+import shlex
 from collections.abc import Sequence
 from itertools import chain
 from pathlib import Path
@@ -25,7 +26,7 @@ def find_histories(folder: Path) -> list[Path]:
 def reject_misplaced(folder: Path) -> None:
     """Raise SettingsError if the folder's history is compressed, or if only its subfolders have histories."""
     for packed in matching(folder, "history*.gz"):
-        raise SettingsError(f"{packed} is compressed. Unpack it first: gunzip {packed}")
+        raise SettingsError(f"{packed} is compressed. Unpack it first: gunzip {shlex.quote(str(packed))}")
 
     below = (path for depth in range(1, DEPTH_MAX + 1) for path in folder.glob("*/" * depth + "history.*"))
     if runs := sorted({path.parent for path in below}):

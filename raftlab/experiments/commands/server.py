@@ -175,9 +175,8 @@ def check(file: Path) -> None:
     if describes_pods(file):
         if re.search(r"^manifests\s*:", read_text(file), re.MULTILINE):
             raise SettingsError(f"This server runs in the lab's kind cluster. Run: {_lab_command(file)}")
-        raise SettingsError(
-            f"This server is already running. Run: raftlab experiment run leader-restarted --server {file}"
-        )
+        command = f"raftlab experiment run leader-restarted --server {shlex.quote(str(file))}"
+        raise SettingsError(f"This server is already running. Run: {command}")
 
     folder = Path(tempfile.mkdtemp(prefix="raftlab-"))
     has_problems = True

@@ -1,6 +1,7 @@
 """Run a student's class in separate processes, so that it cannot tamper with the results."""
 
 import contextlib
+import shlex
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
@@ -54,7 +55,7 @@ def check_file(file: Path, *, only_follows: bool = False) -> None:
 
     place = f"Line {failure.line}: " if failure.line else ""
     problem = f"The Raft in {file} is incomplete. {place}{failure.problem}"
-    raise SettingsError(f"{problem} To see which rules are missing, run: raftlab grade {file}")
+    raise SettingsError(f"{problem} To see which rules are missing, run: raftlab grade {shlex.quote(str(file))}")
 
 
 def _agree(lab: Lab) -> None:

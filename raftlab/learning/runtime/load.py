@@ -2,6 +2,7 @@
 
 import inspect
 import os
+import shlex
 import sys
 import tokenize
 import traceback
@@ -77,7 +78,8 @@ def import_class(file: Path, method: str) -> type:
     if file.is_dir():
         raise SettingsError(Text("Cannot read {0}: it is a folder. Specify a file inside it.", file))
     if not file.is_file():
-        raise SettingsError(Text("Cannot read {0}: no such file. Create it with: raftlab new {0}", file))
+        quoted = shlex.quote(str(file))
+        raise SettingsError(Text("Cannot read {0}: no such file. Create it with: raftlab new {1}", file, quoted))
     if file.suffix.lower() != ".py":
         known = ", ".join(LANGUAGES)
         problem = Text("Cannot import {0}: expected an executable, or a file name that ends in .py, {1}.", file, known)

@@ -17,7 +17,8 @@
       - start
       - "{{ drill_name }}"
       - --on={{ 'local' if drill_platform == 'local' else 'kubernetes' }}
-    chdir: "{{ drill_source_dir }}"
+      - --dir={{ (drill_source_dir ~ '/build/drill') | relpath }}
+    chdir: "{{ '.' | realpath }}"  # the user's directory, to which the printed paths are relative
   register: drill_start
   changed_when: true
   failed_when: false

@@ -19,13 +19,13 @@
     quiet: true
   vars:
     experiment_hint: >-
-      The experiment did not pass. To see the whole run, open artifacts/latest/report.html in a browser.
+      The experiment did not pass. To see the whole run, open {{ experiment_report_file }} in a browser.
 
 - name: Show the next steps
   ansible.builtin.debug:
     msg: |-
       Next steps
-        Open the report   artifacts/latest/report.html
+        Open the report   {{ experiment_report_file }}
       {% if experiment_path_command %}
         Get the commands  {{ experiment_path_command }}
       {% endif %}

@@ -8,5 +8,5 @@
     fail_msg: >-
       images: expected {{ images_names | product(images_tags) | length }} for the current sources, found {{
       images_found.stdout_lines | length }}. {{ images_found.stderr_lines | join('. ') }}. Build them with
-      `ansible-playbook playbooks/build.yml`.
+      `ansible-playbook {{ lab_playbooks }}/build.yml`.
     quiet: true

@@ -15,8 +15,8 @@
   ansible.builtin.assert:
     that: kind_cluster_kind.rc == 0
     fail_msg: >-
-      kind cluster {{ kind_cluster_name }}: removing it requires kind, which is not installed. Run `make tools`,
-      then try again.
+      kind cluster {{ kind_cluster_name }}: removing it requires kind, which is not installed. Run
+      `{{ lab_make }} tools`, then try again.
     quiet: true
   when: kind_cluster_nodes | length > 0
 

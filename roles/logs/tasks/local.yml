@@ -4,7 +4,7 @@
     that: (logs_local_dir ~ '/cluster.yaml') is exists
     fail_msg: >-
       logs: expected the logs of local nodes in {{ logs_local_dir }}, found none. First run
-      `ansible-playbook playbooks/deploy.yml playbooks/scenario.yml`.
+      `ansible-playbook {{ lab_playbooks }}/deploy.yml {{ lab_playbooks }}/scenario.yml`.
     quiet: true
 
 - name: Save the logs and the cluster state  # evidence.json describes the files

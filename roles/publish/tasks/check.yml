@@ -4,7 +4,7 @@
     that: publish_registry is match('^[a-zA-Z0-9.:_/-]+[^/]$')
     fail_msg: >-
       publish: expected the address of a registry, found '{{ publish_registry }}'. Example:
-      `make publish REGISTRY=registry.example.org/team`.
+      `{{ lab_make }} publish REGISTRY=registry.example.org/team`.
     quiet: true
 
 - name: Check that a container engine is available

@@ -35,5 +35,5 @@
     fail_msg: >-
       Namespace {{ raft_release_namespace }} holds the lab of {{ raft_release_user }}. Choose another namespace with `-e
       lab_namespace=NAME`. To replace that lab and delete its data, first run `kubectl --context {{ raft_release_context
-      }} annotate namespace {{ raft_release_namespace }} raft-zmq/checkout-`.
+      | quote }} annotate namespace {{ raft_release_namespace }} raft-zmq/checkout-`.
     quiet: true

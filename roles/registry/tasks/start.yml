@@ -47,7 +47,7 @@
           registry: expected a container running {{ registry_images | join(' or ') }} on port {{ registry_port }},
           found: {{ registry_error }}.
           {{ 'Free the port or choose another lab_registry_port.' if registry_error is search(registry_port_in_use)
-             else 'Fix this Docker error, or run the lab without Docker: `make lab LAB_PLATFORM=local`.' }}
+             else 'Fix this Docker error, or set LAB_PLATFORM=local to run the lab without Docker.' }}
       vars:
         registry_error: "{{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}"
 

@@ -17,5 +17,5 @@
     fail_msg: >-
       scenario: expected the release {{ scenario_release }} in namespace {{ scenario_namespace }} of
       {{ scenario_context }}, found: {{ scenario_found.stderr | trim }}. Install it with
-      `ansible-playbook playbooks/deploy.yml`.
+      `ansible-playbook {{ lab_playbooks }}/deploy.yml`.
     quiet: true

@@ -13,6 +13,6 @@
     that: (scenario_local_dir ~ '/client.yaml') is exists and scenario_nodes.rc != 3
     fail_msg: >-
       scenario: expected running nodes in {{ scenario_local_dir }}, found none. Start them with
-      `ansible-playbook playbooks/deploy.yml`. Another `make lab` in this checkout also stops them.
+      `ansible-playbook {{ lab_playbooks }}/deploy.yml`. Another run in this checkout also stops them.
       {{ scenario_nodes.stderr | trim }}
     quiet: true

@@ -1,7 +1,7 @@
 ---
 # meta/argument_specs.yml describes these variables.
 validate_dir: artifacts/latest
-validate_source_dir: .
+validate_local_dir: build/local
 validate_failure_before: ""
 validate_path_command: ""
 validate_destroy_command: make destroy

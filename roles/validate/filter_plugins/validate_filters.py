@@ -20,7 +20,7 @@ def next_steps(lab: Lab) -> str:
 
 
 def _steps(lab: Lab) -> Iterator[Step]:
-    yield "Open the report", lab["report_file"]
+    yield "Open the report", shlex.quote(lab["report_file"])
     if lab["path_command"]:
         yield "Get the commands", lab["path_command"]
     yield "Read the logs", _log_command(lab)
@@ -28,9 +28,9 @@ def _steps(lab: Lab) -> Iterator[Step]:
     if lab["context"]:
         yield from _steps_on_kubernetes(lab)
     elif lab["platform"] == "local" and (lab["nodes_run"] or _were_left_running(lab)):
-        yield "Use the cluster", "raftctl --config build/local/client.yaml status"
+        yield "Use the cluster", f"raftctl --config {shlex.quote(lab['local_dir'])}/client.yaml status"
     elif lab["platform"] == "local":
-        yield "Start the nodes", "raftctl local up --dir build/local"
+        yield "Start the nodes", f"raftctl local up --dir {shlex.quote(lab['local_dir'])}"
 
     collected_from = _read(lab, "evidence.json").get("context", "")
     if collected_from in ("", lab["context"]):  # otherwise, the release may not be the lab's

@@ -6,9 +6,9 @@ argument_specs:
       validate_dir:
         type: path
         description: Directory with the collected logs, where verdict.json and report.html are written.
-      validate_source_dir:
+      validate_local_dir:
         type: path
-        description: Project directory.
+        description: Directory of the local nodes.
       validate_failure_before:
         type: str
         description: Error from an earlier step. It fails the run even if all checks pass.

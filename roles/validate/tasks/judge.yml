@@ -8,7 +8,7 @@
       - report
       - --verdict={{ 'brief' if validate_summarizes_pass | default(false) else 'full' }}
       - "{{ validate_dir }}"
-    chdir: "{{ validate_source_dir }}"
+    chdir: "{{ '.' | realpath }}"  # the user's directory, to which the printed paths are relative
   environment:
     COLUMNS: "78"  # the output is indented
   register: validate_verdict
@@ -26,7 +26,7 @@
       - validate_failure_before == ""
     fail_msg: |-
       {{ validate_diagnosis or validate_failure_before or validate_reason }}
-      To see the whole run, open {{ validate_report_file }} in a browser.
+      To see the whole run, open {{ validate_report_file | quote }} in a browser.
     quiet: true
   vars:
     validate_reason: >-

@@ -1,10 +1,10 @@
 ---
 - name: Check that there are logs
   ansible.builtin.assert:
-    that: ([validate_source_dir, validate_dir] | path_join) is exists
+    that: validate_dir is exists
     fail_msg: >-
       There is no {{ validate_dir | relpath }}, because no logs were collected since the last run began. Collect them
-      with `ansible-playbook playbooks/collect_logs.yml`.
+      with `ansible-playbook {{ lab_playbooks }}/collect_logs.yml`.
     quiet: true
   when: validate_dir | basename == "latest"
 
@@ -24,6 +24,7 @@
       release: "{{ validate_release }}"
       nodes_run: "{{ validate_nodes_run | bool }}"
       folder: "{{ validate_dir }}"
+      local_dir: "{{ validate_local_dir | relpath }}"
       report_file: "{{ validate_report_file }}"
       path_command: "{{ validate_path_command }}"
       destroy_command: "{{ validate_destroy_command }}"

@@ -1,2 +1,2 @@
 ---
-validate_report_file: "{{ validate_dir | relpath(validate_source_dir) }}/report.html"
+validate_report_file: "{{ validate_dir | relpath }}/report.html"
