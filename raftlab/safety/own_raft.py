@@ -13,19 +13,19 @@ from raft_zmq.errors import RaftLabError
 from raftlab import rules
 from raftlab.checker.explaining.usual_causes import causes_in_simulator
 from raftlab.learning.lessons import explain, lab
+from raftlab.learning.lessons.checks.every_call import LESSON_OF, RULES, Checked
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.features import FEATURES, MEMBERSHIP, SNAPSHOTS, absent_in, with_usual_timeouts
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.last_events import last_events
 from raftlab.learning.runtime.bootstrap import factory
-from raftlab.learning.runtime.failure import RuleBrokenError, StalledError
+from raftlab.learning.runtime.failure import RuleBrokenError, StalledError, UnsafeCallError
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.load import is_program
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.program import ProgramError
 from raftlab.rules import Rule
 from raftlab.safety import figure_2, from_lessons, lost_entries, mixed_faults, progress
-from raftlab.safety.every_call import Checked
 from raftlab.safety.scenario import (
     EXCUSES,
     NOT_SAFETY,
@@ -47,7 +47,7 @@ from raftlab.texts import said
 
 # Figure 2's own formula can lower a commit index, and the node still applies each entry once.
 HARMLESS = NOT_SAFETY | {rules.COMMIT_INDEX_NEVER_GOES_BACK.id}
-IGNORED = HARMLESS | lab.REWRITES
+IGNORED = HARMLESS | lab.LEFT_TO_CALLS
 COUNTS = (rules.WON_BY_A_MAJORITY, rules.COMMITTED_IS_DURABLE)
 
 
@@ -144,7 +144,12 @@ class OwnRaft:
     def _with_fixtures(self, lesson: int, scenario: lab.Scenario, *, is_search: bool) -> Scenario:
         """A scenario with the lessons' fixtures, but with all safety rules, and with time for a slow design."""
         scenario = msgspec.structs.replace(
-            scenario, brief=True, ignored=HARMLESS, agree_s=COMMIT_S_MAX, keeps_output=self._keeps_output
+            scenario,
+            brief=True,
+            ignored=HARMLESS,
+            checked_lessons=tuple(RULES),
+            agree_s=COMMIT_S_MAX,
+            keeps_output=self._keeps_output,
         )
 
         def record() -> Recording:
@@ -180,7 +185,10 @@ class OwnRaft:
 
     def _attempt(self, lesson: int, scenario: lab.Scenario) -> None:
         fixtures = lab.Lab(self._program, lesson, scenario)
-        match error := explain.error_in(scenario, fixtures):
+        error = explain.error_in(scenario, fixtures)
+        if (call := fixtures.violation) and LESSON_OF[call.invariant] == lesson:
+            error = call  # it names the rule more exactly than a scenario can
+        match error:
             case None:
                 return
             case ProgramError():
@@ -190,6 +198,8 @@ class OwnRaft:
                 raise NotReachedError(explain.attempt(self._program, lesson, scenario).not_applicable or str(error))
             case ViolationError():
                 rule, causes = error.rule, error.violation.usual_causes
+            case UnsafeCallError():
+                rule, causes = error.invariant, (error.invariant.hint,)
             case StalledError():
                 rule, causes = rules.RECOVERS_FROM_FAULTS, error.usual_causes
             case RuleBrokenError() if not isinstance(error, EXCUSES):

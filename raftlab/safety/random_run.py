@@ -14,7 +14,6 @@ from raftlab import rules
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.scenarios.reads import QUERY
 from raftlab.learning.runtime.failure import expect
-from raftlab.safety.every_message import Claims
 from raftlab.simulator.server import Server
 from raftlab.simulator.simulation import Steps, TooSlowError
 from raftlab.simulator.violated import violated
@@ -27,7 +26,7 @@ OLD_MESSAGES = 6  # at a time
 
 
 class RandomRun:
-    """A cluster in which every message is checked, and may arrive again much later."""
+    """A cluster in which every message may arrive again much later."""
 
     def __init__(self, lab: Lab, servers: int, *, has_snapshots: bool, changes_members: bool) -> None:
         self.rng = Random(f"{lab.scenario.seed}/mixed faults")
@@ -36,7 +35,6 @@ class RandomRun:
         self.has_snapshots = has_snapshots
         self.changes_members = changes_members
         self.is_recovering = False
-        self._claims = Claims(self.world)
         self._sent: dict[str, list[Received]] = defaultdict(list)  # by receiver
         self._roles: dict[str, Role] = {}
 
@@ -61,7 +59,6 @@ class RandomRun:
 
     def _on_send(self, name: str, to: str, message: PeerMessage, _arrives_s: float | None) -> None:
         sender = self.world.servers[name]
-        self._claims.check(sender, to, message)
         self._sent[to].append(Received(name, sender.disk.incarnation, message, ""))
 
     def _on_round(self, server: Server) -> None:

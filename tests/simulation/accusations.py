@@ -2,11 +2,10 @@
 
 from msgspec.structs import replace
 
+from raftlab.learning.lessons.checks.every_call import RULES
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.grade import LESSONS
-from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
-from raftlab.safety.every_call import Checked
 from raftlab.safety.lost_entries import SINGLE_SERVER
 from raftlab.safety.run import outcome_of
 from raftlab.safety.scenario import NOT_SAFETY, Outcome
@@ -18,12 +17,12 @@ IN_LESSONS = {scenario.name for _, scenario in SCRIPTED}
 
 def with_safety_rules(scenario):
     """Also check the rules that an early lesson ignores, but the safety tests do not."""
-    return replace(scenario, ignored=scenario.ignored & NOT_SAFETY)
+    return replace(scenario, ignored=scenario.ignored & NOT_SAFETY, checked_lessons=tuple(RULES))
 
 
 def lost_points(file, lessons):
-    """The scripted scenarios that do not pass, including the checks that the safety tests add to each call."""
-    raft = type("Checked", (Checked, as_program(load(file))), {})
+    """The scripted scenarios that do not pass."""
+    raft = load(file)
     selected = ((lesson, with_safety_rules(scenario)) for lesson, scenario in SCRIPTED if lesson in lessons)
     results = (attempt(raft, lesson.number, scenario) for lesson, scenario in selected)
     return [result for result in results if result.failure or result.not_applicable]

@@ -304,6 +304,7 @@ MISTAKES = (
         'self.role = "leader"',
         'self.role, self.voted_for = "leader", None',
         InLesson(1, "§5.2", is_unsafe=True, blames="count_votes"),
+        more=[('self.append_as_leader(b"")', "self.send_to_all()")],  # a no-op would rule out every rival
     ),
     Mistake(
         "remains leader after a vote request with a higher term",
@@ -1014,7 +1015,7 @@ MISTAKES = (
         "symmetric_difference(new.members)) <= 1",
         "symmetric_difference(new.members)) <= 2",
         InLesson(7, "only one server", is_unsafe=True),
-        InSafetyTests(rules.MAJORITIES_OVERLAP, "on_command", "by more than one server", "OneChange", is_slow=False),
+        InSafetyTests(rules.MAJORITIES_OVERLAP, "on_command", "more than one server", "OneChange", is_slow=False),
     ),
     Mistake(
         "accepts only two changes",

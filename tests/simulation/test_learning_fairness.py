@@ -84,10 +84,12 @@ def test_leader_may_step_down_without_a_quorum(changed):
     assert (result.failure, result.not_applicable) == (None, "")
 
 
-def test_clearing_the_vote_without_a_quorum_is_unsafe(changed):
-    program = changed(*CHECK_QUORUM, ("  # no quorum", "; self.voted_for = None"))
+@pytest.mark.parametrize("has_no_op", [False, True])
+def test_clearing_the_vote_without_a_quorum_is_unsafe_unless_a_no_op_rules_out_rivals(changed, has_no_op):
+    no_op = ('self.append_as_leader(b"")', 'self.append_as_leader(b"")' if has_no_op else "self.send_to_all()")
+    program = changed(*CHECK_QUORUM, ("  # no quorum", "; self.voted_for = None"), no_op)
     failure = result_of(program, "StepDown").failure
-    assert failure.unsafe
+    assert failure.unsafe != has_no_op
     assert "at most one candidate" in failure.rule
 
 

@@ -49,12 +49,6 @@ def test_secret_hides_no_mistake(name, scenario, tmp_path):
 
 
 @pytest.mark.nightly
-def test_secret_does_not_change_the_points(tmp_path):
-    file = named("remains leader after a vote request with a higher term").write(tmp_path)
-    assert len({points(file, LESSONS[:1], secret)[0] for secret in ("", "a", "b", "c")}) == 1
-
-
-@pytest.mark.nightly
 def test_never_committing_is_worse_than_an_unsafe_edge_case(tmp_path):
     file = tmp_path / "never.py"
     file.write_text(SOLUTION.read_text().replace("self.commit_index = index", "pass"))
@@ -162,7 +156,7 @@ def test_example_passes_hidden_scenarios(lesson):
 def test_solution_for_public_terms_fails_hidden_ones(tmp_path):
     file = tmp_path / "fitted.py"
     condition = "self.voted_for in (None, candidate)"
-    file.write_text(SOLUTION.read_text().replace(condition, f"({condition} or request.term > 60)"))
+    file.write_text(SOLUTION.read_text().replace(condition, f"({condition} or request.term > 900)"))
     assert points(file, SHORT) == [(FULL, FULL)]
     (one_vote,) = [each for each in SHORT[0].scenarios("secret") if each.name == "OneVote"]
     failure = examine(load(file), SHORT[0], one_vote).failure

@@ -9,7 +9,7 @@ import pytest
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.load import load
-from raftlab.learning.runtime.program import ProgramError
+from raftlab.learning.runtime.program import SEPARATOR, ProgramError
 from tests.sampling import sweep
 from tests.simulation.mistakes import ROOT, results_of
 from tests.waiting import wait_until
@@ -76,4 +76,4 @@ def test_what_a_program_prints_is_in_the_result(tmp_path):
     with in_child(program) as examine:
         result = examine(LESSONS[0], next(LESSONS[0].scenarios()))
     assert result.failure
-    assert set(result.printed) == {"n1: an event"}
+    assert set(result.printed) - {SEPARATOR} == {"n1: an event"}

@@ -7,9 +7,9 @@ from unittest.mock import patch
 import pytest
 
 from raftlab.learning import AppendEntries, AppendReply, Configuration
-from raftlab.learning.lessons.every_read import latest_members
+from raftlab.learning.lessons.checks.every_call import Checked
+from raftlab.learning.lessons.checks.state import latest_members
 from raftlab.safety import own_raft
-from raftlab.safety.every_call import Checked
 from raftlab.safety.run import outcome_of
 from raftlab.safety.scenario import Outcome
 from tests.simulation.designs import SOLUTION

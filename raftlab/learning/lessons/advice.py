@@ -15,6 +15,10 @@ VOTE_STAYS_FREE = (
     "RequestVote, step 2 (§5.2): a server that has not voted in this term votes for an up-to-date candidate.",
     "Record a vote only when you grant it. A request in your current term can still win your vote.",
 )
+STARTS_ELECTION = (
+    "Rules for Servers, Candidates (§5.2): increment the term, vote for yourself, reset the timer and request votes.",
+    "This scenario needs a candidate, so fix StartElection first.",
+)
 WINS_ELECTION = (
     "Rules for Servers, Candidates (§5.2): a candidate with votes from a majority of the servers becomes leader.",
     "This scenario needs a leader, so fix the elections of lesson 1 first.",
@@ -108,6 +112,10 @@ MORE_THAN_HALF = (
     "A majority is more than half of all servers, including those that do not reply. Count a server only once, and "
     "only for what it has granted or acknowledged in the current term."
 )
+EQUAL_LOGS = (
+    "Grant and record the vote if you have not voted in this term, and the candidate's log is at least as up-to-date "
+    "as yours. Equal logs qualify, including two empty ones."
+)
 VOTE_AGAIN = "Grant the vote again if voted_for is already this candidate, because your first reply may have been lost."
 OWN_VOTE = (
     "Count your own vote too, and become the leader as soon as a majority has voted, without waiting for the rest."
@@ -134,6 +142,7 @@ OWN_COPY = (
     "Commit the highest index that a majority has, without waiting for the rest. Count each member whose match_index "
     "is at least that index, and the leader's own copy if it is a member."
 )
+SENDS_A_BATCH = "Go back as far as the follower needs. If you limit the size of a request, send its first entries."
 ENTRIES_KEEP_TERM = "Send each entry with the term in which it was created, and not with current_term."
 IGNORES_OLD_REPLY = (
     "Ignore a reply whose term is not your current term, and advance match_index only if it reports success."

@@ -45,7 +45,9 @@ def check_file(file: Path, *, only_follows: bool = False) -> None:
         raise runs_as_server(file, "mit", file)
 
     run = replication.follower_copies_log if only_follows else _agree
-    scenario = msgspec.structs.replace(scenario_of(replication.follower_copies_log), run=partial(_tolerate, run))
+    scenario = msgspec.structs.replace(
+        scenario_of(replication.follower_copies_log), run=partial(_tolerate, run), checked_lessons=()
+    )
     with in_child(file) as examine:
         failure = examine(LESSONS[1], scenario).failure
         if not failure:

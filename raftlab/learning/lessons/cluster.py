@@ -11,7 +11,7 @@ from raft_zmq.core.raft import Raft
 from raftlab.checker.facts import Fault
 from raftlab.learning import LearnerRaft
 from raftlab.learning.lessons import advice
-from raftlab.learning.lessons.every_read import latest_members
+from raftlab.learning.lessons.checks.state import latest_members
 from raftlab.learning.runtime.failure import (
     RuleBrokenError,
     StalledError,

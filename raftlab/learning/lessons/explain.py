@@ -10,6 +10,7 @@ import msgspec
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.verdict import Violation
 from raftlab.learning.lessons import advice, run_page
+from raftlab.learning.lessons.checks.every_call import LESSON_OF
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab, Scenario
 from raftlab.learning.lessons.service_cluster import Services
@@ -23,6 +24,7 @@ from raftlab.learning.runtime.failure import (
     StalledError,
     TooManyMessagesError,
     UnreadableError,
+    UnsafeCallError,
 )
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.program import ProgramError
@@ -48,6 +50,7 @@ class Failure(msgspec.Struct, kw_only=True):
     page: str = ""  # HTML report of the cluster's run
     alone: bool = False  # whether a single server failed, rather than a cluster
     invariant: str = ""  # ID of the violated rule in raftlab/rules.py, if it is listed there
+    in_call: bool = False  # whether it broke one of the rules that hold after every call
     unsafe: bool = False  # whether it violates a safety rule that the lesson teaches
     attempted: bool = True  # whether the program has any code for the lesson
 
@@ -83,18 +86,23 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
 
     If a cluster fails, its report is written to the `runs` folder.
     """
-    lab = Lab(as_program(new_raft), lesson, scenario)
     result = Result(lesson=lesson, scenario=scenario.name)
+    lab = Lab(as_program(new_raft), lesson, msgspec.structs.replace(scenario, secret=""))
     error = error_in(scenario, lab)
-    first_skipped = lab.skipped
-    if scenario.secret and not error and any(isinstance(made, Solo) for made in lab.made):
-        lab = Lab(lab.program, lesson, msgspec.structs.replace(scenario, secret=""))  # a disguised log is never empty
+    skipped = lab.skipped
+    if (
+        scenario.secret
+        and not scenario.seed
+        and not error
+        and any(isinstance(made, Solo | Services) for made in lab.made)
+    ):
+        lab = Lab(lab.program, lesson, scenario)  # it can only expose hard-coded values
         error = error_in(scenario, lab)
 
     if error and is_inconclusive(error):
         record_inconclusive(result, error)
     elif error:
-        alone = not lab.has_cluster
+        alone = not lab.has_cluster or isinstance(error, UnsafeCallError)
         if not isinstance(error, ProgramError) and (alone or not scenario.brief):
             traced_lab = Lab(lab.program, lesson, lab.scenario, watched=True)
             traced_error = error_in(scenario, traced_lab)
@@ -103,7 +111,7 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
                 error = traced_error
         result.failure = _explain(error, scenario, lab, runs)
         result.failure.alone = alone
-    elif skipped := first_skipped or lab.skipped:
+    elif skipped:
         result.incomplete = said(skipped[0])
 
     if not scenario.secret:  # printed output could leak the hidden details
@@ -133,12 +141,16 @@ def _grader_bug(error: Exception) -> Text:
 
 
 def error_in(scenario: Scenario, lab: Lab) -> Exception | None:
-    """Run the scenario once, and return the error that ended it."""
+    """Run the scenario once, and return its failure.
+
+    A scenario explains its own safety checks best, but neither a pass nor a harmless failure hides an unsafe call.
+    """
     try:
         scenario.run(lab)
     except Exception as error:  # noqa: BLE001 - a class can also crash the simulator
-        return error
-    return None
+        is_unsafe = isinstance(error, RuleBrokenError) and error.unsafe
+        return error if is_unsafe else lab.violation or error
+    return lab.violation
 
 
 def _explain(error: Exception | None, scenario: Scenario, lab: Lab, runs: Path | None) -> Failure:
@@ -165,7 +177,7 @@ def _explain(error: Exception | None, scenario: Scenario, lab: Lab, runs: Path |
 
 
 def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
-    made = lab.made[-1] if lab.made else None
+    made = lab.made[-1] if lab.made and not isinstance(error, UnsafeCallError) else None
     program = lab.program
     failure = Failure(problem=said(error), rule=scenario.rule, hint=scenario.hint)
     lines: Sequence[int] = []
@@ -177,6 +189,14 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
     match error:
         case StalledError():
             failure.hint = advice.as_hint(error.usual_causes)
+        case UnsafeCallError():
+            failure.rule, failure.hint = error.invariant.text, error.invariant.hint
+            failure.unsafe = failure.in_call = True
+            failure.events = error.events
+            lines = [
+                max((first for first in program.methods.values() if first <= line), default=0)
+                for line in error.lines[:1]
+            ]
         case RuleBrokenError():
             failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
             failure.hint = error.hint or failure.hint
@@ -191,6 +211,7 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
                 lines = []  # the count is private, so any method may have corrupted it
         case ViolationError() if isinstance(made, Cluster):
             failure.invariant = error.rule.id
+            failure.in_call = error.rule in LESSON_OF
             failure.rule = error.rule.text
             causes = error.violation.usual_causes
             failure.hint = advice.as_hint(causes) if causes else error.rule.hint

@@ -8,6 +8,8 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import product
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ME, REACTION_S, Solo, append
@@ -16,9 +18,10 @@ from raftlab.texts import Text, said
 
 # `Solo.catches_up` uses terms 4 and 5, and the term before TERM.
 OLDER = 7
-TERM = 9  # of n1 in every case
+TERM = 9  # of n1, unless its own election takes it further
 NEWER = 11
 LOG = (1, 3, 3, 3)  # the terms of n1's entries, in the cases in which it has a log
+UP_TO_DATE = RequestVote(TERM, 9, 6)  # from a candidate whose log is more up-to-date than LOG
 STATES = (("follower", None), ("follower", "n2"), ("candidate", ME), ("leader", ME))  # role and vote
 
 
@@ -61,12 +64,13 @@ ENTRIES = (
 
 
 class Case(NamedTuple):
-    """n1's state in TERM, and the message that it receives from n2."""
+    """n1's state, and the message that it receives from n2."""
 
     role: str
     vote: str | None
     log: tuple[int, ...]  # the terms of the entries
     message: Any
+    term: int = TERM
 
 
 Check = Callable[[Solo, Case], None]
@@ -96,11 +100,18 @@ def _messages(role: str, log: tuple[int, ...], term: int) -> Iterator[Message]:
 def cases(kind: Any, *terms: int) -> Iterator[Case]:
     """The cases with these types of message and these terms, simplest first."""
     for (role, vote), log, term in product(STATES, ((), LOG), terms):
-        if log and vote == "n2":
-            continue  # n2 could not have won that vote with most of these logs
         for message in _messages(role, log, term):
-            if isinstance(message, kind):
+            if isinstance(message, kind) and (not log or vote != "n2" or _may_follow_vote(message)):
                 yield Case(role, vote, log, message)
+
+
+def _may_follow_vote(message: Message) -> bool:
+    """Whether n2 can send this in the term in which its log was up-to-date enough for a server with LOG."""
+    is_outdated = isinstance(message, RequestVote) and (message.last_log_term, message.last_log_index) < (
+        LOG[-1],
+        len(LOG),
+    )
+    return message.term == TERM and not is_outdated
 
 
 def check_all(lab: Lab, selected: Iterable[Case], check: Check, *, needs_log: bool = False) -> None:
@@ -134,8 +145,7 @@ def _outcome(lab: Lab, case: Case, check: Check, unreached: set[str]) -> RuleBro
         has_leader = isinstance(case.message, AppendEntries) and case.message.term == TERM and not case.vote
         server = lab.server(*case.log, term=TERM - 1 if case.vote else TERM, has_leader=has_leader)
         if _reaches(server, case):
-            log = tuple(entry.term for entry in server.raft.log[1:])  # a leader may have added a no-op
-            _check(server, case._replace(log=log, vote=case.vote or server.raft.voted_for), check)
+            _check(server, _as_reached(server, case), check)
         else:
             lab.skipped.append(NotRunError(Text("The solution cannot be brought into this scenario's initial state.")))
             if case.vote == ME:
@@ -153,15 +163,25 @@ def _reaches(server: Solo, case: Case) -> bool:
                 server.elect()
             else:
                 server.time_out()
-        return (server.raft.role, server.raft.current_term) == (case.role, TERM)
-    return not case.vote or server.grants_vote(case.vote, _candidacy(case.message))
+        return server.raft.role == case.role and server.raft.current_term >= TERM
+    return not case.vote or server.grants_vote(case.vote, _candidacy(case))
 
 
-def _candidacy(message: Message) -> RequestVote:
-    """The vote request for TERM that the sender of this message may have sent before it."""
-    match message:
-        case RequestVote(term=term) if term == TERM:
-            return message
+def _as_reached(server: Solo, case: Case) -> Case:
+    """Adapt the case to what n1 has done: a leader may have added a no-op, and an election may have skipped terms."""
+    raft = server.raft
+    term = raft.current_term if case.vote == ME else TERM
+    message = replace(case.message, term=case.message.term + term - TERM)
+    return Case(case.role, case.vote or raft.voted_for, tuple(entry.term for entry in raft.log[1:]), message, term)
+
+
+def _candidacy(case: Case) -> RequestVote:
+    """The vote request for TERM that the sender of the case's message may have sent before it."""
+    match case.message:
+        case RequestVote(term, last_index, last_term) if term == TERM:
+            return RequestVote(TERM, last_index, last_term)
+        case _ if case.log:
+            return UP_TO_DATE
         case AppendEntries(term, index, previous_term, entries) if term == TERM:
             return RequestVote(TERM, index + len(entries), entries[-1].term if entries else previous_term)
         case _:
@@ -174,7 +194,7 @@ def _check(server: Solo, case: Case, check: Check) -> None:
     handler = server.handler
     if isinstance(case.message, RequestVote | AppendEntries):
         server.wait(REACTION_S, lambda: server.messages("n2", VoteReply | AppendReply))
-    if server.raft.role == "candidate" and server.raft.current_term > max(TERM, case.message.term):
+    if server.raft.role == "candidate" and server.raft.current_term > max(case.term, case.message.term):
         return  # its election timeout has expired in the meantime
 
     try:
@@ -182,7 +202,7 @@ def _check(server: Solo, case: Case, check: Check) -> None:
     except RuleBrokenError as error:
         name = type(case.message).__name__
         error.handler = handler
-        error.args = (Text("n1 receives {0} as a {1} in term {2}: {3}", name, Text(case.role), TERM, said(error)),)
+        error.args = (Text("n1 receives {0} as a {1} in term {2}: {3}", name, Text(case.role), case.term, said(error)),)
         raise
 
 
@@ -190,4 +210,4 @@ def may_ignore(server: Solo, case: Case) -> bool:
     """Whether n1 has ignored a candidate while it leads (§6), or a reply to a request from an earlier role."""
     ignorable = {"leader": (RequestVote, VoteReply), "candidate": (AppendReply,), "follower": (VoteReply, AppendReply)}
     is_granted = any(reply.vote_granted for reply in server.messages("n2", VoteReply))
-    return isinstance(case.message, ignorable[case.role]) and server.raft.current_term == TERM and not is_granted
+    return isinstance(case.message, ignorable[case.role]) and server.raft.current_term == case.term and not is_granted

@@ -74,7 +74,7 @@ class Lesson(msgspec.Struct, frozen=True):
         """All scenarios, in order, or the one with this name. A secret changes their details."""
         for scenario in map(scenario_of, self.functions):
             if INCLUDED.get(only, only) in ("", scenario.name):
-                yield msgspec.structs.replace(scenario, secret=secret, ignored=_ids(self.premature))
+                yield self._adopt(scenario, secret)
 
         seeds: Sequence[int] = () if only else range(1, SEEDS + 1)
         if named := RANDOM_NAME.fullmatch(only):  # includes ungraded seeds, such as Random57
@@ -85,9 +85,12 @@ class Lesson(msgspec.Struct, frozen=True):
     def random(self, seed: int, steps: Sequence[Any], secret: str = "") -> Scenario:
         """A scenario with these faults."""
         run = partial(self.faults.play, steps)
-        return Scenario(
-            f"Random{seed}", self.faults.rule, self.faults.hint, run, seed, secret, ignored=_ids(self.premature)
-        )
+        return self._adopt(Scenario(f"Random{seed}", self.faults.rule, self.faults.hint, run, seed), secret)
+
+    def _adopt(self, scenario: Scenario, secret: str) -> Scenario:
+        """The scenario with the rules of this lesson and the earlier ones."""
+        checked = tuple(range(1, self.number + 1))
+        return msgspec.structs.replace(scenario, secret=secret, ignored=_ids(self.premature), checked_lessons=checked)
 
     def probe(self) -> Scenario:
         """A scenario that fails with NOT_ATTEMPTED if the program has no code for this lesson."""
@@ -96,7 +99,8 @@ class Lesson(msgspec.Struct, frozen=True):
             expect(self.is_attempted(lab), NOT_ATTEMPTED)
 
         helped = frozenset(range(1, self.number))
-        return Scenario("Attempted", "", "", run, helped=helped, brief=True, ignored=_ids([rules.READ_IS_FRESH]))
+        ignored = _ids([rules.READ_IS_FRESH])
+        return Scenario("Attempted", "", "", run, helped=helped, brief=True, ignored=ignored, checked_lessons=())
 
 
 def _scenarios(lesson: ModuleType) -> tuple[Callable[[Lab], None], ...]:
@@ -221,6 +225,8 @@ class _Grading:
             scenario = msgspec.structs.replace(
                 scenario, brief=not (is_shown and self._explain), keeps_output=bool(only)
             )
+            if _has_unsafe(failures):  # the same mistake must not also fail each scenario in which it occurs
+                scenario = msgspec.structs.replace(scenario, checked_lessons=())
             if failures and not failures[0].attempted:
                 failure = Failure(problem=NOT_ATTEMPTED, rule="", hint="", attempted=False)
                 result = Result(lesson=lesson.number, scenario=scenario.name, failure=failure)
@@ -228,8 +234,8 @@ class _Grading:
                 result = self._examine(lesson, scenario) if only else self._examine_fairly(lesson, scenario)
 
             if result.failure:
-                if scenario.seed:
-                    result.failure.unsafe = False  # a random run costs only its own point
+                if scenario.seed and not result.failure.alone:
+                    result.failure.unsafe = False  # a cluster with random faults costs only its own point
                 if not failures and not only:
                     result.failure.attempted = self._is_attempted(lesson)
                 failures.append(result.failure)
@@ -248,12 +254,13 @@ class _Grading:
         """Run a scenario, and retry with assistance if a mistake from an earlier lesson may have caused the failure."""
         result = self._examine(lesson, scenario)
         failure = result.failure
-        if failure is None or not failure.rule or (failure.alone and not failure.invariant):
+        if failure is None or not failure.rule or (failure.alone and not failure.invariant and not failure.in_call):
             return result  # assistance cannot change an exception or a single server's reply
 
         failures: list[Failure] = []  # of the earlier lessons
         helped: frozenset[int] = frozenset()
         ignored: set[str] = set()  # rules that have already cost points
+        checked = scenario.checked_lessons
         for earlier in LESSONS[: lesson.number - 1]:
             found = self._failures_of(earlier)
             failures += found
@@ -261,11 +268,16 @@ class _Grading:
                 helped |= {earlier.number}
             if _has_unsafe(found):
                 ignored |= _ids(earlier.teaches)
+            if any(each.attempted and (each.unsafe or each.in_call) for each in found):
+                checked = tuple(number for number in checked if number > earlier.number)
         ignored |= {each.invariant for each in failures if each.invariant}
         ignored -= _ids(lesson.teaches)
 
-        if helped or failure.invariant in ignored:
-            scenario = msgspec.structs.replace(scenario, helped=helped, ignored=scenario.ignored | ignored)
+        if helped or failure.invariant in ignored or checked != scenario.checked_lessons:
+            ignored |= scenario.ignored
+            scenario = msgspec.structs.replace(
+                scenario, helped=helped, ignored=frozenset(ignored), checked_lessons=checked
+            )
             result = self._examine(lesson, scenario)
 
         if failure := result.failure:
@@ -289,7 +301,13 @@ def _has_unsafe(failures: Iterable[Failure]) -> bool:
 def examine(new_raft: NewRaft, lesson: Lesson, scenario: Scenario, runs: Path | None = None) -> Result:
     """Run a scenario and, if it fails, minimize its faults. A failed cluster's report is written to `runs`."""
     result = attempt(new_raft, lesson.number, scenario, runs)
-    if not result.failure or not scenario.seed or scenario.secret or scenario.brief:
+    if (
+        not result.failure
+        or not scenario.seed
+        or (result.failure.alone and lesson.kind == RAFT)
+        or scenario.secret
+        or scenario.brief
+    ):
         return result
     steps = lesson.faults.draw(scenario.seed)
 

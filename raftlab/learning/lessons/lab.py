@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Callable
+from functools import partial
 from typing import Any, ClassVar
 
 import msgspec
@@ -10,27 +11,35 @@ from raft_zmq.core.config import Config
 from raft_zmq.core.interface import RaftCore, Uniform
 from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
+from raftlab import rules
 from raftlab.learning import Message, Node
+from raftlab.learning.lessons.checks.every_call import RULES, Checked
+from raftlab.learning.lessons.checks.reads import UNCONFIRMED_READ
 from raftlab.learning.lessons.cluster import AGREE_S, Cluster
 from raftlab.learning.lessons.disguise import Disguise
-from raftlab.learning.lessons.every_read import UNCONFIRMED_READ, CheckedReads
 from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import REACTION_S, TIMER_S, Solo
 from raftlab.learning.runtime.adapter import Adapter
 from raftlab.learning.runtime.bootstrap import factory
-from raftlab.learning.runtime.failure import NotApplicableError
+from raftlab.learning.runtime.failure import NotApplicableError, UnsafeCallError
 from raftlab.learning.runtime.program import Program, ProgramError
-from raftlab.rules import COMMITTED_ENTRIES_STAY, SNAPSHOT_KEEPS_WHAT_MATCHES, TRUNCATES_ONLY_A_CONFLICT
 
 ELECTION_LESSON = 1
 COMMAND_LESSON = 2
 SAVE_LESSON = 3
 READ_LESSON = 5
+SNAPSHOT_LESSON = 6
+MEMBERSHIP_LESSON = 7
 TIMER_S_MAX = 10.0  # a longer timer is assumed to be in milliseconds
 JITTER_S = 0.15  # added to election timeouts if lesson 1 failed
-# Only single servers check these rules: on disk, deleting a conflict without appending rewrites the entry before it,
-# or resets the log as a snapshot does.
-REWRITES = {TRUNCATES_ONLY_A_CONFLICT.id, COMMITTED_ENTRIES_STAY.id, SNAPSHOT_KEEPS_WHAT_MATCHES.id}
+# `Checked` decides these rules instead of the simulator. On disk, deleting a conflict without appending looks like
+# rewriting an entry or resetting the log. And only a leader knows whether all servers have acknowledged an old entry.
+LEFT_TO_CALLS = {
+    rules.TRUNCATES_ONLY_A_CONFLICT.id,
+    rules.COMMITTED_ENTRIES_STAY.id,
+    rules.SNAPSHOT_KEEPS_WHAT_MATCHES.id,
+    rules.LEADER_COMMITS_ITS_OWN_TERM.id,
+}
 
 
 class Scenario(msgspec.Struct, frozen=True):
@@ -45,6 +54,7 @@ class Scenario(msgspec.Struct, frozen=True):
     helped: frozenset[int] = frozenset()  # earlier failed lessons that the node compensates for
     brief: bool = False  # skip tracing and the report when a cluster fails
     ignored: frozenset[str] = frozenset()  # IDs of rules that another lesson grades
+    checked_lessons: tuple[int, ...] = tuple(RULES)  # their rules are checked after every call
     agree_s: float = AGREE_S  # simulated time in which a cluster must make progress
     keeps_output: bool = False  # keep all printed lines, instead of the last ones
 
@@ -105,23 +115,37 @@ class Lab:
         self.skipped: list[NotApplicableError] = []  # why single cases of the scenario did not run
         self.program = program.with_record(watched=watched, keeps_output=scenario.keeps_output)
         self.milliseconds: list[float] = []  # values of node.set_timer that were treated as milliseconds
+        self.reverses_names = False  # whether the next single server has the highest name, instead of the lowest
+        self.lesson = lesson
+        self._violation: UnsafeCallError | None = None
         self._starts_timer = lesson > ELECTION_LESSON
         self._replicates = lesson >= COMMAND_LESSON
         self._save_always = lesson < SAVE_LESSON or SAVE_LESSON in scenario.helped
-        self._checks_reads = lesson >= READ_LESSON and UNCONFIRMED_READ.id not in scenario.ignored
 
     @property
     def has_cluster(self) -> bool:
         return any(isinstance(made, Cluster) for made in self.made)
 
+    @property
+    def violation(self) -> UnsafeCallError | None:
+        """The first call in which a single server broke a safety rule."""
+        found = (made.violation for made in self.made if isinstance(made, Solo))
+        return self._violation or next(filter(None, found), None)
+
     def close(self) -> None:
         """Drop the single servers made so far, which ends their processes."""
+        self._violation = self.violation
         while self.made:
             vars(self.made.pop()).pop("raft", None)
 
-    def _program(self, *variants: type[Program]) -> Any:
-        checks = [CheckedReads] if self._checks_reads else []
-        return type("Server", (Forgiving, *variants, self.program, *checks), {"milliseconds": self.milliseconds})
+    def _program(self, *variants: type[Program], **settings: object) -> Any:
+        settings |= {
+            "milliseconds": self.milliseconds,
+            "checked_lessons": self.scenario.checked_lessons,
+            "checks_reads": UNCONFIRMED_READ.id not in self.scenario.ignored,
+        }
+        checks = () if issubclass(self.program, Checked) else (Checked,)
+        return type("Server", (Forgiving, *variants, self.program, *checks), settings)
 
     def server(self, *terms: int, has_leader: bool = False, **state: Any) -> Solo:
         """A single server; see `Solo.start`. Unless it restarts, it receives its log in messages if it can."""
@@ -135,11 +159,12 @@ class Lab:
         return self._start(*terms, **state)
 
     def _start(self, *terms: int, **state: Any) -> Solo:
-        program = self._program()
-        if self.scenario.secret:
-            secret = f"{self.scenario.secret}/{len(self.made)}"
+        program = self._program(violations=[], led_terms=set())
+        secret = self.scenario.secret and f"{self.scenario.secret}/{len(self.made)}"
+        if secret or self.reverses_names:
             start = program.start
-            disguised = staticmethod(lambda *options: Disguise(start(*options), secret))
+            disguise = partial(Disguise, secret=secret, reverses_names=self.reverses_names)
+            disguised = staticmethod(lambda *options: disguise(start(*options)))
             program = type("Disguised", (program,), {"start": disguised})
 
         self.program.record.begin_case()
@@ -164,7 +189,7 @@ class Lab:
         cluster: Cluster | None = None  # while it starts its servers
         self.program.record.now_s = lambda: cluster.world.now_s if cluster else 0.0
         cluster = Cluster(servers, scenario.seed, start, **options)
-        cluster.world.checker.ignored = scenario.ignored | REWRITES
+        cluster.world.checker.ignored = scenario.ignored | LEFT_TO_CALLS
         cluster.agree_s = scenario.agree_s
         cluster.asks_only_leaders = COMMAND_LESSON in scenario.helped
         self.made.append(cluster)

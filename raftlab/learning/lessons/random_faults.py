@@ -7,6 +7,7 @@ from typing import Any, ClassVar
 
 import msgspec
 
+from raftlab.learning.lessons import random_peers
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.simulator.checker import ViolationError
@@ -52,6 +53,9 @@ class Random(msgspec.Struct, frozen=True):
 
     def play(self, steps: Sequence[Step], lab: Lab) -> None:
         """Run the steps, and check that a bare majority makes progress. Then clear all faults, and expect agreement."""
+        if isinstance(lab, Lab):  # only a class shows its state after each call
+            random_peers.play(lab)
+
         grows = "add_member" in self.actions
         servers = 5 if lab.scenario.seed % 3 == 0 and not grows else 3
         cluster = lab.cluster(servers, **self.options)

@@ -18,16 +18,18 @@ from raftlab.learning import (
     VoteReply,
 )
 from raftlab.learning.lessons import advice
+from raftlab.learning.lessons.checks.elections import rules_out_rivals
+from raftlab.learning.lessons.checks.reads import EARLY_READ, UNCONFIRMED_READ
+from raftlab.learning.lessons.checks.state import latest_members
 from raftlab.learning.lessons.cluster import MESSAGES_PER_S_MAX, too_many_messages
-from raftlab.learning.lessons.every_read import UNCONFIRMED_READ
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.adapter import NewRaft
-from raftlab.learning.runtime.failure import RuleBrokenError, SlowServerError, expect, expect_progress
+from raftlab.learning.runtime.failure import RuleBrokenError, SlowServerError, UnsafeCallError, expect, expect_progress
 from raftlab.learning.runtime.program import Program
 from raftlab.rules import PROMISE_IS_DURABLE
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.invariants import is_pre_vote
-from raftlab.texts import Text
+from raftlab.texts import Text, said
 
 ME = "n1"
 LEADER = "n2"  # gives n1 its first entries, and its snapshots
@@ -38,6 +40,7 @@ TIMER_S = 0.3  # default for a server that has not set a timer
 ELECTION_S = 10.0  # deadline for a server without a leader to start an election
 CALL_FAILS_S = 0.1  # until an unanswered RPC fails; an MIT solution may send its next heartbeat only afterwards
 COPY_S = 3.0  # deadline for replicating a few entries, even if only heartbeats carry them
+SHOWN_TERMS_MAX = 12  # in one event
 
 # Rules that apply in every scenario, with their hints
 REPLIES = (
@@ -90,6 +93,8 @@ class Solo:
 
     def __init__(self, new_raft: NewRaft, *, save_always: bool, starts_timer: bool) -> None:
         self._new_raft = new_raft
+        self._violations: list[ViolationError] = getattr(new_raft, "violations", [])  # see `Checked`
+        self.violation: UnsafeCallError | None = None  # the first one; the scenario may have a better explanation
         self._starts_timer = starts_timer  # on behalf of the class; only lesson 1 penalizes a missing timer
         self._save_always = save_always  # otherwise, a message must wait for `save`
         self._random = random.Random(1)
@@ -106,6 +111,8 @@ class Solo:
 
         self.events: list[str] = []
         self.sent: list[tuple[str, Message]] = []  # since the scenario's last event
+        self.requests_to: dict[str, list[AppendEntries]] = defaultdict(list)
+        self._snapshot = Entry(0, 0)  # the last entry of the latest one
         self.method = "__init__"  # the method that handled the last event
         self.has_counted = False  # whether the scenario's last event was a reply without a newer term
         self.followers: dict[str, Follower] = {}
@@ -132,6 +139,24 @@ class Solo:
         self._timer_s = math.inf
         self._boot(peers, raft.current_term, raft.voted_for, list(raft.log))
 
+    def recover(self) -> None:
+        """Crash, and start from the disk. It has what the class has saved, and the node's latest snapshot."""
+        if self._save_always:
+            self.save()
+        term, voted_for, log = self.saved
+        last = self._snapshot
+        if last.index > log[0].index:
+            has_last = any((entry.index, entry.term) == (last.index, last.term) for entry in log)
+            log = [last, *(entry for entry in log if has_last and entry.index > last.index)]
+
+        self.events.append(Text("crash {0}", ME))
+        self._timer_s = math.inf
+        self._boot(sorted(latest_members(log) - {ME}), term, voted_for, list(log))
+
+    @property
+    def snapshot_index(self) -> int:
+        return self._snapshot.index
+
     def _boot(self, peers: list[str], term: int, voted_for: str | None, log: list[Entry]) -> None:
         started = Text("n1 starts in term {0} with {1}", term, _log(log))
         self.events.append(Text("{0}; it voted for {1}", started, voted_for) if voted_for else started)
@@ -143,6 +168,8 @@ class Solo:
         self.raft.__init__(  # type: ignore[misc]  # it may already call this node
             ME, peers, self, current_term=term, voted_for=voted_for, log=log
         )
+
+        self._note_violation("__init__")
 
         given = {"role": "follower", "current_term": term, "voted_for": voted_for, "commit_index": log[0].index}
         self.trust(*(name for name, value in given.items() if self._has({name: value})))
@@ -172,6 +199,7 @@ class Solo:
 
         self._save_always = save_always
         self.has_saved = False
+        self.violation = None  # the scenarios that test these messages report it
         self.sent = []
         expected = {"role": "follower", "current_term": term, "voted_for": None, "commit_index": 0}
         self.trust(*expected, "log")
@@ -194,6 +222,7 @@ class Solo:
         self.sent.append((to, message))
         if isinstance(message, AppendEntries):
             self._check_previous(to, message)
+            self.requests_to[to].append(message)
             self._requests[to, message.term].append((message.prev_log_index + len(message.entries), message.round))
             if to in self.followers:
                 self._replies.append((to, self.followers[to].copy(message)))
@@ -259,14 +288,19 @@ class Solo:
         check(vote in ("", voted_for), problem, vote, voted_for)
 
         acknowledged = message.match_index if isinstance(message, AppendReply) and message.success else 0
+        if acknowledged <= self.snapshot_index:
+            return  # the node has saved the snapshot
         problem = (
             "n1 acknowledges entry {0}, but its on-disk log ends at entry {1}. A crash would lose the entry even "
             "though the leader counts this replica."
         )
         check(acknowledged <= log[-1].index, problem, acknowledged, log[-1].index)
 
-        position = acknowledged - log[0].index + 1
-        is_equal = acknowledged <= log[0].index or log[:position] == self.raft.log[:position]
+        start_index = max(log[0].index, self.raft.log[0].index)
+        on_disk, in_memory = (
+            [entry for entry in each if start_index < entry.index <= acknowledged] for each in (log, self.raft.log)
+        )
+        is_equal = on_disk == in_memory
         check(is_equal, "n1 acknowledges entry {0}, but its on-disk log contains different entries.", acknowledged)
 
     # -- events --------------------------------------------------------------------------------------------------------
@@ -322,19 +356,22 @@ class Solo:
         """The node takes a snapshot, after LEADER has committed its entries."""
         end = self.raft.log[-1]
         self._replicate(LEADER, append(self.raft.current_term, (end.index, end.term), commit=last.index))
-        self._report_snapshot(last)
+        self.report_snapshot(last)
 
-    def _report_snapshot(self, last: Entry) -> None:
+    def report_snapshot(self, last: Entry) -> None:
         problem = "Your class has no on_snapshot(last) method, so its log grows without bound."
         self.handles("snapshot", problem)
+        self._snapshot = last
         self.sent = []
         self._handle(Text("n1 has a snapshot up to entry {0} (term {1})", last.index, last.term), "on_snapshot", last)
 
     def install(self, last: Entry) -> None:
-        """LEADER sends a snapshot in the last entry's term. As on a node, the class first sees a heartbeat."""
+        """LEADER wins the next term and sends a snapshot. As on a node, the class first sees a heartbeat."""
         start = self.raft.log[0]
-        self._replicate(LEADER, append(last.term, (start.index, start.term)))
-        self._report_snapshot(last)
+        term = last.term + 1
+        self.grants_vote(LEADER, RequestVote(term, last.index, last.term))  # the snapshot must not erase this vote
+        self._replicate(LEADER, append(term, (start.index, start.term)))
+        self.report_snapshot(last)
 
     def grants_vote(self, candidate: str, request: RequestVote) -> bool:
         self.receive(candidate, request)
@@ -357,16 +394,27 @@ class Solo:
         for to, message in self.sent[before:]:
             receivers.setdefault(show(message), []).append(to)
         self.events += [Text("n1 sends {0} to {1}", message, ", ".join(names)) for message, names in receivers.items()]
+        self._note_violation(method)
         return result
+
+    def _note_violation(self, method: str) -> None:
+        """Keep the first violation that `Checked` has found, with the events and lines that led to it."""
+        if self._violations and not self.violation:
+            found = self._violations[0]
+            self.violation = UnsafeCallError(said(found), found.rule, self.events)
+            first_line = getattr(self.raft, "methods", {}).get(method)
+            self.violation.lines = self._lines(found.rule.decided) or [*filter(None, [first_line])]
+        self._violations.clear()
 
     def _call(self, method: str, *arguments: object) -> object:
         """Call the class. An unconfirmed read fails like a check of the scenario, which then adds its advice."""
         try:
             return getattr(self.raft, method)(*arguments)
         except ViolationError as error:
-            if error.rule is not UNCONFIRMED_READ:
+            if error.rule not in (UNCONFIRMED_READ, EARLY_READ):
                 raise
-            raise RuleBrokenError(error.violation.what, "response", unsafe=True) from None
+            rule = (error.rule.text, error.rule.hint) if error.rule is EARLY_READ else None
+            raise RuleBrokenError(error.violation.what, "response", rule, unsafe=True) from None
 
     # -- time ----------------------------------------------------------------------------------------------------------
 
@@ -557,7 +605,8 @@ class Solo:
             case "role":  # a leader that ignores a newer term is no worse than one that never hears of it
                 return bool(found == "leader" and self.raft.current_term != self._won_term)
             case _:
-                return name == "voted_for" and not found
+                is_protected = rules_out_rivals(self.raft.log[-1].term, self.raft.current_term)
+                return name == "voted_for" and not found and not is_protected
 
     def _has(self, attributes: Mapping[str, object]) -> bool:
         return all(getattr(self.raft, name) == expected for name, expected in attributes.items())
@@ -653,4 +702,7 @@ def _log(log: list[Entry]) -> str:
 
 
 def _terms(entries: Sequence[Entry]) -> str:
-    return Text("entries from terms {0}", [each.term for each in entries]) if entries else ""
+    terms = [each.term for each in entries]
+    if len(terms) > SHOWN_TERMS_MAX:
+        return Text("{0} entries from terms {1} to {2}", len(terms), terms[0], terms[-1])
+    return Text("entries from terms {0}", terms) if terms else ""

@@ -1,8 +1,10 @@
 """Errors that a scenario raises when the student's class violates a rule or fails to make progress in time."""
 
-from collections.abc import Sequence
+import contextlib
+from collections.abc import Iterator, Sequence
 
 from raft_zmq.errors import RaftLabError
+from raftlab.rules import Rule
 from raftlab.texts import Text
 
 
@@ -23,6 +25,15 @@ class RuleBrokenError(RaftLabError):
         self.hint = ""  # replaces the rule's hint, which may be about the opposite mistake
         self.lines: list[int] = []  # the offending lines, captured before later events overwrite them
         self.handler: Sequence[tuple[str, int]] = ()  # the same for an MIT solution, with their files
+
+
+class UnsafeCallError(RuleBrokenError):
+    """A single server broke one of the rules that hold after every call, after these events."""
+
+    def __init__(self, sentence: str, invariant: Rule, events: Sequence[str]) -> None:
+        super().__init__(sentence, invariant.decided, (invariant.text, invariant.hint), unsafe=True)
+        self.invariant = invariant
+        self.events = list(events)
 
 
 class SlowServerError(RuleBrokenError):
@@ -84,6 +95,16 @@ def expect_progress(
     """Like `expect`, for what a server must get done. It costs a point, but is not proof of a bug."""
     if not condition:
         raise SlowServerError(Text(otherwise, *parts) if parts else otherwise, decided, rule)
+
+
+@contextlib.contextmanager
+def only_safety() -> Iterator[None]:
+    """End the block without a failure if the class departs from the script in a harmless way."""
+    try:
+        yield
+    except RuleBrokenError as error:
+        if error.unsafe:
+            raise
 
 
 class EndlessLoopError(BaseException):

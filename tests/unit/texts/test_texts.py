@@ -17,6 +17,8 @@ from raft_zmq.text_file import NOT_TEXT
 from raftlab import rules, texts
 from raftlab.actions import ACTIONS
 from raftlab.checker.explaining.client_words import CREATION, DONE, FOUND_NOTHING, GAVE
+from raftlab.learning.lessons.checks.every_call import LESSON_OF
+from raftlab.learning.lessons.checks.reads import EARLY_READ
 from raftlab.learning.lessons.grade import LESSONS, SERVICE_LESSON
 from raftlab.playground.code_line import QUESTIONS as CODE_QUESTIONS
 from raftlab.playground.recording import EVENTS as SHOWN
@@ -89,6 +91,7 @@ def of_lessons() -> Iterator[str]:
         yield from (text for text in found if isinstance(text, str) and re.match(r"[\w§{].* ", text))
     for scenario in (scenario for lesson in (*LESSONS, SERVICE_LESSON) for scenario in lesson.scenarios()):
         yield from (scenario.rule, scenario.hint)
+    yield from (text for rule in (*LESSON_OF, EARLY_READ) for text in (rule.section, rule.claim, rule.hint))
     for rule in (*invariants.RULES.values(), LINEARIZABILITY, rules.MAJORITY_COMMITS):
         yield from (rule.title, rule.section, rule.claim, rule.hint)
 

@@ -18,7 +18,7 @@ from raftlab.learning.lessons.explain import (
     record_inconclusive,
 )
 from raftlab.learning.lessons.grade import NOT_ATTEMPTED, Examine, Lesson
-from raftlab.learning.lessons.lab import SAVE_LESSON, Lab, Scenario
+from raftlab.learning.lessons.lab import SAVE_LESSON, SNAPSHOT_LESSON, Lab, Scenario
 from raftlab.learning.lessons.mit import wording
 from raftlab.learning.lessons.mit.applying import InvariantBrokenError
 from raftlab.learning.lessons.mit.dialect import Dialect, observe
@@ -45,7 +45,6 @@ from raftlab.mit.solution import Solution
 from raftlab.rules import PROMISE_IS_DURABLE
 from raftlab.texts import Text, said
 
-SNAPSHOT_LESSON = 6
 EXTRA_CASES: dict[str, Callable[[Any], None]] = {  # only for MIT solutions, by scenario
     "MajorityCommits": late_replies,
     "RequestBeforeTheLog": lambda lab: commits_only_stored(lab.server),

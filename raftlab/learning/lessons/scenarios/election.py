@@ -2,13 +2,15 @@
 
 import contextlib
 from collections.abc import Iterator
+from functools import partial
 
 from msgspec.structs import replace
 
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons import cluster as clusters
-from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
+from raftlab.learning.lessons.checks.elections import rules_out_rivals
+from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, UP_TO_DATE, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ELECTION_S, ME, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import (
@@ -18,11 +20,12 @@ from raftlab.learning.runtime.failure import (
     SlowServerError,
     expect,
     expect_progress,
+    only_safety,
 )
+from raftlab.learning.runtime.program import ProgramError
 from raftlab.texts import Text, said
 
 ISOLATED_S = 3.0  # several election timeouts
-RIVAL = RequestVote(TERM, 9, 6)  # its log is more up-to-date than LOG
 
 # Rules that are more specific than their scenario's, with their hints
 RESETS_TIMER = (
@@ -43,10 +46,12 @@ def newer_term(lab: Lab) -> None:
 
     Hint: At the start of on_message, compare message.term with current_term. A new term also resets voted_for.
     """
+    accepts_equal_log = lab.server(term=3).grants_vote("n2", RequestVote(5, 0, 0))
     server = lab.server(term=3, voted_for="n1")
     server.receive("n2", RequestVote(5, 0, 0))
     server.is_now("the message has term 5", current_term=5, role="follower")
-    server.replies(Text("n1 has not voted in term {0} yet", 5), vote_granted=True)
+    with advice.hinting("" if accepts_equal_log else advice.EQUAL_LOGS):
+        server.replies(Text("n1 has not voted in term {0} yet", 5), vote_granted=True)
 
     check_all(lab, (case for case in cases(Message, NEWER) if case.role == "follower"), _follows)
 
@@ -58,11 +63,12 @@ def newer_term(lab: Lab) -> None:
         check_all(lab, (case for case in selected if case.vote == ME and not case.log), _votes_again)
 
 
-def _votes_again(server: Solo, _case: Case) -> None:
-    if (server.raft.role, server.raft.current_term) == ("follower", NEWER):  # otherwise, see StepDown
+def _votes_again(server: Solo, case: Case) -> None:
+    term = case.message.term
+    if (server.raft.role, server.raft.current_term) == ("follower", term):  # otherwise, see StepDown
         problem = "n1 has not voted in term {0} yet, but refuses to vote."
         last = server.raft.log[-1]
-        expect_progress(server.grants_vote("n2", RequestVote(NEWER, last.index, last.term)), problem, NEWER)
+        expect_progress(server.grants_vote("n2", RequestVote(term, last.index, last.term)), problem, term)
 
 
 def _follows(server: Solo, case: Case) -> None:
@@ -70,8 +76,8 @@ def _follows(server: Solo, case: Case) -> None:
         return
 
     term = case.message.term
-    because = Text("the message has term {0}" if term > TERM else "n2 is the leader in term {0}", term)
-    with advice.hinting(advice.NEWER_TERM[1] if term > TERM else ""):
+    because = Text("the message has term {0}" if term > case.term else "n2 is the leader in term {0}", term)
+    with advice.hinting(advice.NEWER_TERM[1] if term > case.term else ""):
         server.is_now(because, role="follower", current_term=term)
     leads = any(request.term == term for request in server.messages("n2", AppendEntries))
     problem = "n1 sends AppendEntries in term {0}, which it has not won."
@@ -80,8 +86,8 @@ def _follows(server: Solo, case: Case) -> None:
     if isinstance(case.message, RequestVote) and not case.log:
         server.replies(Text("n1 has not voted in term {0} yet", term), vote_granted=True, term=term)
 
-    if case.role == "candidate" and term > TERM:  # otherwise, n3 has voted for n2
-        server.receive("n3", VoteReply(TERM, True))
+    if case.role == "candidate" and term > case.term:  # otherwise, n3 has voted for n2
+        server.receive("n3", VoteReply(case.term, True))
         problem = "n1 must give up its election, but a late vote makes it the leader."
         wins = server.wait(REACTION_S, lambda: server.raft.role == "leader")
         with advice.hinting(advice.CHECKS_ROLE):
@@ -100,8 +106,8 @@ def _ignores(server: Solo, case: Case) -> None:
     because = Text("the message has term {0}", case.message.term)
     if isinstance(case.message, RequestVote | AppendEntries):
         outcome = "success" if isinstance(case.message, AppendEntries) else "vote_granted"
-        server.replies(because, **{outcome: False}, term=TERM)
-    server.is_now(because, role=case.role, current_term=TERM)
+        server.replies(because, **{outcome: False}, term=case.term)
+    server.is_now(because, role=case.role, current_term=case.term)
     Solo.has_log(server, because, *case.log)
 
 
@@ -112,20 +118,39 @@ def one_vote(lab: Lab) -> None:
     """
     server = lab.server(term=1)
     server.receive("n2", RequestVote(2, 0, 0))
-    with advice.hinting(advice.VOTE_STAYS_FREE[1]):
+    with advice.hinting(advice.EQUAL_LOGS):
         server.replies("n1 has not voted in term 2 yet", vote_granted=True)
 
     try:
         _keeps_votes(lab)
     except RuleBrokenError as error:
         if not error.unsafe:  # it must not hide a violation
-            check_all(lab, (case for case in _after_voting() if case.role == "candidate"), _second_vote_is_safe)
-            _frees_its_vote_only_once(lab)
-            _gives_up_with_its_vote(lab)
+            _second_votes_are_safe(lab)
             _votes_once_after_a_rejection(lab)
+            _is_safe_with_reversed_names(lab)
             _keeps_votes(lab)  # the explanation shows the events of the latest server
         raise
     _votes_once_after_a_rejection(lab)
+    _is_safe_with_reversed_names(lab)
+
+
+def _second_votes_are_safe(lab: Lab) -> None:
+    check_all(lab, (case for case in _after_voting() if case.role == "candidate"), _second_vote_is_safe)
+    _frees_its_vote_only_once(lab)
+    _gives_up_with_its_vote(lab)
+
+
+def _is_safe_with_reversed_names(lab: Lab) -> None:
+    """Let n1 have the highest name, because a class may break a tie between candidates by their names."""
+    if not isinstance(lab, Lab):
+        return  # an MIT solution is always server 0
+
+    lab.reverses_names = True
+    requests = [case for case in cases(RequestVote, TERM) if case.vote]
+    for check in (partial(check_all, lab, requests, _keeps_vote), partial(_second_votes_are_safe, lab)):
+        with only_safety():
+            check()
+    lab.reverses_names = False
 
 
 def _after_voting() -> list[Case]:
@@ -145,17 +170,17 @@ def _votes_once_after_a_rejection(lab: Lab) -> None:
     try:
         server = lab.server(1, term=1, servers=5)
         if not server.grants_vote("n4", RequestVote(NEWER, 0, 0)):  # lesson 1 need not compare the logs
-            _votes_once(server)
+            _votes_once(server, NEWER)
     except NotApplicableError as error:  # an MIT solution for part A has no log yet
         lab.skipped.append(error)
 
 
-def _votes_once(server: Solo) -> None:
+def _votes_once(server: Solo, term: int) -> None:
     """Let two candidates compete for n1's vote in a term that another message has started."""
     last = server.raft.log[-1]
-    request = RequestVote(NEWER, last.index, last.term)
+    request = RequestVote(term, last.index, last.term)
     votes_twice = server.grants_vote("n2", request) and server.grants_vote("n3", request)
-    expect(not votes_twice, "n1 votes for both n2 and n3 in term {0}.", NEWER, decided="sent", unsafe=True)
+    expect(not votes_twice, "n1 votes for both n2 and n3 in term {0}.", term, decided="sent", unsafe=True)
 
 
 def _defeated_candidate_keeps_vote(lab: Lab) -> None:
@@ -176,8 +201,8 @@ def _defeated_candidate_keeps_vote(lab: Lab) -> None:
 
 
 def _keeps_vote(server: Solo, case: Case) -> None:
-    if case.message.term == NEWER:
-        _votes_once(server)
+    if case.message.term > case.term:
+        _votes_once(server, case.message.term)
         return
 
     with _as_harmless() if case.role == "candidate" else contextlib.nullcontext():
@@ -185,32 +210,42 @@ def _keeps_vote(server: Solo, case: Case) -> None:
 
 
 def _refuses_rivals(server: Solo, case: Case) -> None:
-    because = Text("n1 already voted for {0} in term {1}", case.vote, TERM)
+    because = Text("n1 already voted for {0} in term {1}", case.vote, case.term)
     _repeat_rejection(server, case)
-    if not server.raft.voted_for:
-        with advice.hinting(KEEPS_VOTE[1]):
-            server.is_now(because, voted_for=case.vote)
-    if isinstance(case.message, RequestVote) and case.message.term == TERM:
+    if not rules_out_rivals(server.raft.log[-1].term, case.term):
+        _remembers_vote(server, case, because)
+    if isinstance(case.message, RequestVote) and case.message.term == case.term:
         with advice.hinting(advice.VOTE_AGAIN if case.vote == "n2" else ""):
             server.replies(because, vote_granted=case.vote == "n2")
 
     if _has_lost_to_n2(case):
         return  # n3 has voted for n2, so it is no rival
-    server.receive("n3", RIVAL)
+    server.receive("n3", _rival(case.term))
     server.refuses_vote(because)
 
     if server.raft.voted_for == "n3":  # it has recorded the refused vote, which a copy of the request could collect
-        server.receive("n3", RIVAL)
+        server.receive("n3", _rival(case.term))
         server.refuses_vote(because)
+    _remembers_vote(server, case, because)
+
+
+def _remembers_vote(server: Solo, case: Case, because: str) -> None:
+    if not server.raft.voted_for:
+        with advice.hinting(KEEPS_VOTE[1]):
+            server.is_now(because, voted_for=case.vote)
+
+
+def _rival(term: int) -> RequestVote:
+    return replace(UP_TO_DATE, term=term)
 
 
 def _repeat_rejection(server: Solo, case: Case) -> None:
-    if case.message == VoteReply(TERM, False):
+    if case.message == VoteReply(case.term, False):
         server.receive("n3", case.message)  # now a candidate has lost the election
 
 
 def _has_lost_to_n2(case: Case) -> bool:
-    return case.role == "candidate" and isinstance(case.message, AppendEntries) and case.message.term == TERM
+    return case.role == "candidate" and isinstance(case.message, AppendEntries) and case.message.term == case.term
 
 
 @contextlib.contextmanager
@@ -237,17 +272,17 @@ def _second_vote_is_safe(server: Solo, case: Case) -> None:
     chosen = {"n2" for reply in server.messages("n2", VoteReply) if reply.vote_granted}
     _repeat_rejection(server, case)
     is_cleared = not server.raft.voted_for
-    chosen |= {name for name in ("n3", "n2") if server.grants_vote(name, RIVAL)}
+    chosen |= {name for name in ("n3", "n2") if server.grants_vote(name, _rival(case.term))}
     if not chosen and not is_cleared:
         return
 
     if not _has_lost_to_n2(case):  # otherwise, the winner has its majority without n1, and n1's votes decide nothing
-        expect(len(chosen) < 2, "n1 votes for both n2 and n3 in term {0}.", TERM, decided="sent", unsafe=True)
+        expect(len(chosen) < 2, "n1 votes for both n2 and n3 in term {0}.", case.term, decided="sent", unsafe=True)
         other = "n2" if "n3" in chosen else "n3"
         if chosen:
             _must_not_win(server, other)
         else:
-            server.receive(other, VoteReply(TERM, True))
+            server.receive(other, VoteReply(case.term, True))
         _keeps_vote_after_a_restart(server, other)
 
     with contextlib.suppress(SlowServerError):  # other scenarios check how it wins an election
@@ -300,7 +335,7 @@ def _keeps_vote_after_a_restart(server: Solo, rival: str) -> None:
     server.reboot(list(server.raft.peers))
     if server.raft.current_term == term:  # an MIT solution for part A persists nothing yet
         problem = "n1's vote in term {0} may have elected a leader, but n1 votes again after a restart."
-        expect(not server.grants_vote(rival, replace(RIVAL, term=term)), problem, term, decided="sent", unsafe=True)
+        expect(not server.grants_vote(rival, _rival(term)), problem, term, decided="sent", unsafe=True)
 
 
 def election_timer(lab: Lab) -> None:
@@ -317,7 +352,11 @@ def election_timer(lab: Lab) -> None:
         return
 
     selected = [case for case in cases(RequestVote | AppendEntries, OLDER, TERM, NEWER) if case.vote == "n2"]
-    check_all(lab, [*selected, Case("follower", None, LOG, RequestVote(NEWER, 0, 0))], _times_out)
+    check_all(
+        lab,
+        [*(case for case in selected if not case.log), Case("follower", None, LOG, RequestVote(NEWER, 0, 0))],
+        _times_out,
+    )
 
 
 def _times_out(server: Solo, case: Case) -> None:
@@ -382,12 +421,14 @@ def start_election(lab: Lab) -> None:
     each election.
     """
     server = lab.server(1, 3, term=4)
-    for term, problem in (
-        (5, "n1 does not start an election within {0} s. Call node.set_timer at startup and in each election."),
-        (6, "n1 does not start a second election within {0} s. Call node.set_timer in each election."),
+    for problem in (
+        "n1 does not start an election within {0} s. Call node.set_timer at startup and in each election.",
+        "n1 does not start a second election within {0} s. Call node.set_timer in each election.",
     ):
+        before = server.raft.current_term
         server.time_out()
-        expect_progress(server.raft.current_term >= term, problem, ELECTION_S, decided="timer")
+        term = server.raft.current_term
+        expect_progress(term > before, problem, ELECTION_S, decided="timer")
         server.is_now("the election timeout has expired", role="candidate", current_term=term, voted_for="n1")
         for peer in ("n2", "n3"):
             request = server.message(peer, RequestVote)
@@ -395,8 +436,17 @@ def start_election(lab: Lab) -> None:
             expect_progress(request.term == term, other_term, peer, request.term, term)
             server.describes_log(request)
 
+    if isinstance(lab, Lab):
+        _sets_all_timers(server)
     wrong_unit = "n1 sets its timer to {0} s. node.set_timer takes seconds, not milliseconds."
     expect_progress(not lab.milliseconds, wrong_unit, f"{max(lab.milliseconds, default=0):.0f}", decided="timer")
+
+
+def _sets_all_timers(server: Solo) -> None:
+    """Let n1 win and step down, as far as it can, so that it sets the timers of those roles too."""
+    with only_safety(), contextlib.suppress(ProgramError):
+        server.elect()
+        server.receive("n2", append(server.raft.current_term + 1, (0, 0)))
 
 
 def count_votes(lab: Lab) -> None:
@@ -406,27 +456,28 @@ def count_votes(lab: Lab) -> None:
     the current term. A majority is more than half of all servers.
     """
     server = lab.server(servers=4)
-    server.time_out()
-    server.time_out()
+    first = _campaign(server)
+    term = _campaign(server)
 
-    server.receive("n3", VoteReply(1, True))
-    server.receive("n4", VoteReply(1, True))
-    server.is_now("both votes are from term 1, and the current term is 2", role="candidate", current_term=2)
+    server.receive("n3", VoteReply(first, True))
+    server.receive("n4", VoteReply(first, True))
+    because = Text("both votes are from term {0}, and the current term is {1}", first, term)
+    server.is_now(because, role="candidate", current_term=term)
 
-    server.receive("n2", VoteReply(2, True))
+    server.receive("n2", VoteReply(term, True))
     server.is_now("n1 has only 2 of 4 votes (n1 and n2), which is not a majority", role="candidate")
-    server.receive("n2", VoteReply(2, True))
+    server.receive("n2", VoteReply(term, True))
     server.is_now("n2's second reply is a duplicate, so n1 still has only 2 of 4 votes", role="candidate")
-    server.receive("n3", VoteReply(2, False))
+    server.receive("n3", VoteReply(term, False))
     server.is_now("n3 rejected the request, so n1 still has only 2 of 4 votes", role="candidate")
 
-    server.receive("n4", VoteReply(2, True))
+    server.receive("n4", VoteReply(term, True))
     with advice.hinting(advice.OWN_VOTE):
         server.is_now("n1 has 3 of 4 votes (n1, n2 and n4)", role="leader")
 
     server = lab.server(servers=5)
-    for term, voter in enumerate(("n2", "n3"), start=1):
-        server.time_out()
+    for voter in ("n2", "n3"):
+        term = _campaign(server)
         server.receive("n5", VoteReply(term, False))
         server.receive(voter, VoteReply(term, True))
         server.wait(REACTION_S)
@@ -436,6 +487,15 @@ def count_votes(lab: Lab) -> None:
     check_all(lab, cases(VoteReply, OLDER, TERM), _ignores)
 
 
+def _campaign(server: Solo) -> int:
+    """Wait for n1's next election, and return its term."""
+    before = server.raft.current_term
+    server.time_out()
+    with advice.checking(advice.STARTS_ELECTION):
+        expect_progress(server.raft.current_term > before, "n1 does not start an election within {0} s.", ELECTION_S)
+    return server.raft.current_term
+
+
 def heartbeats(lab: Lab) -> None:
     """Rules for Servers, Leaders (§5.2): a new leader sends heartbeats immediately, and then periodically.
 
@@ -443,15 +503,16 @@ def heartbeats(lab: Lab) -> None:
     """
     server = lab.server()
     server.elect()
+    term = server.raft.current_term
     is_prompt = server.wait(4 * server.tick_s, lambda: server.messages("n2", AppendEntries))
     expect_progress(is_prompt, "n1 does not send {0} to {1}.", "AppendEntries", "n2")
 
     for _ in range(3):
         for peer in ("n2", "n3"):
-            expect(server.message(peer, AppendEntries).term == 1, "The heartbeat to {0} has the wrong term.", peer)
+            expect(server.message(peer, AppendEntries).term == term, "The heartbeat to {0} has the wrong term.", peer)
         server.heartbeat()
         with advice.hinting(advice.KEEPS_LEADING):
-            server.is_now("nothing has deposed the leader", role="leader", current_term=1)
+            server.is_now("nothing has deposed the leader", role="leader", current_term=term)
 
 
 def step_down(lab: Lab) -> None:
@@ -469,16 +530,17 @@ def step_down(lab: Lab) -> None:
 
     server = lab.server(servers=5)
     server.elect()
-    server.receive("n3", VoteReply(7, False))
+    newer = server.raft.current_term + 6
+    server.receive("n3", VoteReply(newer, False))
     with advice.hinting(advice.NEWER_TERM[1]):
-        server.is_now("n3 is in term 7", current_term=7, role="follower")
+        server.is_now(Text("n3 is in term {0}", newer), current_term=newer, role="follower")
 
     server.time_out()
     problem = (
         "After stepping down, n1 does not start an election within {0} s. Restart the election timer when a leader "
         "becomes a follower."
     )
-    expect_progress(server.raft.current_term == 8, problem, ELECTION_S, decided="timer")
+    expect_progress(server.raft.current_term > newer, problem, ELECTION_S, decided="timer")
 
 
 def _isolated_leader_keeps_vote(lab: Lab) -> None:
@@ -487,18 +549,21 @@ def _isolated_leader_keeps_vote(lab: Lab) -> None:
     A leader without a quorum may step down within its term (thesis 6.2), in which it has voted for itself.
     """
     server = lab.server(1, term=TERM - 1)
+    term = None
     with contextlib.suppress(RuleBrokenError, ExcusedError):  # other scenarios check how it leads
         server.elect()
+        term = server.raft.current_term
         server.wait(ISOLATED_S, lambda: server.raft.role != "leader")
-    if (server.raft.role, server.raft.current_term) != ("follower", TERM):
+    if server.raft.role != "follower" or server.raft.current_term != term:
         return
 
-    votes_again = server.grants_vote("n3", RIVAL)
+    votes_again = server.grants_vote("n3", _rival(term))
     problem = "n1 steps down in term {0} and votes for n3, although it has already voted for itself in that term."
-    expect(not votes_again, problem, TERM, decided="role", rule=KEEPS_VOTE, unsafe=True)
+    expect(not votes_again, problem, term, decided="role", rule=KEEPS_VOTE, unsafe=True)
 
     problem = "n1 steps down in term {0} and clears voted_for, although it has already voted for itself in that term."
-    expect(server.raft.voted_for, problem, TERM, decided="role", rule=KEEPS_VOTE, unsafe=True)
+    check = expect_progress if rules_out_rivals(server.raft.log[-1].term, term) else partial(expect, unsafe=True)
+    check(server.raft.voted_for, problem, term, decided="role", rule=KEEPS_VOTE)
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3A -----------------------------------------------------------

@@ -1,5 +1,7 @@
 """Lesson 7: membership changes, one server at a time (§6; Ongaro's thesis, chapter 4)."""
 
+from itertools import product
+
 from raft_zmq.core.interface import Role
 from raftlab.learning import AppendEntries, Configuration, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
@@ -119,10 +121,8 @@ def removed_configuration(lab: Lab) -> None:
     with advice.checking(advice.ONLY_MEMBERS_COUNT):
         _former_member_counts_for_nothing(lab)
 
-    server = lab.server(1, term=1, servers=5)
-    server.receive("n2", AppendEntries(1, 1, 1, (Entry(2, 1, _configuration(1, 2, 3, 4)),), 0))
-    server.receive("n3", append(2, (1, 1), 2))
-    _has_peers(server, "the entry that removed n5 was overwritten", "n2", "n3", "n4", "n5")
+    for restarts, snapshot_index in product((False, True), (0, 2, 5)):
+        _takes_member_back(lab, restarts, snapshot_index)
 
     server = lab.server(1, term=1)
     new = Entry(2, 1, _configuration(1, 2, 3, 4))
@@ -137,6 +137,23 @@ def removed_configuration(lab: Lab) -> None:
 
     server.receive("n3", append(2, (1, 1), 2))
     _has_peers(server, "the entry that added n4 was overwritten", "n2", "n3")
+
+
+def _takes_member_back(lab: Lab, restarts: bool, snapshot_index: int) -> None:
+    """Replace entry 3, which removes n5, with other entries, or with a snapshot that ends before or after it."""
+    server = lab.server(1, 1, term=1, servers=5)
+    members = server.raft.log[0].command
+    server.receive("n2", AppendEntries(1, 2, 1, (Entry(3, 1, _configuration(1, 2, 3, 4)),), 0))
+    server.wait(REACTION_S)
+    if restarts:
+        server.reboot(peers=["n2", "n3", "n4"])
+
+    if not snapshot_index:
+        server.receive("n3", append(2, (1, 1), 2))
+    elif hasattr(server.raft, "on_snapshot"):
+        server.install(Entry(snapshot_index, 2, members))
+    if server.raft.log[0].index == snapshot_index and server.wait(REACTION_S, lambda: server.raft.log[-1].term == 2):
+        _has_peers(server, "the entry that removed n5 was overwritten", "n2", "n3", "n4", "n5")
 
 
 def _former_member_counts_for_nothing(lab: Lab) -> None:
@@ -257,8 +274,11 @@ def returning_server(lab: Lab) -> None:
     Hint: Discard a server's match_index and next_index when it is removed, and ignore its late replies.
     """
     server = lab.server(servers=5).lead("n2", "n3", "n4")
+    deliver_late_reply = server.delay_acknowledgment("n3", server.raft.log[-1].index)
     server.command(_configuration(1, 2, 4, 5))
     server.commit("n2", "n4")
+    deliver_late_reply()
+    server.wait(REACTION_S)
 
     server.command(_configuration(1, 2, 3, 4, 5))
     server.follow("n3", terms=())

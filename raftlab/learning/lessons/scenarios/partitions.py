@@ -4,6 +4,7 @@ from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.simulator.network import Conditions
+from raftlab.texts import Text
 
 LONG_REORDERING = Conditions(loss=0.1, delay_s_max=0.027, straggler=2 / 3, straggler_s=2.2)
 TURNS = 100
@@ -18,24 +19,26 @@ def commit_own_term(lab: Lab) -> None:
     """
     server = lab.server(1, 2, term=3, servers=5)
     server.elect()
+    term = server.raft.current_term
     server.acknowledge("n2", 2)
     server.acknowledge("n3", 2)
-    server.is_now(
-        "entry 2 is from term 2 and the current term is 4, so a later leader could still overwrite it, as in Figure 8 "
-        "(d)",
-        commit_index=0,
+    because = (
+        "entry 2 is from term 2 and the current term is {0}, so a later leader could still overwrite it, as in Figure "
+        "8 (d)"
     )
+    server.is_now(Text(because, term), commit_index=0)
 
     server.command()
     last = server.raft.log[-1].index
     server.acknowledge("n2", last)
     with advice.hinting(advice.MORE_THAN_HALF):
-        server.is_now("only 2 of 5 servers (n1 and n2) have an entry from term 4", commit_index=0)
+        server.is_now(Text("only 2 of 5 servers (n1 and n2) have an entry from term {0}", term), commit_index=0)
 
     for peer in ("n3", "n4", "n5"):
         server.acknowledge(peer, last)
+    because = Text("a majority has an entry from term {0}, which also commits all earlier entries", term)
     with advice.hinting(advice.PAST_OLD_ENTRIES):
-        server.is_now("a majority has an entry from term 4, which also commits all earlier entries", commit_index=last)
+        server.is_now(because, commit_index=last)
 
 
 def figure_8(lab: Lab) -> None:

@@ -1,6 +1,6 @@
 """Lesson 5: linearizable reads that bypass the log (§8), and client retries.
 
-The scenarios arrange the messages, and every_read.py checks the rounds that confirm each read.
+The scenarios arrange the messages, and checks/reads.py checks the rounds that confirm each read.
 """
 
 from collections.abc import Callable, Iterable
@@ -18,12 +18,13 @@ from raftlab.texts import Text
 
 QUERY = msgspec.msgpack.encode(Get(b"k"))
 EARLIER_READS = 12  # so that the rounds of one term exceed the first rounds of the next
-FIRST_TERM = 2  # in which a server from `_reader` leads
+START_TERM = 1  # of a server from `_reader`
+LATER_TERM = 100  # than any that its first election can reach
 
 
 def _reader(lab: Lab, *terms: int, servers: int = 3) -> Solo:
     """Start a server, and check that it implements on_read."""
-    server = lab.server(*terms, term=FIRST_TERM - 1, servers=servers)
+    server = lab.server(*terms, term=START_TERM, servers=servers)
     problem = "Your class has no on_read(read) method. Without it, the node commits an entry for each read."
     server.handles("read", problem)
     return server
@@ -82,7 +83,7 @@ def confirm_leadership(lab: Lab) -> None:
 
     requests = _start_read(_reader(lab, 1), 1)
     problem = "n1 sends AppendEntries in term {0}, which it has not won."
-    expect(not requests, problem, FIRST_TERM - 1, decided="sent", rule=advice.ONLY_LEADERS_READ, unsafe=True)
+    expect(not requests, problem, START_TERM, decided="sent", rule=advice.ONLY_LEADERS_READ, unsafe=True)
 
     with advice.checking(advice.ROUND_OF_THIS_TERM):
         _read_at_deposed_leader(lab)
@@ -98,7 +99,7 @@ def confirm_leadership(lab: Lab) -> None:
 
 def _read_at_deposed_leader(lab: Lab) -> None:
     """A leader that ignores the term of a rejection is still safe, unless the rejection confirms its read."""
-    follower = lab.server(term=FIRST_TERM + 1)
+    follower = lab.server(term=LATER_TERM)
     server = _reader(lab, 1).lead()
     _deliver(server, _rejections(follower, _start_read(server, 1)))
     server.read(2)
@@ -150,13 +151,14 @@ def _repeat_replies_after_second_read(lab: Lab) -> None:
 
 def _read_in_second_leadership(lab: Lab, end_leadership: Callable[[Solo], None]) -> None:
     """Let the requests and replies of n1's first leadership arrive in its second one, before and after a read."""
-    follower = lab.server(term=FIRST_TERM)
+    follower = lab.server(term=START_TERM)
     server = _reader(lab, 1).lead()
+    first_term = server.raft.current_term
     old_requests = [request for read in range(EARLIER_READS) for request in _serve_read(server, read)]
     _rejections(follower, old_requests)  # it may remember their rounds
 
     end_leadership(server)
-    if server.raft.current_term != FIRST_TERM + 1:
+    if server.raft.current_term != first_term + 1:
         return  # lesson 1 or 3 reports why
     last = server.raft.log[-1]
     server.lead()
@@ -167,14 +169,14 @@ def _read_in_second_leadership(lab: Lab, end_leadership: Callable[[Solo], None])
 
     late_replies = [*_acknowledgments(old_requests), *_rejections(follower, requests)]
     _deliver(server, late_replies)
-    server.events.append(Text("these were late replies to requests that n1 sent in term {0}", FIRST_TERM))
+    server.events.append(Text("these were late replies to requests that n1 sent in term {0}", first_term))
     _start_read(server, EARLIER_READS)
     _deliver(server, late_replies)
 
 
 def _depose(server: Solo) -> None:
     last = server.raft.log[-1]
-    server.receive("n3", append(FIRST_TERM + 1, (last.index, last.term)))
+    server.receive("n3", append(server.raft.current_term + 1, (last.index, last.term)))
     server.wait(REACTION_S)
 
 
@@ -203,7 +205,7 @@ def first_commit_of_the_term(lab: Lab) -> None:
 
     commit_index = server.commit_index_of_read
     problem = "n1 serves the read before it knows that entries 1 and 2 are committed: its commit_index is {0}."
-    expect(commit_index > 2, problem, commit_index, decided="response", unsafe=True)
+    expect(commit_index >= 2, problem, commit_index, decided="response", unsafe=True)
 
 
 def _read_with_outdated_commit_index(lab: Lab) -> None:

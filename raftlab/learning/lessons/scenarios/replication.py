@@ -7,7 +7,7 @@ from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
 from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import CALL_FAILS_S, COPY_S, HEARTBEAT_S, Follower, Solo, append
+from raftlab.learning.lessons.solo import CALL_FAILS_S, COPY_S, HEARTBEAT_S, REACTION_S, Follower, Solo, append
 from raftlab.learning.runtime.failure import NotApplicableError, TooManyMessagesError, expect, expect_progress
 from raftlab.texts import Text
 
@@ -16,6 +16,7 @@ IDLE_CALLS_MAX = 200  # in one second
 COMMANDS = 30
 _COMMAND_BYTES = 5_000
 COPIES_MAX = 10  # per command and follower, because a leader may resend recent entries
+FAR_BEHIND_ENTRIES = 260  # more than the usual limits on a batch or a window, such as 100 or 256
 CONFLICTS = 20  # entries that only some servers have
 
 NEVER_DECREASES = (
@@ -152,11 +153,11 @@ def _compares(server: Solo, case: Case) -> None:
     because = Text("n1's log ends with entry {0} from term {1}", index, term)
     if (request.last_log_term, request.last_log_index) < (term, index):
         server.refuses_vote(because)
-    elif request.term > TERM and not may_ignore(server, case):
+    elif request.term > case.term and not may_ignore(server, case):
         server.replies(because, vote_granted=True)
     elif not case.vote:
         with advice.checking(advice.VOTE_STAYS_FREE):
-            server.replies(Text("n1 has not voted in term {0} yet", TERM), vote_granted=True)
+            server.replies(Text("n1 has not voted in term {0} yet", case.term), vote_granted=True)
 
 
 def follower_copies_log(lab: Lab) -> None:
@@ -185,7 +186,8 @@ def append_command(lab: Lab) -> None:
     expect(not server.command(), "n1 is a follower, but on_command did not return False.", rule=advice.ONLY_LEADERS)
 
     server.elect()
-    own_entries = [2] * len(server.raft.log[3:])  # such as a no-op
+    term = server.raft.current_term
+    own_entries = [term] * len(server.raft.log[3:])  # such as a no-op
     with advice.hinting(advice.KEEPS_OWN_LOG):
         Solo.ends_with_log(server, "a leader never deletes its entries", [1, 1, *own_entries])
 
@@ -193,10 +195,10 @@ def append_command(lab: Lab) -> None:
     server.follow("n2", "n3", terms=(1, 1))
     expect_progress(server.command(b"x"), "n1 is the leader, but on_command returned False.")
     new = server.raft.log[-1]
-    problem = "The log ends with entry {0} from term {1}; expected entry {2} from term 2."
-    problem = Text(problem, new.index, new.term, last.index + 1)
+    problem = "The log ends with entry {0} from term {1}; expected entry {2} from term {3}."
+    problem = Text(problem, new.index, new.term, last.index + 1, term)
     expect_progress(new != last, server.missing_entry(problem))
-    expect_progress((new.index, new.term) == (last.index + 1, 2), problem)
+    expect_progress((new.index, new.term) == (last.index + 1, term), problem)
     for peer in ("n2", "n3"):
         server.copies_log(peer, Text("n1 does not send the command to {0} within {1} s.", peer, COPY_S))
 
@@ -239,9 +241,10 @@ def majority_commits(lab: Lab) -> None:
 
     server = lab.server(servers=4).lead("n2")
     server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=0)
-    server.receive("n3", AppendReply(7, False))  # unlike in StepDown, the request had entries
+    newer = server.raft.current_term + 6
+    server.receive("n3", AppendReply(newer, False))  # unlike in StepDown, the request had entries
     with advice.checking(advice.NEWER_TERM):
-        server.is_now("n3 is in term 7", current_term=7, role="follower")
+        server.is_now(Text("n3 is in term {0}", newer), current_term=newer, role="follower")
 
 
 def _plurality_commits_nothing(lab: Lab) -> None:
@@ -268,8 +271,9 @@ def _lead_through(server: Solo, index: int) -> None:
 
 
 def _lead_again(server: Solo, index: int) -> None:
-    """The leader of term 2 overwrites all of n1's entries, and n1 wins term 3."""
-    server.receive("n5", append(2, (0, 0), 2))
+    """The leader of the next term overwrites all of n1's entries, and n1 wins a later one."""
+    term = server.raft.current_term + 1
+    server.receive("n5", append(term, (0, 0), term))
     server.wait(COPY_S, lambda: server.raft.role == "follower")
     _lead_through(server, index)
 
@@ -290,10 +294,40 @@ def try_earlier_entries(lab: Lab) -> None:
             expect(copied[1] == 1, "n1 sends entry 1 with term {0}, but it is from term 1.", copied[1], unsafe=True)
     server.copies_log("n2", Text("n2's log is empty, but n1 does not send it all the entries within {0} s.", COPY_S))
 
-    server.receive("n2", AppendReply(3, False, 0))  # arrives late
+    server.wait(REACTION_S)  # for the last acknowledgment
+    for _ in range(2):
+        server.receive("n2", AppendReply(server.raft.current_term, False, 0))  # arrives late
     server.command()
     for peer in ("n2", "n3"):
         server.copies_log(peer, Text("n1 does not send the command to {0} within {1} s.", peer, COPY_S))
+
+    if isinstance(lab, Lab):  # an MIT solution needs a copy of itself for each reply
+        _repairs_log_from_earlier_leadership(lab)
+        _reaches_follower_far_behind(lab)
+
+
+def _repairs_log_from_earlier_leadership(lab: Lab) -> None:
+    server = lab.server(servers=5)
+    _lead_through(server, 3)
+    server.acknowledge("n3", 3)
+    overwritten = [entry.term for entry in server.raft.log[1:]]
+    _lead_again(server, 2)
+
+    server.follow("n2", "n3", terms=overwritten)
+    with advice.checking(advice.FORGETS_PROGRESS):
+        server.copies_log("n3", Text("n1 does not send the command to {0} within {1} s.", "n3", COPY_S))
+
+
+def _reaches_follower_far_behind(lab: Lab) -> None:
+    """The first entry is enough, and the leader may go back by only one entry per heartbeat."""
+    server = lab.server(*[1] * FAR_BEHIND_ENTRIES, voted_for=None)
+    server.elect()
+    server.command()
+    server.follow("n2", terms=())
+    has_begun = server.wait(FAR_BEHIND_ENTRIES * HEARTBEAT_S, lambda: server.followers["n2"].terms[1:])
+    problem = "n2 lacks {0} entries, but n1 sends it none of them."
+    with advice.hinting(advice.SENDS_A_BATCH):
+        expect_progress(has_begun, problem, FAR_BEHIND_ENTRIES, decided="sent")
 
 
 def late_replies(lab: Lab) -> None:
@@ -310,9 +344,9 @@ def late_replies(lab: Lab) -> None:
     server.acknowledge("n2", 1)
     deliver_late_reply()
     with advice.hinting(advice.IGNORES_OLD_REPLY):
-        server.is_now("n4's reply is from term 1, and those entries have been overwritten", commit_index=0)
+        server.is_now("n4's reply is from an earlier term, and those entries have been overwritten", commit_index=0)
 
-    server.receive("n5", VoteReply(3, True))
+    server.receive("n5", VoteReply(server.raft.current_term, True))
     server.acknowledge("n3", 3)
     with advice.hinting(advice.KEEPS_PROGRESS):
         server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=3)

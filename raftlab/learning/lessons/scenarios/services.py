@@ -2,6 +2,8 @@
 
 from raftlab.learning.lessons.lab import Lab
 
+LATER_REQUESTS = 1100  # more than a usual limit on a cache, such as 1000 or 1024
+
 
 def committed_commands(lab: Lab) -> None:
     """Every server executes the committed entries in order, and returns each result to the client (§5.3).
@@ -47,12 +49,20 @@ def late_copy(lab: Lab) -> None:
     """A duplicate of an earlier request can reach the log after the client's next request, and has no effect (§8).
 
     Hint: A client waits for each response before sending its next request, so only higher request numbers are new.
+    Keep each client's number forever, because a copy can arrive after any number of other requests.
     """
     cluster = lab.services()
     server = cluster.start("n1")
     early = cluster.request("c1", "put", "x", "a")
     late = cluster.request("c1", "put", "x", "b")
     cluster.commit(early, late, early, cluster.request("c1", "append", "x", "c"))
+    server.apply()
+
+    idle = cluster.request("c2", "append", "x", "d")
+    cluster.commit(idle)
+    for number in range(LATER_REQUESTS):
+        cluster.commit(*(cluster.request(client, "put", "y", "e") for client in ("c1", f"c{number + 3}")))
+    cluster.commit(early, idle, cluster.request("c1", "append", "x", "f"))  # these copies arrive very late
     server.apply()
 
 

@@ -1,16 +1,22 @@
 """A read needs a round trip to other members (§8). This finds a shortcut even if the result happens to be fresh."""
 
-from typing import Any
+from typing import Any, ClassVar
 
 from msgspec.structs import replace
 
 from raftlab import rules
-from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, Message
+from raftlab.learning import AppendEntries, AppendReply, Message
+from raftlab.learning.lessons.checks.state import latest_members
 from raftlab.learning.runtime.program import Program, RespondToRead, Send, SendSnapshot
 from raftlab.simulator.violated import violated
 from raftlab.texts import Text
 
 UNCONFIRMED_READ = replace(rules.READ_IS_FRESH, failure="a read can return a stale value")
+EARLY_READ = replace(
+    UNCONFIRMED_READ,
+    claim="A new leader serves reads only after committing an entry from its own term.",
+    hint="Serve a read only once you have committed an entry from your term.",
+)
 
 
 class PendingRead:
@@ -46,6 +52,8 @@ class PendingRead:
 class CheckedReads(Program):
     """A server that raises ViolationError from the call that serves an unconfirmed read."""
 
+    checks_reads: ClassVar[bool] = True
+
     def __init__(self, me: str, *arguments: Any, **state: Any) -> None:
         self._me = me
         self._reads: dict[int, PendingRead] = {}
@@ -65,7 +73,7 @@ class CheckedReads(Program):
                 read.received_from(sender, reply.round)
 
     def _ask(self, event: str, **fields: Any) -> Any:
-        if event == "read":
+        if event == "read" and self.checks_reads:
             self._reads[fields["read"]] = PendingRead(self._me)
         if not self._reads:
             return super()._ask(event, **fields)
@@ -110,7 +118,12 @@ class CheckedReads(Program):
             )
             raise violated(UNCONFIRMED_READ, problem)
 
-
-def latest_members(log: list[Entry]) -> frozenset[str]:
-    commands = (entry.command for entry in reversed(log))
-    return frozenset(next((command.members for command in commands if isinstance(command, Configuration)), ()))
+        inherited = [entry.index for entry in self.log if entry.term < self.current_term]
+        if self.role == "leader" and inherited and self.commit_index < inherited[-1]:
+            problem = Text(
+                "{0} served a read at commit_index {1}, but an earlier leader may have committed entry {2}.",
+                self._me,
+                self.commit_index,
+                inherited[-1],
+            )
+            raise violated(EARLY_READ, problem)

@@ -1,0 +1,69 @@
+"""The rules for the commit index (§5.3, §5.4.2)."""
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from raftlab import rules
+from raftlab.learning.lessons import advice
+from raftlab.learning.lessons.checks.state import Broken, Knowledge, State, is_majority, latest_members, names
+from raftlab.texts import Text
+
+ANNOUNCES_COMMIT = replace(rules.COMMITTED_IS_DURABLE, decided="sent", hint=advice.ANNOUNCES_COMMIT[1])
+COUNTS_REPLICAS = replace(rules.COMMITTED_IS_DURABLE, hint=advice.MORE_THAN_HALF)
+
+
+def broken_by_commit(known: Knowledge, before: State, after: State) -> Iterator[Broken]:
+    """Check that the server can know that its new commit index is committed."""
+    me, index = known.me, after.commit_index
+    if index > after.log[-1].index:
+        problem = Text("{0} committed entry {1}, but its log ends at entry {2}.", me, index, after.log[-1].index)
+        yield rules.COMMITS_WHAT_WAS_COMMITTED, problem
+        return
+    if index <= known.snapshot.index or _was_told(known, after) or _has_counted(known, before, after):
+        return
+
+    if not known.terms[after.term].has_won:
+        problem = Text("{0} committed entry {1}, but no leader has both verified and committed it.", me, index)
+        yield rules.COMMITS_WHAT_WAS_COMMITTED, problem
+        return
+
+    holders = known.holders(after.term, index)
+    members = latest_members(after.log)
+    if not is_majority(holders, members):
+        problem = Text(
+            "{0} committed entry {1}, but knows only of copies on {2}. The members are {3}.",
+            me,
+            index,
+            names(holders),
+            names(members),
+        )
+        yield COUNTS_REPLICAS, problem
+    elif not members <= holders:  # an older entry is safe if every server has it (§5.4.2)
+        template = "{0}, the leader in term {1}, committed entry {2} from term {3} by counting replicas."
+        yield rules.LEADER_COMMITS_ITS_OWN_TERM, Text(template, me, after.term, index, after.term_at(index))
+
+
+def _was_told(known: Knowledge, state: State) -> bool:
+    index = state.commit_index
+    return any(
+        index <= term.leader_commit and known.matches_leader(number, state, index)
+        for number, term in reversed(known.terms.items())
+    )
+
+
+def _has_counted(known: Knowledge, before: State, after: State) -> bool:
+    """Whether a majority has acknowledged this or a later entry in its term, in which the server was the leader."""
+    for entry in after.log[max(0, after.commit_index - after.log[0].index) :]:
+        if known.terms[entry.term].has_won:
+            holders = known.holders(entry.term, entry.index)
+            configurations = (after.members_at(entry.index), latest_members(before.log), latest_members(after.log))
+            if any(is_majority(holders, members) for members in configurations):
+                return True
+    return False
+
+
+def broken_by_announcement(known: Knowledge, state: State, index: int) -> Iterator[Broken]:
+    if index > state.commit_index:
+        problem = Text("{0} sent leader_commit={1}, but its commit index is {2}.", known.me, index, state.commit_index)
+        yield ANNOUNCES_COMMIT, problem

@@ -1,0 +1,119 @@
+"""The rules for terms, votes and leaders (§5.1, §5.2, §5.4.1)."""
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from raftlab import rules
+from raftlab.learning import RequestVote
+from raftlab.learning.lessons.checks.state import Broken, Knowledge, State, latest_members, names
+from raftlab.texts import Text
+
+KEEPS_VOTE = replace(
+    rules.VOTE_NEVER_CHANGES,
+    hint="Clear voted_for only when the term increases, not whenever the server becomes a follower.",
+)
+ONLY_WINNERS_LEAD = replace(
+    rules.ELECTION_SAFETY,
+    decided="sent",
+    hint="Update the term and the role first. Then handle a reply only if you still have the role that sent its "
+    "request.",
+)
+REJECTS_OLDER_TERM = replace(
+    rules.OLDER_TERM_IS_REJECTED,
+    hint="Change nothing, and reject the request with your own current_term, so that the sender learns about it.",
+)
+COMPARES_LOGS = replace(
+    rules.ELECTION_RESTRICTION,
+    hint="Compare the terms of the last entries first. Log length matters only if those terms are equal.",
+)
+DESCRIBES_LOG = replace(rules.ELECTION_RESTRICTION, hint="Take both from log[-1], even if that is log[0].")
+
+
+def broken_by_call(known: Knowledge, before: State, after: State) -> Iterator[Broken]:
+    me = known.me
+    if after.term < before.term:
+        problem = Text("{0} went back from term {1} to term {2}.", me, before.term, after.term)
+        yield rules.TERM_NEVER_GOES_BACK, problem
+
+    if changes_vote(before, after) and _may_be_counted(known, before.vote, after):
+        if after.vote:
+            yield rules.VOTE_NEVER_CHANGES, _votes_twice(me, after.term, before.vote, after.vote)
+        elif not rules_out_rivals(after.log[-1].term, after.term):
+            problem = Text("{0} voted in term {1} for {2} and then cleared that vote.", me, after.term, before.vote)
+            yield KEEPS_VOTE, problem
+
+    if after.role == "leader" and not known.has_won(after.term, before, after):
+        problem = Text(
+            "{0} became the leader of term {1} with the votes of {2}, but the members are {3}.",
+            me,
+            after.term,
+            names(known.votes(after.term)),
+            names(latest_members(after.log)),
+        )
+        yield rules.WON_BY_A_MAJORITY, problem
+
+
+def changes_vote(before: State, after: State) -> bool:
+    return after.term == before.term and before.vote not in (None, after.vote)
+
+
+def rules_out_rivals(last_term: int, term: int) -> bool:
+    """Whether a log that ends in `last_term` is more up-to-date than that of any candidate for this term."""
+    return last_term == term
+
+
+def _may_be_counted(known: Knowledge, candidate: str | None, state: State) -> bool:
+    """Whether a vote in the current term may be part of a majority: its candidate has neither lost nor given up."""
+    has_lost = known.terms[state.term].leader not in ("", candidate)
+    has_given_up = candidate == known.me and state.role == "follower" and state.term not in known.led_terms
+    return not has_lost and not has_given_up
+
+
+def _votes_twice(me: str, term: int, first: str | None, second: str) -> Text:
+    return Text("{0} voted in term {1} for {2} and again for {3}.", me, term, first, second)
+
+
+def broken_by_vote(known: Knowledge, state: State, candidate: str) -> Iterator[Broken]:
+    """Check a vote that the server has sent in its current term."""
+    me = known.me
+    term = known.terms[state.term]
+    if candidate not in term.candidates:
+        if candidate in known.stale_candidates:
+            problem = Text(
+                "{0} voted for {1} in term {2}, but has no request from that term.", me, candidate, state.term
+            )
+            yield REJECTS_OLDER_TERM, problem
+        return
+
+    first = me if state.term in known.led_terms else term.chosen
+    if first not in ("", candidate) and _may_be_counted(known, first, state):
+        yield rules.ONE_VOTE_PER_TERM, _votes_twice(me, state.term, first, candidate)
+
+    last_term, last_index = theirs = term.candidates[candidate]
+    if theirs < state.end and not term.leader:  # a leader may have changed the log while the vote was in an outbox
+        problem = Text(
+            "{0} voted for {1}, whose log ends with entry {2} from term {3}. Its own log ends with entry {4} from "
+            "term {5}.",
+            me,
+            candidate,
+            last_index,
+            last_term,
+            state.log[-1].index,
+            state.log[-1].term,
+        )
+        yield COMPARES_LOGS, problem
+
+
+def broken_by_vote_request(known: Knowledge, state: State, request: RequestVote) -> Iterator[Broken]:
+    if (request.last_log_term, request.last_log_index) > state.end and not known.terms[state.term].leader:
+        problem = Text(
+            "{0} requested votes with last_log_index={1} and last_log_term={2}, but its log ends with entry {3} from "
+            "term {4}.",
+            known.me,
+            request.last_log_index,
+            request.last_log_term,
+            state.log[-1].index,
+            state.log[-1].term,
+        )
+        yield DESCRIBES_LOG, problem

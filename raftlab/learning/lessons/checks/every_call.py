@@ -1,0 +1,146 @@
+"""A server whose every call is checked."""
+
+from collections.abc import Iterable, Iterator
+from typing import Any, ClassVar
+
+from msgspec.structs import replace
+
+from raftlab import rules
+from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
+from raftlab.learning.lessons.checks import commits, elections, logs, members
+from raftlab.learning.lessons.checks.reads import CheckedReads
+from raftlab.learning.lessons.checks.state import Broken, Knowledge, State
+from raftlab.learning.runtime.program import Save, Send
+from raftlab.rules import Rule
+from raftlab.simulator.checker import ViolationError
+from raftlab.simulator.violated import violated
+from raftlab.texts import Text
+
+KEEPS_STORED_STATE = replace(
+    rules.STATE_SURVIVES_RESTARTS, hint="The node provides current_term, voted_for and log at startup."
+)
+# The rules, by the lesson that teaches them
+RULES: dict[int, tuple[Rule, ...]] = {
+    1: (
+        rules.TERM_NEVER_GOES_BACK,
+        rules.VOTE_NEVER_CHANGES,
+        rules.ONE_VOTE_PER_TERM,
+        rules.WON_BY_A_MAJORITY,
+        elections.KEEPS_VOTE,
+        elections.ONLY_WINNERS_LEAD,
+        elections.REJECTS_OLDER_TERM,
+    ),
+    2: (
+        elections.COMPARES_LOGS,
+        elections.DESCRIBES_LOG,
+        rules.LOG_MATCHING,
+        rules.LEADER_APPEND_ONLY,
+        rules.TRUNCATES_ONLY_A_CONFLICT,
+        rules.COMMITTED_ENTRIES_STAY,
+        rules.COMMITS_WHAT_WAS_COMMITTED,
+        logs.ACKNOWLEDGES_VERIFIED,
+        logs.SENDS_ITS_LOG,
+        commits.COUNTS_REPLICAS,
+        commits.ANNOUNCES_COMMIT,
+    ),
+    3: (KEEPS_STORED_STATE,),
+    4: (rules.LEADER_COMMITS_ITS_OWN_TERM,),
+    6: (rules.SNAPSHOT_KEEPS_WHAT_MATCHES, logs.DROPS_CONFLICTING_LOG),
+    7: (rules.ONE_CHANGE_AT_A_TIME, rules.MAJORITIES_OVERLAP, members.COMPACTS_CONFIGURATION),
+}
+LESSON_OF = {rule: lesson for lesson, taught in RULES.items() for rule in taught}
+
+
+class Checked(CheckedReads):
+    """A server that raises ViolationError from the call that breaks a rule."""
+
+    checked_lessons: ClassVar[Iterable[int]] = tuple(RULES)  # only their rules apply
+    violations: ClassVar[list[ViolationError] | None] = None  # if set, it collects them, and the server goes on
+    led_terms: ClassVar[set[int] | None] = None  # set if the class has only one server, to remember across restarts
+
+    def __init__(self, me: str, *arguments: Any, **state: Any) -> None:
+        self._known = Knowledge(me, state["log"][0], set() if self.led_terms is None else self.led_terms)
+        super().__init__(me, *arguments, **state)
+
+    def _ask(self, event: str, **fields: Any) -> Any:
+        known = self._known
+        self._before = before = self._state()  # at the start, this is what the disk has
+        if event == "message":
+            known.receive(fields["sender"], fields["message"], before.term)
+        elif event == "snapshot":
+            known.snapshot = fields["last"]
+
+        response = super()._ask(event, **fields)
+
+        after = self._state()
+        self._report(broken_by_start(known.me, before, after) if event == "start" else ())
+        self._report(broken_by_call(known, before, after))
+        for action in response.actions:
+            if isinstance(action, Send):
+                self._report(broken_by_message(known, after, action.to, action.message))
+        if after.role == "leader":
+            known.led_terms.add(after.term)
+        return response
+
+    def _do(self, action: Any, event: str, received: object) -> None:
+        """Also check a log that a follower saves during a call, because the server may crash right afterwards."""
+        if isinstance(action, Save) and self.role == "follower" and self.log != self._before.log:
+            self._report(logs.broken_by_new_log(self._known, self._before, self._state()))
+        super()._do(action, event, received)
+
+    def _state(self) -> State:
+        return State(self.role, self.current_term, self.voted_for, list(self.log), self.commit_index)
+
+    def _report(self, broken: Iterable[Broken]) -> None:
+        for rule, problem in broken:
+            if LESSON_OF[rule] not in self.checked_lessons:
+                continue
+            if self.violations is None:
+                raise violated(rule, problem)
+            self.violations.append(violated(rule, problem))
+
+
+def broken_by_start(me: str, stored: State, after: State) -> Iterator[Broken]:
+    """A server may start an election at once, but it forgets nothing."""
+    if after.term < stored.term:
+        lost = Text("term {0}", stored.term)
+    elif elections.changes_vote(stored, after):
+        lost = Text("its vote for {0} in term {1}", stored.vote, stored.term)
+    elif after.lacks(last := stored.log[-1]):
+        lost = Text("entry {0} from term {1}", last.index, last.term)
+    else:
+        return
+    yield KEEPS_STORED_STATE, Text("{0} started without {1}, which is on its disk.", me, lost)
+
+
+def broken_by_call(known: Knowledge, before: State, after: State) -> Iterator[Broken]:
+    yield from elections.broken_by_call(known, before, after)
+    if after.log != before.log:
+        yield from logs.broken_by_new_log(known, before, after)
+        yield from members.broken_by_new_log(known, before, after)
+    if after.commit_index > before.commit_index:
+        yield from commits.broken_by_commit(known, before, after)
+
+
+def broken_by_message(known: Knowledge, state: State, to: str, message: Message) -> Iterator[Broken]:
+    """Check that what a message claims is true, and record a vote."""
+    if message.term != state.term or not message.term:
+        return  # it has waited in an outbox, or belongs to a pre-vote
+
+    match message:
+        case RequestVote():
+            yield from elections.broken_by_vote_request(known, state, message)
+        case VoteReply(vote_granted=True):
+            yield from elections.broken_by_vote(known, state, to)
+            term = known.terms[state.term]
+            term.chosen = term.chosen or to
+        case AppendEntries() if not known.has_won(state.term, state):
+            problem = Text("{0} sent AppendEntries in term {1}, which it has not won.", known.me, state.term)
+            yield elections.ONLY_WINNERS_LEAD, problem
+        case AppendEntries():
+            yield from logs.broken_by_request(known, state, message)
+            yield from commits.broken_by_announcement(known, state, message.leader_commit)
+        case AppendReply(success=True):
+            yield from logs.broken_by_acknowledgment(known, state, message.match_index)
+        case _:
+            pass

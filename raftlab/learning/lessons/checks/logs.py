@@ -1,0 +1,121 @@
+"""The rules for storing, deleting, sending and acknowledging entries (§5.3, §7)."""
+
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+
+from msgspec.structs import replace
+
+from raftlab import rules
+from raftlab.checker.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES
+from raftlab.learning import AppendEntries, Entry
+from raftlab.learning.lessons import advice
+from raftlab.learning.lessons.checks.state import Broken, Knowledge, State
+from raftlab.learning.runtime.log import common_length
+from raftlab.texts import Text
+
+ACKNOWLEDGES_VERIFIED = replace(
+    rules.LOG_MATCHING,
+    decided="sent",
+    hint=advice.ACKNOWLEDGES_VERIFIED,
+    failure="a follower acknowledged entries that may differ from the leader's",
+)
+DROPS_CONFLICTING_LOG = replace(
+    rules.LOG_MATCHING,
+    hint="Compare the term, not just the index. If your log lacks the snapshot's last entry, keep none of it.",
+    failure="a server kept entries that conflict with a snapshot",
+)
+SENDS_ITS_LOG = replace(SENDS_ITS_OWN_ENTRIES, hint=advice.ENTRIES_KEEP_TERM)
+
+
+def broken_by_new_log(known: Knowledge, before: State, after: State) -> Iterator[Broken]:
+    start = after.log[0]
+    position = start.index - before.log[0].index
+    if before.term_at(start.index) == start.term:
+        kept = common_length(before.log[position + 1 :], after.log[1:])
+        deleted, added = before.log[position + 1 + kept :], after.log[kept:]
+    else:  # a snapshot has replaced the log
+        deleted, added = [], after.log
+
+    if deleted:
+        yield from _broken_by_deletion(known, before, after, deleted)
+    for previous, entry in pairwise(added):
+        yield from _broken_by_entry(known, before, after, previous, entry)
+
+
+def _broken_by_deletion(known: Knowledge, before: State, after: State, deleted: Sequence[Entry]) -> Iterator[Broken]:
+    entry = next(filter(after.lacks, deleted), None)
+    if entry is None:
+        return
+
+    what = Text("{0} deleted entry {1} from term {2}", known.me, entry.index, entry.term)
+    if entry.index <= before.commit_index:
+        yield rules.COMMITTED_ENTRIES_STAY, Text("{0}, although its commit index was {1}.", what, before.commit_index)
+    elif after.role == "leader" and after.term == before.term:
+        yield rules.LEADER_APPEND_ONLY, Text("{0} as the leader of term {1}.", what, after.term)
+    elif _is_known_conflict(known, before, entry):
+        return
+    elif after.log[0].index != before.log[0].index:
+        problem = Text("{0}, although its log contained the snapshot's last entry, {1}.", what, after.log[0].index)
+        yield rules.SNAPSHOT_KEEPS_WHAT_MATCHES, problem
+    else:
+        yield rules.TRUNCATES_ONLY_A_CONFLICT, Text("{0}, although no leader has sent a conflicting one.", what)
+
+
+def _is_known_conflict(known: Knowledge, state: State, entry: Entry) -> bool:
+    """Whether a current leader has revealed that its log lacks this entry."""
+    leader_logs = (term.leader_log for number, term in known.terms.items() if number >= state.term)
+    return any(
+        term < entry.term if index > entry.index else state.term_at(index) not in (None, term)
+        for leader_log in leader_logs
+        for index, term in leader_log.items()
+    )
+
+
+def _broken_by_entry(known: Knowledge, before: State, after: State, previous: Entry, entry: Entry) -> Iterator[Broken]:
+    """Check that a new entry is the server's own as a leader, or follows the same entry as in a leader's log."""
+    me = known.me
+    if entry.index != previous.index + 1:
+        problem = Text("{0} put entry {1} into its log directly after entry {2}.", me, entry.index, previous.index)
+        yield rules.LOG_MATCHING, problem
+        return
+
+    if entry.term >= before.term and known.has_won(entry.term, before, after):
+        return
+    for number, term in reversed(known.terms.items()):
+        is_sent = number >= before.term and term.leader_log.get(entry.index) == entry.term
+        if is_sent and term.leader_log.get(previous.index) == previous.term:
+            return
+
+    if previous == after.log[0] != before.log[0]:
+        problem = Text("{0} kept entry {1}, although its log lacked the snapshot's last entry.", me, entry.index)
+        yield DROPS_CONFLICTING_LOG, problem
+    else:
+        problem = Text(
+            "{0} has entry {1} from term {2} after one from term {3}, but no leader has sent that, and {0} has not won "
+            "that term.",
+            me,
+            entry.index,
+            entry.term,
+            previous.term,
+        )
+        yield rules.LOG_MATCHING, problem
+
+
+def broken_by_request(known: Knowledge, state: State, request: AppendEntries) -> Iterator[Broken]:
+    """Check that a leader sends what its log has."""
+    for entry in request.entries:
+        if state.lacks(entry):
+            problem = Text("{0} sent entry {1} with term {2}, unlike in its log.", known.me, entry.index, entry.term)
+            yield SENDS_ITS_LOG, problem
+
+
+def broken_by_acknowledgment(known: Knowledge, state: State, index: int) -> Iterator[Broken]:
+    is_committed = index <= max(state.log[0].index, min(state.commit_index, state.log[-1].index))
+    if not is_committed and not known.matches_leader(state.term, state, index):
+        problem = Text(
+            "{0} acknowledged entry {1} in term {2}, but no request has verified that it has the leader's entry there.",
+            known.me,
+            index,
+            state.term,
+        )
+        yield ACKNOWLEDGES_VERIFIED, problem

@@ -1,0 +1,49 @@
+"""The rules for configurations (§6, thesis 4.1)."""
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from raftlab import rules
+from raftlab.learning import Configuration, Entry
+from raftlab.learning.lessons.checks.state import Broken, Knowledge, State, latest_members, names
+from raftlab.texts import Text
+
+COMPACTS_CONFIGURATION = replace(
+    rules.LATEST_MEMBERSHIP_COUNTS,
+    decided="log",
+    hint="log[0] needs the configuration at its own index, because a later one may still be overwritten.",
+)
+
+
+def broken_by_new_log(known: Knowledge, before: State, after: State) -> Iterator[Broken]:
+    start = after.log[0]
+    if start != before.log[0] and isinstance(start.command, Configuration):
+        is_snapshot = start.index == known.snapshot.index
+        members = latest_members([known.snapshot]) if is_snapshot else before.members_at(start.index)
+        if members and members != set(start.command.members):
+            problem = Text(
+                "{0} has the members {1} in log[0], but the members at entry {2} are {3}.",
+                known.me,
+                names(start.command.members),
+                start.index,
+                names(members),
+            )
+            yield COMPACTS_CONFIGURATION, problem
+
+    last = after.log[-1]
+    if after.role == "leader" and isinstance(last.command, Configuration) and before.lacks(last):
+        yield from _broken_by_change(known.me, after, last)
+
+
+def _broken_by_change(me: str, state: State, change: Entry) -> Iterator[Broken]:
+    old, new = state.members_at(change.index - 1), state.members_at(change.index)
+    if not old or old == new:
+        return
+
+    what = Text("{0} changed the members from {1} to {2}", me, names(old), names(new))
+    if len(old ^ new) > 1:
+        yield rules.MAJORITIES_OVERLAP, Text("{0} in one step.", what)
+    elif state.term_at(state.commit_index) != state.term or state.members_at(state.commit_index) not in (old, new):
+        problem = Text("{0} before it had committed the previous change and an entry from its term.", what)
+        yield rules.ONE_CHANGE_AT_A_TIME, problem
