@@ -13,7 +13,7 @@ from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.runtime.load import load
 from tests.sampling import sweep
 from tests.simulation import designs, variants
-from tests.simulation.mistakes import IN_LESSONS, MISTAKES
+from tests.simulation.mistakes import IN_LESSONS, MISTAKES, Mistake
 from tests.simulation.planting import first_violation
 
 pytestmark = pytest.mark.grader
@@ -146,6 +146,16 @@ def test_safe_design_keeps_its_points(name, file):
 
     assert [scenario for each in found for scenario in each.failed] == DEPARTURES.get(name, [])
     assert [each.lesson for each in found if each.unsafe or each.not_run] == []
+
+
+def test_leader_may_infer_what_a_reply_acknowledges_from_its_round(tmp_path):
+    says_nothing = Mistake(
+        "", variants.ACKNOWLEDGES, "AppendReply(self.current_term, True, 0, request.round)", more=designs.CALLS
+    )
+
+    (result,) = run_all(partial(examine, load(says_nothing.write(tmp_path))), LESSONS, "ConcurrentStarts")
+
+    assert (result.failure, result.not_applicable) == (None, "")
 
 
 @pytest.mark.nightly

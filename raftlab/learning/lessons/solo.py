@@ -107,6 +107,7 @@ class Solo:
         # What each peer was sent in each term: the last index and the round of each AppendEntries or snapshot
         self._requests: dict[tuple[str, int], list[tuple[int, int]]] = defaultdict(list)
         self._asked_for_vote: set[tuple[str, int]] = set()  # peer and term
+        self._terms_of_others: set[int] = set()  # in which a peer has sent AppendEntries
         self._won_term: int | None = None  # the last term in which `elect` made n1 the leader
 
         self.events: list[str] = []
@@ -277,11 +278,7 @@ class Solo:
         problem = "n1 sends term {0} to {1}, but its persisted term is {2}."
         check(message.term <= term, problem, message.term, to, term)
 
-        vote = ""
-        if isinstance(message, RequestVote) and message.term == term:  # an older one has waited in an outbox
-            vote = ME
-        elif isinstance(message, VoteReply) and message.vote_granted:
-            vote = to
+        vote = self._promised_vote(to, message)
         problem = (
             "n1 votes for {0}, but its persisted vote is {1}. After a crash, it could vote again in the same term."
         )
@@ -303,6 +300,15 @@ class Solo:
         is_equal = on_disk == in_memory
         check(is_equal, "n1 acknowledges entry {0}, but its on-disk log contains different entries.", acknowledged)
 
+    def _promised_vote(self, to: str, message: Message) -> str:
+        """The vote that this message promises, or "". While it waited in an outbox, the election may have ended."""
+        if message.term in self._terms_of_others:
+            return ""
+        if isinstance(message, RequestVote) and message.term == self.saved[0]:
+            has_yielded = self.raft.role == "follower" and self.raft.voted_for not in (None, ME)
+            return "" if has_yielded else ME
+        return to if isinstance(message, VoteReply) and message.vote_granted else ""
+
     # -- events --------------------------------------------------------------------------------------------------------
 
     def receive(self, sender: str, message: Message) -> None:
@@ -313,6 +319,8 @@ class Solo:
 
     def _deliver(self, sender: str, message: Message) -> None:
         self._check_possible(sender, message)
+        if isinstance(message, AppendEntries):
+            self._terms_of_others.add(message.term)
         before = len(self.sent)
         self._handle(Text("{0} sends {1}", sender, show(message)), "on_message", sender, message)
         if isinstance(message, VoteReply | AppendReply):

@@ -78,6 +78,7 @@ class Checked(CheckedReads):
         for action in response.actions:
             if isinstance(action, Send):
                 self._report(broken_by_message(known, after, action.to, action.message))
+                known.send(action.to, action.message)
         if after.role == "leader":
             known.led_terms.add(after.term)
         return response
@@ -123,7 +124,7 @@ def broken_by_call(known: Knowledge, before: State, after: State) -> Iterator[Br
 
 
 def broken_by_message(known: Knowledge, state: State, to: str, message: Message) -> Iterator[Broken]:
-    """Check that what a message claims is true, and record a vote."""
+    """Check that what a message claims is true."""
     if message.term != state.term or not message.term:
         return  # it has waited in an outbox, or belongs to a pre-vote
 
@@ -132,8 +133,6 @@ def broken_by_message(known: Knowledge, state: State, to: str, message: Message)
             yield from elections.broken_by_vote_request(known, state, message)
         case VoteReply(vote_granted=True):
             yield from elections.broken_by_vote(known, state, to)
-            term = known.terms[state.term]
-            term.chosen = term.chosen or to
         case AppendEntries() if not known.has_won(state.term, state):
             problem = Text("{0} sent AppendEntries in term {1}, which it has not won.", known.me, state.term)
             yield elections.ONLY_WINNERS_LEAD, problem

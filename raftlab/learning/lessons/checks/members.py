@@ -32,7 +32,12 @@ def broken_by_new_log(known: Knowledge, before: State, after: State) -> Iterator
             yield COMPACTS_CONFIGURATION, problem
 
     last = after.log[-1]
-    if after.role == "leader" and isinstance(last.command, Configuration) and before.lacks(last):
+    if (
+        after.role == "leader"
+        and last.term == after.term
+        and isinstance(last.command, Configuration)
+        and before.lacks(last)
+    ):
         yield from _broken_by_change(known.me, after, last)
 
 
@@ -41,9 +46,10 @@ def _broken_by_change(me: str, state: State, change: Entry) -> Iterator[Broken]:
     if not old or old == new:
         return
 
+    committed = state.members_at(min(state.commit_index, change.index - 1))
     what = Text("{0} changed the members from {1} to {2}", me, names(old), names(new))
     if len(old ^ new) > 1:
         yield rules.MAJORITIES_OVERLAP, Text("{0} in one step.", what)
-    elif state.term_at(state.commit_index) != state.term or state.members_at(state.commit_index) not in (old, new):
+    elif state.term_at(state.commit_index) != state.term or committed != old:
         problem = Text("{0} before it had committed the previous change and an entry from its term.", what)
         yield rules.ONE_CHANGE_AT_A_TIME, problem

@@ -50,6 +50,7 @@ class Term:
 
         self.voters: set[str] = set()
         self.has_won = False
+        self.requested: dict[tuple[str, int], int] = {}  # by peer and round: what all those requests cover
         self.acknowledged: dict[str, int] = {}  # the highest index, by peer
 
 
@@ -81,10 +82,19 @@ class Knowledge:
                 term.leader_log[previous_index] = previous_term
                 term.leader_log.update((entry.index, entry.term) for entry in entries)
                 term.leader_commit = self._leader_commit = max(self._leader_commit, leader_commit)
-            case AppendReply(success=True, match_index=index):
-                term.acknowledged[sender] = max(index, term.acknowledged.get(sender, 0))
+            case AppendReply(success=True, match_index=index, round=round_):
+                inferred = term.requested.get((sender, round_), 0)  # as with the paper's RPCs
+                term.acknowledged[sender] = max(index, inferred, term.acknowledged.get(sender, 0))
             case _:
                 pass
+
+    def send(self, to: str, message: Message) -> None:
+        term = self.terms[message.term]
+        if isinstance(message, VoteReply) and message.vote_granted and to in term.candidates:
+            term.chosen = term.chosen or to
+        elif isinstance(message, AppendEntries):
+            last = message.prev_log_index + len(message.entries)
+            term.requested[to, message.round] = min(last, term.requested.get((to, message.round), last))
 
     def votes(self, number: int) -> set[str]:
         term = self.terms[number]

@@ -94,6 +94,7 @@ def _follows_unknown_server(lab: Lab) -> None:
 
     problem = "n1 does not vote for n4, which was added while n1 was disconnected."
     expect_progress(server.grants_vote("n4", RequestVote(term, 2, 1)), problem)
+    server.reboot(peers=["n2", "n3"])  # this vote is as binding as any other
     server.receive("n4", AppendEntries(term, 1, 1, (Entry(2, 1, _configuration(1, 2, 3, 4)),), 0))
     server.replies("n4 was added while n1 was disconnected", success=True)
 

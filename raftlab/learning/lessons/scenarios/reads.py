@@ -114,6 +114,7 @@ def reply_before_the_read(lab: Lab) -> None:
     _overlap_reads_and_commands(lab)
     with advice.checking(advice.NEW_ROUND):
         _repeat_replies_after_second_read(lab)
+        _read_right_after_election(lab)
     with advice.checking(advice.ROUND_OF_THIS_TERM):
         _read_in_second_leadership(lab, _restart)
         _read_in_second_leadership(lab, _depose)
@@ -147,6 +148,15 @@ def _repeat_replies_after_second_read(lab: Lab) -> None:
     replies = _acknowledgments(_serve_read(server, 1))
     _start_read(server, 2)
     _deliver(server, replies)
+
+
+def _read_right_after_election(lab: Lab) -> None:
+    """The replies to a new leader's first requests may commit its no-op, but they confirm no later read."""
+    server = _reader(lab, 1)
+    server.elect()
+    replies = _acknowledgments(server.requests_to["n2"])
+    server.read(1)
+    _deliver(server, replies * 2)
 
 
 def _read_in_second_leadership(lab: Lab, end_leadership: Callable[[Solo], None]) -> None:
