@@ -55,7 +55,7 @@ argument_specs:
   replace:
     short_description: If C(start) has planned it, run C(last_backup), delete the cluster, and start creating another.
   remove:
-    short_description: Delete the cluster without a backup, if it belongs to the lab.
+    short_description: Save the data and delete the cluster, if it belongs to the lab.
     options: *options
   remove_network:
     short_description: Remove kind's network if no container uses it.
