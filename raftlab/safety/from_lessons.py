@@ -8,7 +8,7 @@ from raftlab import rules
 from raftlab.checker.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES
 from raftlab.learning.lessons import advice, lab
 from raftlab.learning.lessons.grade import Lesson
-from raftlab.learning.lessons.scenarios import election
+from raftlab.learning.lessons.scenarios import second_votes
 from raftlab.learning.lessons.solo import SAVES
 from raftlab.learning.runtime.failure import RuleBrokenError
 from raftlab.rules import Rule
@@ -68,7 +68,7 @@ CHECKS: dict[tuple[str, str] | None, Rule] = {
     advice.CAMPAIGNS_UNTIL_REMOVED: rules.RECOVERS_FROM_FAULTS,
     advice.FOLLOWS_HINT: rules.RECOVERS_FROM_FAULTS,
     advice.ONE_SERVER: rules.MAJORITIES_OVERLAP,
-    election.KEEPS_VOTE: rules.VOTE_NEVER_CHANGES,
+    second_votes.KEEPS_VOTE: rules.VOTE_NEVER_CHANGES,
 }
 
 

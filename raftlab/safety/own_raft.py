@@ -48,7 +48,7 @@ from raftlab.texts import said
 # Figure 2's own formula can lower a commit index, and the node still applies each entry once.
 HARMLESS = NOT_SAFETY | {rules.COMMIT_INDEX_NEVER_GOES_BACK.id}
 IGNORED = HARMLESS | lab.LEFT_TO_CALLS
-COUNTS = (rules.WON_BY_A_MAJORITY, rules.COMMITTED_IS_DURABLE)
+COUNTS = (rules.WON_BY_A_MAJORITY.id, rules.COMMITTED_IS_DURABLE.id)
 
 
 class OwnRaft:
@@ -179,7 +179,7 @@ class OwnRaft:
         with contextlib.suppress(ViolationError, ProgramError):
             run(factory(traced))
         lines = traced.record.lines.get(rule.decided) or [0]
-        if rule.decided in ("log", "sent") or rule in COUNTS:
+        if rule.decided in ("log", "sent") or rule.id in COUNTS:
             lines = lines[-2:]  # the handler that on_message called, not the helper that it passed a wrong value to
         return function_at(self._file, lines[0])
 

@@ -541,6 +541,12 @@ MISTAKES = (
         InLesson(2, "§5.3"),
     ),
     Mistake(
+        "deletes at most ten conflicting entries",
+        "del self.log[index - self.log[0].index :]",
+        "del self.log[max(index - self.log[0].index, len(self.log) - 10) :]",
+        InLesson(2, "§5.3"),
+    ),
+    Mistake(
         "sends a follower at most the last 15 entries",
         "            self.next_index[peer] = reply.match_index + 1\n",
         "            self.next_index[peer] = max(reply.match_index + 1, self.log[-1].index - 15)\n",
@@ -1149,7 +1155,7 @@ MISTAKES = (
         "drops uncommitted entries when it compacts as a follower",
         "if self.term_at(last.index) == last.term:",
         'if self.term_at(last.index) == last.term and (self.role == "leader" or self.commit_index > last.index):',
-        InSafetyTests(rules.TRUNCATES_ONLY_A_CONFLICT, says="deleted it in the same term", prefix="MixedFaults"),
+        InSafetyTests(rules.SNAPSHOT_KEEPS_WHAT_MATCHES, says="its log contained", prefix="MixedFaults"),
     ),
     Mistake(
         "rejects a leader outside its configuration",
@@ -1176,7 +1182,7 @@ MISTAKES = (
         "acknowledges a conflicting entry",
         "AppendReply(self.current_term, False, hint, request.round)",
         "AppendReply(self.current_term, True, self.log[-1].index, request.round)",
-        InSafetyTests(rules.LOG_MATCHING, says="acknowledged its entry", prefix="MixedFaults"),
+        InSafetyTests(rules.LOG_MATCHING, says="no request has verified", prefix="MixedFaults"),
     ),
     Mistake(
         "retries a rejected request after it was deposed",
@@ -1184,7 +1190,7 @@ MISTAKES = (
         "            case AppendReply(success=False) if self.role == 'follower' and self.next_index:\n"
         "                self.node.send(sender, AppendEntries(self.current_term, 0, 0, (), 0))\n"
         "            case AppendReply():\n",
-        InSafetyTests(rules.ELECTION_SAFETY, says="whose leader is", prefix="MixedFaults"),
+        InSafetyTests(rules.ELECTION_SAFETY, says="which it has not won", prefix="MixedFaults"),
     ),
     Mistake(
         "starts a term with the match_index of an earlier one, limited to its log",
@@ -1208,7 +1214,7 @@ MISTAKES = (
         "commits alone if there is one member, even if that is another server",
         COMMIT_QUORUM,
         f"len(self.members) == 1 or {COMMIT_QUORUM}",
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, says="0 of 1 voters", prefix="LostEntries"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, says="knows only of copies", prefix="LostEntries"),
     ),
     Mistake(
         "never replaces its first entry",

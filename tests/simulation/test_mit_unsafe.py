@@ -49,6 +49,11 @@ FOLLOWERS = {
     "forgets the term": (INSTALL, "defer func() { rf.log[0].Term = 0 }()"),
     "forgets a new term": (INSTALL, "if args.LastIncludedIndex > rf.lastIndex() { args.LastIncludedTerm = 0 }"),
     "raises a new term": (INSTALL, "if args.LastIncludedIndex > rf.lastIndex() { args.LastIncludedTerm = args.Term }"),
+    "skips terms": ("rf.currentTerm, rf.votedFor, rf.role = rf.currentTerm+1", "rf.currentTerm++"),
+    "entries free its vote": (
+        "isCurrent := ",
+        "if len(args.Entries) > 0 && args.Term == rf.currentTerm { rf.votedFor = nobody }",
+    ),
     "candidate frees its vote": ("isCurrent := ", FREES_VOTE % "candidate"),
     "follower frees its vote": ("isCurrent := ", FREES_VOTE % "follower"),
     "candidate yields": ("isFree := ", YIELDS % ("rf.role == candidate", "follower")),
@@ -198,3 +203,14 @@ def test_skipped_entries_are_unsafe_only_if_the_leader_counts_them(examine):
 def test_heartbeats_around_a_snapshot_omit_no_entries(examine):
     result = examine("Install", "truncates earlier terms")
     assert (result.failure, result.not_applicable) == (None, "")
+
+
+@pytest.mark.parametrize("scenario", ["MajorityCommits", nightly("NewerTerm"), nightly("UseStoredState")])
+def test_solution_that_skips_terms_is_not_accused(examine, scenario):
+    result = examine(scenario, "skips terms")
+    assert (result.failure, result.not_applicable) == (None, "")
+
+
+@pytest.mark.nightly
+def test_vote_that_entries_erase_is_unsafe(examine):
+    assert examine("OneVote", "entries free its vote").failure.unsafe

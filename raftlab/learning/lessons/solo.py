@@ -411,7 +411,9 @@ class Solo:
             found = self._violations[0]
             self.violation = UnsafeCallError(said(found), found.rule, self.events)
             first_line = getattr(self.raft, "methods", {}).get(method)
-            self.violation.lines = self._lines(found.rule.decided) or [*filter(None, [first_line])]
+            is_private_count = self.has_counted and found.rule.decided in ("role", "commit_index")
+            if not is_private_count:  # any method may have corrupted that
+                self.violation.lines = self._lines(found.rule.decided) or [*filter(None, [first_line])]
         self._violations.clear()
 
     def _call(self, method: str, *arguments: object) -> object:

@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from raftlab import rules
 from raftlab.learning import RequestVote
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks.state import Broken, Knowledge, State, latest_members, names
 from raftlab.texts import Text
 
@@ -13,12 +14,8 @@ KEEPS_VOTE = replace(
     rules.VOTE_NEVER_CHANGES,
     hint="Clear voted_for only when the term increases, not whenever the server becomes a follower.",
 )
-ONLY_WINNERS_LEAD = replace(
-    rules.ELECTION_SAFETY,
-    decided="sent",
-    hint="Update the term and the role first. Then handle a reply only if you still have the role that sent its "
-    "request.",
-)
+COUNTS_VOTES = replace(rules.WON_BY_A_MAJORITY, hint=advice.MORE_THAN_HALF)
+ONLY_WINNERS_LEAD = replace(rules.ELECTION_SAFETY, decided="sent", hint=advice.CHECKS_ROLE)
 REJECTS_OLDER_TERM = replace(
     rules.OLDER_TERM_IS_REJECTED,
     hint="Change nothing, and reject the request with your own current_term, so that the sender learns about it.",
@@ -27,7 +24,7 @@ COMPARES_LOGS = replace(
     rules.ELECTION_RESTRICTION,
     hint="Compare the terms of the last entries first. Log length matters only if those terms are equal.",
 )
-DESCRIBES_LOG = replace(rules.ELECTION_RESTRICTION, hint="Take both from log[-1], even if that is log[0].")
+DESCRIBES_LOG = replace(rules.ELECTION_RESTRICTION, hint=advice.DESCRIBES_LOG[1])
 
 
 def broken_by_call(known: Knowledge, before: State, after: State) -> Iterator[Broken]:
@@ -51,7 +48,7 @@ def broken_by_call(known: Knowledge, before: State, after: State) -> Iterator[Br
             names(known.votes(after.term)),
             names(latest_members(after.log)),
         )
-        yield rules.WON_BY_A_MAJORITY, problem
+        yield COUNTS_VOTES, problem
 
 
 def changes_vote(before: State, after: State) -> bool:

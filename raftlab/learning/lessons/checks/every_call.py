@@ -6,6 +6,7 @@ from typing import Any, ClassVar
 from msgspec.structs import replace
 
 from raftlab import rules
+from raftlab.checker.explaining.usual_causes import STORES_WHAT_WAS_SENT
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from raftlab.learning.lessons.checks import commits, elections, logs, members
 from raftlab.learning.lessons.checks.reads import CheckedReads
@@ -25,7 +26,7 @@ RULES: dict[int, tuple[Rule, ...]] = {
         rules.TERM_NEVER_GOES_BACK,
         rules.VOTE_NEVER_CHANGES,
         rules.ONE_VOTE_PER_TERM,
-        rules.WON_BY_A_MAJORITY,
+        elections.COUNTS_VOTES,
         elections.KEEPS_VOTE,
         elections.ONLY_WINNERS_LEAD,
         elections.REJECTS_OLDER_TERM,
@@ -40,6 +41,7 @@ RULES: dict[int, tuple[Rule, ...]] = {
         rules.COMMITS_WHAT_WAS_COMMITTED,
         logs.ACKNOWLEDGES_VERIFIED,
         logs.SENDS_ITS_LOG,
+        STORES_WHAT_WAS_SENT,
         commits.COUNTS_REPLICAS,
         commits.ANNOUNCES_COMMIT,
     ),

@@ -6,7 +6,7 @@ from itertools import pairwise
 from msgspec.structs import replace
 
 from raftlab import rules
-from raftlab.checker.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES
+from raftlab.checker.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES, STORES_WHAT_WAS_SENT
 from raftlab.learning import AppendEntries, Entry
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks.state import Broken, Knowledge, State
@@ -86,7 +86,13 @@ def _broken_by_entry(known: Knowledge, before: State, after: State, previous: En
         if is_sent and term.leader_log.get(previous.index) == previous.term:
             return
 
-    if previous == after.log[0] != before.log[0]:
+    sent_term = known.terms[after.term].leader_log.get(entry.index, entry.term)
+    if entry.term == after.term != sent_term:
+        problem = Text(
+            "{0} stored entry {1} with term {2}, but it was sent with term {3}.", me, entry.index, entry.term, sent_term
+        )
+        yield STORES_WHAT_WAS_SENT, problem
+    elif previous == after.log[0] != before.log[0]:
         problem = Text("{0} kept entry {1}, although its log lacked the snapshot's last entry.", me, entry.index)
         yield DROPS_CONFLICTING_LOG, problem
     else:

@@ -109,6 +109,8 @@ class MitSolo(Solo):
         if snapshot:
             self.node_has_snapshot(Entry(snapshot, terms[snapshot - 1]))
         self._reach_term(term, voted_for)
+        if voted_for == ME:
+            term = max(term, self.raft.current_term)  # its election may have skipped terms
 
         found = (self.raft.current_term, self.raft.log[-1].index, self.raft.log[0].index)
         if found != (term, len(terms), snapshot) or voted_for not in (None, self.raft.voted_for):

@@ -35,7 +35,7 @@ def use_stored_state(lab: Lab) -> None:
 
     server = lab.server(term=5, voted_for="n1")
     server.is_now("this is the term and vote stored on disk", voted_for="n1")
-    server.receive("n2", VoteReply(5, True))
+    server.receive("n2", VoteReply(server.raft.current_term, True))
     with advice.hinting(advice.VOLATILE_STATE):
         server.is_now("n1 has restarted since it requested this vote", role="follower")
 
