@@ -13,7 +13,7 @@
           - --context={{ last_backup_context }}
           - --namespace={{ last_backup_namespace }}
           - --release={{ last_backup_release }}
-          - --restore-command={{ last_backup_restore_command }}{{ '' if last_backup_local_dir else last_backup_target }}
+          - --restore-command={{ last_backup_restore_command }} -e {{ last_backup_target }}
           - --timeout-s={{ last_backup_timeout_s }}
           - "{{ last_backup_dir | realpath }}/{{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}"
         chdir: "{{ '.' | realpath }}"  # the user's directory, to which the printed path is relative
@@ -21,7 +21,7 @@
       changed_when: last_backup_saved.stdout != ""
       failed_when: false
       vars:
-        last_backup_target: " -e lab_namespace=restored"
+        last_backup_target: "{{ 'lab_platform=local' if last_backup_local_dir else 'lab_namespace=restored' }}"
 
     - name: Say where the data is
       ansible.builtin.debug:
