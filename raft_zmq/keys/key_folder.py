@@ -2,6 +2,7 @@
 
     cluster.secret   a random string, identical on all nodes, from which all keys are derived
     clients.yaml     the authorized clients, as `name: {role: admin}`
+    revoked.NAME     revokes this client, whatever clients.yaml says; the chart's record has these files
 
 During a rotation, `cluster.secret` has several lines, with the newest last, and keys derived from any of them are
 accepted. Nodes use the newest secret that is not marked `next`.
@@ -38,6 +39,7 @@ from raft_zmq.yaml_file import parse_yaml, read_yaml
 
 SECRET_FILE = "cluster.secret"  # noqa: S105  # its name
 CLIENTS_FILE = "clients.yaml"
+REVOKED_PREFIX = "revoked."
 SECRET_CHARACTERS_MIN = 32
 
 
@@ -96,12 +98,16 @@ class KeyRing:
 
 
 def _content(folder: Path) -> list[bytes]:
-    """The bytes of both files; none for a file that cannot be read."""
-    found = []
+    """The revoked names and the bytes of both files; none for a file that cannot be read."""
+    found = [os.fsencode(name) for name in _revoked(folder)]
     for name in (SECRET_FILE, CLIENTS_FILE):
         with contextlib.suppress(OSError):
             found.append((folder / name).read_bytes())
     return found
+
+
+def _revoked(folder: Path) -> list[str]:
+    return sorted(file.name.removeprefix(REVOKED_PREFIX) for file in folder.glob(f"{REVOKED_PREFIX}*"))
 
 
 def is_outdated(folder: Path) -> bool:
@@ -156,7 +162,7 @@ def load_node_keys(folder: Path) -> NodeKeys:
     old_keys: set[str] = set()
     new_keys: dict[str, KeyPair] = {}
     revoked: set[str] = set()
-    for name, record in read_clients(folder).items():
+    for name, record in _current_clients(folder).items():
         if record.role is Role.NONE:
             revoked.add(name)
             continue
@@ -170,6 +176,10 @@ def load_node_keys(folder: Path) -> NodeKeys:
     return NodeKeys(own, nodes, clients, frozenset(old_keys), new_keys, frozenset(revoked - {NODE.name}))
 
 
+def _current_clients(folder: Path) -> dict[str, ClientRecord]:
+    return read_clients(folder) | dict.fromkeys(_revoked(folder), ClientRecord(Role.NONE))
+
+
 def node_public_keys(found: Secrets) -> tuple[bytes, ...]:
     """Return the public key of the used secret, and then those of the others, the newest first."""
     return tuple(dict.fromkeys(node_pair(secret).public for secret in (found.used, *reversed(found.accepted))))
@@ -178,7 +188,7 @@ def node_public_keys(found: Secrets) -> tuple[bytes, ...]:
 def load_client_keys(folder: Path, name: str) -> ClientKeys:
     """Derive the keys of a client. Raises SettingsError if clients.yaml does not accept it."""
     used, accepted = read_secrets(folder)
-    record = read_clients(folder).get(name)
+    record = _current_clients(folder).get(name)
     file = folder / CLIENTS_FILE
     if record is None:
         fix = f"Add it, for example `{name}: {{role: read-write}}`."
@@ -187,7 +197,7 @@ def load_client_keys(folder: Path, name: str) -> ClientKeys:
         raise SettingsError(f"{file} does not list client {name}. {fix}")
     if record.role is Role.NONE:
         raise SettingsError(
-            f"Client {name} is revoked in {file}. Add a client with a new name, for example `{name}-2: "
+            f"Client {name} is revoked in {folder}. Add a client with a new name, for example `{name}-2: "
             f"{{role: read-write}}`."
         )
     return issued_keys(client_pair(accepted[-1], name), (node_pair(used).public, node_pair(accepted[-1]).public))

@@ -84,5 +84,7 @@ class Announcements:
             parts.log.message("warning", f"Not a member of its cluster. {REMOVED_NODE}.")
         else:  # a new node also passes through the configurations before its own
             parts.log.message(
-                "info", "Not a member of any cluster. Waiting for `raftctl init` or `raftctl members add`."
+                "info",
+                "Not a member of any cluster. Waiting for `raftctl members add`. If no node has data, restore a backup "
+                "with `raftctl restore`, or start an empty cluster with `raftctl init`.",
             )

@@ -58,7 +58,7 @@ def _own_problem(status: NodeStatus) -> str:
     if is_outside and status.voters:
         return f"not a member of its cluster. {REMOVED_NODE}."
     if is_outside:
-        return "not in a cluster, waiting for `raftctl init` or `raftctl members add`"
+        return "not in a cluster, waiting for `raftctl restore`, `raftctl init` or `raftctl members add`"
     if status.disk == "deleted":
         return "its data directory was deleted, see `raftctl status`"
     return "its disk is full" if status.disk == "full" else ""

@@ -93,6 +93,18 @@ def test_secrets_do_not_show_when_printed(folder: Path) -> None:
         assert secret not in f"{node} {client}"
 
 
+def test_file_from_the_charts_record_revokes_a_listed_client(folder: Path) -> None:
+    ring, key = key_folder.KeyRing(folder), key_folder.load_client_keys(folder, "app").own.public.decode()
+    assert ring.client_of(key)
+
+    (folder / "revoked.app").touch()
+    ring.refresh()
+
+    assert (ring.client_of(key), ring.current.revoked) == (None, {"app"})
+    with pytest.raises(SettingsError, match="app is revoked"):
+        key_folder.load_client_keys(folder, "app")
+
+
 def test_a_secret_is_never_overwritten(folder: Path) -> None:
     before = (folder / "cluster.secret").read_bytes()
     with pytest.raises(SettingsError, match="already has a cluster secret"):

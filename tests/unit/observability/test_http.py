@@ -161,7 +161,10 @@ def test_a_request_that_trickles_in_is_ended(monkeypatch):
 
 @pytest.mark.parametrize(
     ("voters", "reason"),
-    [((), "waiting for `raftctl init` or `raftctl members add`"), (("n2", "n3"), "delete its PersistentVolumeClaim")],
+    [
+        ((), "`raftctl restore`, `raftctl init` or `raftctl members add`"),
+        (("n2", "n3"), "delete its PersistentVolumeClaim"),
+    ],
     ids=["new", "removed"],
 )
 def test_node_outside_a_cluster_reports_its_status(voters, reason):
