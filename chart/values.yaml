@@ -10,9 +10,8 @@ commonLabels: {}
 # Number of nodes. Three nodes tolerate one failure, and five nodes tolerate two.
 replicas: 3
 
-# Whether to run `raftctl init` and the test client after installation. Set this to false to restore a backup. With
-# GitOps or `helm template`, set it to false once the cluster is running, so that losing all disks cannot bootstrap a
-# new one.
+# Whether to run `raftctl init` and the test client after installation. Set this to false to restore a backup into a new
+# namespace. Where a cluster has run, the chart never starts another.
 startCluster: true
 
 image:
@@ -71,7 +70,12 @@ service:
   nodePort: null
   annotations: {}
 
-# ServiceAccount of the pods. It needs no permissions, and its token is not mounted.
+rbac:
+  # Create the Role with which two Jobs write the cluster secret and the record of what has happened. Set this to false
+  # if you may not create Roles.
+  create: true
+
+# ServiceAccount of the other pods. It needs no permissions, and its token is not mounted.
 serviceAccount:
   create: true
   # Name (default: the name of the StatefulSet, or `default` if `create` is false)
@@ -137,7 +141,7 @@ networkPolicy:
   clients: []
   # NetworkPolicy peers that may connect to the HTTP port (default: all)
   http: []
-  # Additional NetworkPolicy rules: ingress for the nodes, and egress for the nodes and the chart's clients. Istio's
+  # Additional NetworkPolicy rules: ingress for the nodes, and egress for all of the chart's pods. Istio's
   # ambient mode needs `[{ports: [{port: 15008}]}]` in both.
   extraIngress: []
   extraEgress: []

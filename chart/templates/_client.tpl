@@ -1,12 +1,12 @@
 {{/*
 Whether this installation or upgrade runs the client. Its pod and its Service record that it has run, so an upgrade runs it
-only if neither exists, or if the pod never ran. A release that is installed to restore a backup gets only the Service,
+only if neither exists, or if the pod never ran. A release whose nodes wait for a backup gets only the Service,
 because the client would write its own keys to the restored data.
 */}}
 {{- define "raft.clientRuns" -}}
 {{- $pod := lookup "v1" "Pod" .Release.Namespace (include "raft.clientName" .) -}}
 {{- $service := lookup "v1" "Service" .Release.Namespace (include "raft.clientName" .) -}}
-{{- $first := ternary .Values.startCluster (not (or $pod $service)) .Release.IsInstall -}}
+{{- $first := ternary (not (include "raft.waitsForData" .)) (not (or $pod $service)) .Release.IsInstall -}}
 {{- $ours := eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" ($pod | default dict)) .Release.Name -}}
 {{- $retries := and $ours (include "raft.neverRan" $pod) .Values.startCluster (include "raft.clientIsHook" .) -}}
 {{- if and .Values.client.enabled (or $first $retries) -}}

@@ -80,8 +80,8 @@ digest in the shared tag applies to the server image.
 {{- end -}}
 
 {{/*
-Files of a node in /etc/raft: settings, clients and the cluster secret. Running pods receive changes only because the volume
-is mounted as a whole, without subPath. The node and `raftctl` in its pod find the settings through RAFT_CONFIG.
+Files of a node in /etc/raft: settings, clients, the cluster secret and the record. Running pods receive changes only
+because the volume is mounted as a whole, without subPath. The node and `raftctl` find the settings through RAFT_CONFIG.
 */}}
 {{- define "raft.configVolume" -}}
 name: config
@@ -93,10 +93,11 @@ projected:
 {{- if eq .Values.auth.mode "curve" }}
     - secret:
         name: {{ include "raft.secret" . | quote }}
-        {{- if include "raft.needsKeygen" . }}
         items: [{key: cluster.secret, path: cluster.secret}]  # the pod starts once the key exists
-        {{- end }}
 {{- end }}
+    - secret:
+        name: {{ include "raft.record" . | quote }}
+        optional: true
 {{- end -}}
 
 {{- define "raft.configEnv" -}}

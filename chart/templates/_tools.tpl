@@ -25,10 +25,13 @@ the name of a volume claim, which is mounted at /backups.
     {{- end }}
 {{- end -}}
 
-{{/* The pod that runs `raftctl init`. It waits for all nodes, because any of them may have data. */}}
+{{/* `raftctl init` waits for all nodes, because any of them may have data. */}}
+{{- define "raft.initCommand" -}}[raftctl, --timeout-s, "3600", init, --yes]{{- end -}}
+
+{{/* The pod that bootstraps the cluster. */}}
 {{- define "raft.initPod" -}}
-{{- $command := list "raftctl" "--timeout-s" "3600" "init" "--yes" -}}
-{{- include "raft.toolPod" (dict "root" . "component" "init" "command" $command) -}}
+{{- $command := include "raft.recordCommand" (list . "init") | fromYamlArray -}}
+{{- include "raft.toolPod" (dict "root" . "component" "init" "command" $command "account" (include "raft.record" .) "token" true) -}}
 {{- end -}}
 
 {{/* The pod that takes a backup. It waits for a leader. */}}
@@ -40,11 +43,11 @@ the name of a volume claim, which is mounted at /backups.
 
 {{/* The pod that generates the cluster secret. */}}
 {{- define "raft.keygenPod" -}}
-{{ include "raft.pod" (dict "root" . "component" "keygen" "account" (include "raft.keygen" .) "token" true) }}
+{{ include "raft.pod" (dict "root" . "component" "keygen" "account" (include "raft.record" .) "token" true) }}
   restartPolicy: Never
   containers:
     - {{- include "raft.container" (dict "root" . "name" "keygen" "image" "server") | nindent 6 }}
-      command: {{- list "python" "-c" (.Files.Get "files/keygen.py") (include "raft.secret" .) | toYaml | nindent 8 }}
+      command: {{- include "raft.recordCommand" (list . "keygen") | nindent 8 }}
 {{- end -}}
 
 {{/*

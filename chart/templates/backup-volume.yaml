@@ -5,8 +5,7 @@ kind: PersistentVolumeClaim
 metadata:
   name: "{{ include "raft.fullname" $ }}-backups"
   {{- include "raft.metadata" (list $ "backup") | nindent 2 }}
-  annotations:
-    helm.sh/resource-policy: keep  # the backups outlive the release
+  annotations: {{- include "raft.kept" $ | nindent 4 }}
 spec:
   accessModes: [ReadWriteOnce]
   {{- include "raft.storageClass" $ | nindent 2 }}

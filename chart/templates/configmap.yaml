@@ -4,7 +4,6 @@ metadata:
   name: {{ include "raft.fullname" . | quote }}
   {{- include "raft.metadata" (list . "server") | nindent 2 }}
   annotations:
-    raft-zmq/formed: {{ include "raft.formed" . | quote }}
     raft-zmq/pods: {{ include "raft.podsHash" (list . (include "raft.readinessQuery" .)) | quote }}
 data:
   raft.yaml: |

@@ -1,10 +1,10 @@
-{{- if and .Values.startCluster (or .Release.IsInstall (not (include "raft.formed" .))) }}
+{{- if include "raft.keepsRecord" . }}
 {{- $pod := include "raft.initPod" . }}
-# Bootstraps the Raft cluster once. Jobs are immutable, so an upgrade before it succeeds creates a new Job.
+# Bootstraps the Raft cluster unless one has run here, and records the revoked clients.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: "{{ include "raft.fullname" . }}-init-{{ print $pod .Release.Revision | sha256sum | trunc 8 }}"
+  name: {{ include "raft.jobName" (list . "init" $pod) }}
   {{- include "raft.metadata" (list . "init") | nindent 2 }}
 spec:
   template: {{- $pod | nindent 4 }}

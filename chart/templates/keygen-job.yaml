@@ -1,11 +1,13 @@
-{{- if include "raft.needsKeygen" . }}
+{{- if and (include "raft.keepsRecord" .) (include "raft.ownsSecret" .) }}
 {{- $pod := include "raft.keygenPod" . }}
-# Populates the Secret if it is empty. Jobs are immutable, so a changed pod spec gets a new name.
+# Generates the cluster secret, unless there is or was one. The init Job cannot, because its pod needs the secret to start.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ printf "%s-%s" (include "raft.keygen" .) (sha256sum $pod | trunc 8) | quote }}
+  name: {{ include "raft.jobName" (list . "keygen" $pod) }}
   {{- include "raft.metadata" (list . "keygen") | nindent 2 }}
+  annotations:
+    {{ include "raft.firstWave" . }}
 spec:
   template: {{- $pod | nindent 4 }}
 {{- end }}

@@ -36,23 +36,6 @@
 {{- fail (printf "raft.cluster_id: expected %s, the ID stored in the nodes' data, found %s. To use another ID, install a new release." (default "raft" $before) (default "raft" $after)) -}}
 {{- end -}}
 {{- end -}}
-{{- with include "raft.liveSecret" . | fromJson -}}
-{{- $secret := printf "secret %s -n %s" .metadata.name .metadata.namespace -}}
-{{- $owns := include "raft.ownsSecret" $ -}}
-{{- if and $owns (not (dig "data" "cluster.secret" "" .)) -}}
-{{- fail (printf "The Secret %s exists, but has no key cluster.secret, so the nodes would have no keys. Add that key, name another Secret in auth.existingSecret, or delete it if it is unused." .metadata.name) -}}
-{{- end -}}
-{{- /*
-Before 0.12.0, the Secret was part of the manifest. Helm deletes what leaves it, unless the live object has this annotation.
-A user's own Secret of this name, in auth.existingSecret, was never part of it.
-*/ -}}
-{{- $hasOurLabel := eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" .) $.Release.Name -}}
-{{- $mayBeOurs := or $owns (ne (toString $.Values.auth.existingSecret) .metadata.name) $hasOurLabel -}}
-{{- $isKept := eq (dig "metadata" "annotations" "helm.sh/resource-policy" "" .) "keep" -}}
-{{- if and $.Release.IsUpgrade $mayBeOurs (not $isKept) -}}
-{{- fail (printf "The Secret %s has no annotation that keeps Helm from deleting it in an upgrade. Run `kubectl annotate %s --overwrite helm.sh/resource-policy=keep`, and repeat this command." .metadata.name $secret) -}}
-{{- end -}}
-{{- end -}}
 {{- $settings := include "raft.settings" . | fromYaml -}}
 {{- range $name, $port := dict "client_port" 6000 "peer_port" 6001 "http_port" 8080 -}}
 {{- $found := toString (default $port (get $settings $name)) -}}

@@ -66,7 +66,7 @@ VARIABLES = {
 }
 VALUES = (
     "affinity backup fullnameOverride image minReadySeconds monitoring nameOverride networkPolicy nodeSelector "
-    "podDisruptionBudget priorityClassName raft replicas resources securityContext startCluster storage "
+    "podDisruptionBudget priorityClassName raft rbac replicas resources securityContext startCluster storage "
     "terminationGracePeriodSeconds tolerations topologySpreadConstraints upgradeWithout"
     + _below("auth", "mode existingSecret clients")
     + _below("client", "enabled name keyName port resources")

@@ -7,7 +7,7 @@ import itertools
 import json
 import re
 from pathlib import Path
-from typing import Any
+from typing import Any, get_args
 
 import click
 import yaml
@@ -17,6 +17,7 @@ from raft_zmq.client import command_line
 from raft_zmq.errors import RaftLabError, SettingsError
 from raft_zmq.own_files import replacing, sync_name
 from raftlab import portable_yaml
+from raftlab.last_backup.restored_keys import Choice, UnclearKeysError, restore_keys
 from raftlab.remote import programs
 from raftlab.remote.kubernetes import helm
 from raftlab.remote.kubernetes.pods import find_nodes
@@ -119,7 +120,7 @@ def _read_secret(release: Release) -> Document | None:
     config: Document = next((volume for volume in volumes if volume["name"] == "config"), {})
 
     for source in config.get("projected", {}).get("sources", []):
-        if "secret" in source:
+        if "secret" in source and not source["secret"].get("optional"):  # the record is optional
             found = release.kubectl("get", "secret", source["secret"]["name"], "--output=json")
             return _for_a_new_release(json.loads(found), release)
     return None
@@ -136,6 +137,7 @@ def _for_a_new_release(secret: Document, release: Release) -> Document:
             "meta.helm.sh/release-name": release.name,
             "meta.helm.sh/release-namespace": release.namespace,
             "helm.sh/resource-policy": "keep",
+            "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
         }
     return {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": secret.get("data", {})}
 
@@ -171,29 +173,27 @@ def _git_warning(file: Path) -> str:
     return " Git does not ignore it, so add it to .gitignore." if checked.returncode == _NOT_IGNORED else ""
 
 
-def put_back(release: Release, backup: Path) -> Document:
-    """Create the saved Secret, unless it exists. Returns the `values_file` to install with, or "", and a `message`."""
+def put_back(release: Release, backup: Path, keys: Choice = "") -> Document:
+    """Provide the release's Secret. Returns the `values_file` to install with, or "", and a `message`.
+
+    Raises UnclearKeysError.
+    """
     values_file, secret_file = _beside(backup, "values"), _beside(backup, "secret")
-    if not values_file.exists() and not secret_file.exists():
-        return {"values_file": "", "message": ""}
-
-    if not _is_from(release, values_file, secret_file):
-        unused = f"The files beside the backup do not name the release {release.name} in namespace {release.namespace}"
-        return {"values_file": "", "message": f"{unused}, or are incomplete, so their values and keys are not used."}
-
+    files = [file for file in (values_file, secret_file) if file.exists()]
     said = []
-    if values_file.exists():
+
+    if files and not _is_from(release, values_file, secret_file):
+        files = []
+        unused = f"The files beside the backup do not name the release {release.name} in namespace {release.namespace}"
+        said.append(f"{unused}, or are incomplete, so their values and keys are not used.")
+
+    if values_file in files:
         node_settings = _load(values_file).get("raft") or {}
         caution = ", which allow fault injection" if node_settings.get("fault_injection") else ""
         said.append(f"The release gets the values in {values_file}{caution}.")
-    if secret_file.exists():
-        said.append(_create_secret(release, secret_file))
-        said.append("Saved keys and clients are as of the day of the backup: repeat any later rotation or revocation.")
-    else:
-        said.append("No Secret was saved, so old client keys work only if the release's Secret still exists.")
-        said.append("Clients are as of the day of the backup, so repeat any later revocation.")
 
-    return {"values_file": str(values_file.absolute()) if values_file.exists() else "", "message": " ".join(said)}
+    said.append(restore_keys(release, _saved_secret(release, secret_file) if secret_file in files else None, keys))
+    return {"values_file": str(values_file.absolute()) if values_file in files else "", "message": " ".join(said)}
 
 
 def _is_from(release: Release, values_file: Path, secret_file: Path) -> bool:
@@ -221,30 +221,29 @@ def _load(file: Path) -> Document:
     return content
 
 
-def _create_secret(release: Release, file: Path) -> str:
+def _saved_secret(release: Release, file: Path) -> Document:
     saved = _load(file)
     if "name" not in saved.get("metadata", {}) or "cluster.secret" not in saved.get("data", {}):
         raise SettingsError(f"{file} has no Secret with a cluster.secret. Move it away to restore with new keys.")
-
-    name = saved["metadata"]["name"]
-    if release.kubectl("get", "secret", name, "--ignore-not-found", "--output=name"):
-        return f"The Secret {name} exists and stays as it is, so {file} is not used."
-
-    release.capture("create", "namespace", release.namespace)  # if it is still missing, the next command says so
-    release.kubectl("create", "--filename=-", text=json.dumps(_for_a_new_release(saved, release)))
-    return f"Created the Secret {name} from {file}."
+    return _for_a_new_release(saved, release)
 
 
 @click.command()
 @click.argument("action", type=click.Choice(["save", "put-back"]))
 @click.argument("backup", type=click.Path(path_type=Path))
+@click.option("--keys", type=click.Choice(get_args(Choice)), default="")
 @release_options
 @release_name_option
-def release_files(action: str, backup: Path, context: str, namespace: str, release: str) -> None:
-    """Save the files beside BACKUP, or put them back and print the result as JSON."""
+def release_files(action: str, backup: Path, keys: Choice, context: str, namespace: str, release: str) -> None:
+    """Save the files beside BACKUP, or put them back and print the result as JSON, which is {} if --keys is needed."""
     selected = Release(context, namespace, release)
     try:
-        click.echo("\n".join(save(selected, backup)) if action == "save" else json.dumps(put_back(selected, backup)))
+        if action == "save":
+            click.echo("\n".join(save(selected, backup)))
+        else:
+            click.echo(json.dumps(put_back(selected, backup, keys)))
+    except UnclearKeysError:
+        click.echo("{}")
     except OSError as error:
         raise SettingsError(f"Cannot use {error.filename}: {error.strerror}. Fix that, or move it away.") from None
 

@@ -11,6 +11,7 @@ from tests.integration.conftest import RunningCluster
 from tests.sampling import nightly
 
 ELSEWHERE = {"kube_context": "none"}
+INSTALL_EMPTY = {"name": "operations", "tasks_from": "install_empty"}
 NODES = {
     "metadata": {"name": "raft", "annotations": {"raft-zmq/replicas": "1"}},
     "spec": {"replicas": 1, "template": {"spec": {"containers": [{"name": "raft", "image": "REGISTRY/server:1"}]}}},
@@ -24,7 +25,8 @@ case "$*" in
   *" exec "*" -- raftctl "*)
     while [ "$1" != raftctl ]; do shift; done; shift
     exec {sys.executable} -m raft_zmq.cli.ctl --config="$CLUSTER" "$@" ;;
-  *" rollout status "* | *" diff "*) ;;
+  *" get secrets "*) echo '{{"items": []}}' ;;
+  *" rollout status "* | *" diff "* | *" get secret "*) ;;
   *) echo "unexpected command: $*" >&2; exit 1 ;;
 esac
 """
@@ -253,7 +255,7 @@ def test_upgrade_says_why_helm_cannot_read_the_values(play, tmp_path):
 def test_restored_release_uses_the_registry_of_the_lab(play, tmp_path, settings, image):
     install_stubs(tmp_path)
     lab = {"lab_platform": "kubernetes", "lab_kube_context": "none", "lab_registry": "example.org/team"}
-    roles = [{"name": "lab_platform"}, {"name": "operations", "tasks_from": "install_empty"}]
+    roles = [{"name": "lab_platform"}, INSTALL_EMPTY]
     playbook = write_playbook(tmp_path, [{"ansible.builtin.include_role": role} for role in roles])
 
     done = play(playbook, environment=fake_docker(tmp_path, "echo amd64"), backup="a.backup", **lab, **settings)
@@ -280,13 +282,28 @@ def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(play, 
     install_stubs(tmp_path)
     saved = json.dumps({"replicas": 5, "startCluster": True, "image": {"registry": "a", "tag": "{{ old }}"}})
     (tmp_path / "a.values.yaml").write_text(f"# From the release raft in namespace raft\n{saved}")
-    task = {"ansible.builtin.include_role": {"name": "operations", "tasks_from": "install_empty"}}
+    task = {"ansible.builtin.include_role": INSTALL_EMPTY}
     options = {"environment": fake_docker(tmp_path, "exit 1"), "backup": f"{tmp_path}/a", **ELSEWHERE}
 
     done = play(write_playbook(tmp_path, [task]), **options, **settings)
 
     assert done.returncode == 0, done.output
     assert json.loads((tmp_path / "values").read_text()) == {**expected, "startCluster": False}
+
+
+@pytest.mark.backups
+def test_restore_that_could_revive_keys_prints_both_commands(play, tmp_path):
+    install_stubs(tmp_path)
+    secret = {"metadata": {"name": "raft-secret"}, "data": {"cluster.secret": "eA=="}}
+    (tmp_path / "a.secret.yaml").write_text(f"# From the release raft in namespace raft\n{json.dumps(secret)}")
+    playbook = write_playbook(tmp_path, [{"ansible.builtin.include_role": INSTALL_EMPTY}])
+
+    done = play(playbook, environment=fake_docker(tmp_path, "exit 1"), backup=f"{tmp_path}/a", **ELSEWHERE)
+
+    assert done.returncode != 0
+    assert "-e kube_context=none -e restore_keys=new" in done.output
+    assert "-e kube_context=none -e restore_keys=saved" in done.output
+    assert not (tmp_path / "options").exists(), "Helm has not run"
 
 
 @pytest.mark.backups

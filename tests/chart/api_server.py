@@ -14,6 +14,7 @@ KINDS = {
     "/apis/monitoring.coreos.com/v1": ["PrometheusRule", "ServiceMonitor"],
     "/apis/networking.k8s.io/v1": ["NetworkPolicy"],
     "/apis/policy/v1": ["PodDisruptionBudget"],
+    "/apis/rbac.authorization.k8s.io/v1": ["Role", "RoleBinding"],
 }
 KUBERNETES_VERSION = "1.34.4"
 READING = ("--is-upgrade", "--dry-run=server", "--disable-openapi-validation")  # options of `helm template`

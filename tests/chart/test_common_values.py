@@ -21,8 +21,8 @@ ALL_OBJECTS = {"backup": {"schedule": "0 3 * * *"}, "monitoring": {"enabled": Tr
 )
 def test_all_pods_use_the_service_account(render, account, used, created):
     manifests = render({**ALL_OBJECTS, "serviceAccount": account})
-    for kind in ("Job", "ServiceAccount"):
-        manifests.pop((kind, "raft-pull-images"), None)  # this hook runs before the chart's account exists
+    own_accounts = ("raft-pull-images", "raft-record", "raft-init", "raft-keygen")
+    manifests = {key: manifest for key, manifest in manifests.items() if not key[1].startswith(own_accounts)}
 
     pods = filter(None, map(pod_spec, manifests.values()))
     assert {pod["serviceAccountName"] for pod in pods} == {used}

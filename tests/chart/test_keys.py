@@ -1,6 +1,6 @@
 """The cluster secret and the volumes that contain it."""
 
-import base64
+import json
 
 import pytest
 import yaml
@@ -13,6 +13,8 @@ pytestmark = pytest.mark.keys
 
 
 KEEP = {"helm.sh/resource-policy": "keep"}
+OURS = {"app.kubernetes.io/instance": "raft"}
+WITHOUT_ROLES = "--set=rbac.create=false"
 INSTALL, UPGRADE = READING[1:], READING
 
 
@@ -23,11 +25,9 @@ def config_volume(manifest):
 
 def test_a_node_loads_the_keys_of_the_chart(render, tmp_path):
     manifests = render({"auth": {"clients": {"shop": {"role": "read-only"}}}})
-    secret, settings = manifests["Secret", "raft-secret"], manifests["ConfigMap", "raft"]["data"]
-    assert secret["metadata"]["annotations"]["helm.sh/resource-policy"] == "keep"
+    settings = manifests["ConfigMap", "raft"]["data"]
     (tmp_path / "clients.yaml").write_text(settings["clients.yaml"])
-    for name, content in secret["data"].items():
-        (tmp_path / name).write_bytes(base64.b64decode(content))
+    (tmp_path / "cluster.secret").write_text("x" * 64)
     accepted = {user.name: user.role for user in key_folder.load_node_keys(tmp_path).clients.values()}
     assert accepted == {"lab": "admin", "shop": "read-only"}
     assert yaml.safe_load(settings["raft.yaml"])["keys_dir"] == "/etc/raft"
@@ -55,46 +55,120 @@ def test_only_the_group_can_read_the_keys(render):
 def test_nodes_read_the_secret_that_auth_names(render):
     for auth, names in (({"existingSecret": "our-keys"}, ["our-keys"]), ({"mode": "none"}, [])):
         sources = config_volume(render({"auth": auth})["StatefulSet", "raft"])["sources"]
-        assert [source["secret"]["name"] for source in sources if "secret" in source] == names
+        assert [source["secret"]["name"] for source in sources if "secret" in source] == [*names, "raft-record"]
+
+
+def secret(name="raft-secret", data=("cluster.secret",), content="a2VwdA==", **metadata):
+    metadata |= {"name": name, "namespace": NAMESPACE}
+    return {"kind": "Secret", "metadata": metadata, "data": dict.fromkeys(data, content)}
+
+
+def record(*facts):
+    return secret("raft-record", facts, labels=OURS)
 
 
 @pytest.fixture
-def beside_secret(helm, render):
-    """Render the chart in a namespace that has the Secret, and for an upgrade also the nodes."""
+def nodes(render):
+    def nodes(values=None, ready=0, has_record=True):
+        found = render(values)["StatefulSet", "raft"] | {"status": {"readyReplicas": ready}}
+        if not has_record:  # as in 0.12.0
+            config_volume(found)["sources"].pop()
+        return found
 
-    def beside_secret(action, *options, key="cluster.secret", **metadata):
-        metadata |= {"name": "raft-secret", "namespace": NAMESPACE}
-        objects = [{"kind": "Secret", "metadata": metadata, "data": {key: "a2VwdA=="}}]
-        objects += [render()["StatefulSet", "raft"]] if action == UPGRADE else []
+    return nodes
 
+
+@pytest.fixture
+def beside(helm):
+    """Render the chart in a namespace that has these objects."""
+
+    def beside(objects, action, *options):
         with serving(objects) as server:
             return template(helm, *action, f"--kube-apiserver={server}", *options)
 
-    return beside_secret
+    return beside
 
 
-def test_missing_secret_is_created_by_a_hook_that_deletes_nothing_first(render):
-    annotations = render()["Secret", "raft-secret"]["metadata"]["annotations"]
-
-    assert annotations["helm.sh/hook"] == "pre-install,pre-upgrade"
-    assert annotations["helm.sh/hook-delete-policy"] == "hook-failed", "the default is before-hook-creation"
+def test_release_record_holds_no_secret(render):
+    """Nor an empty one, which `helm upgrade --force` would put in place of the full one."""
+    assert [name for kind, name in render() if kind == "Secret"] == []
 
 
-@pytest.mark.parametrize(("action", "annotations"), [(UPGRADE, KEEP), (INSTALL, {})], ids=["upgrade", "reinstallation"])
-def test_existing_secret_is_neither_in_the_manifest_nor_a_hook(beside_secret, action, annotations):
-    assert ("Secret", "raft-secret") not in read_manifests(beside_secret(action, annotations=annotations))
+@pytest.mark.parametrize("action", [INSTALL, UPGRADE], ids=["reinstallation", "upgrade"])
+def test_lost_secret_is_refused_with_the_way_out(beside, action):
+    refused = beside([record("has-keys")], action)
+
+    assert "kubectl exec raft-0 -n lab -- cat /etc/raft/cluster.secret" in refused.stderr
+
+
+@pytest.mark.parametrize(
+    ("state", "is_refused"),
+    [({"ready": 3}, True), ({"has_record": False}, True), ({}, False)],
+    ids=["the record is lost too", "0.12.0", "a failed first installation"],
+)
+def test_without_a_record_the_nodes_show_whether_a_secret_is_lost(beside, nodes, state, is_refused):
+    done = beside([nodes(**state)], UPGRADE)
+
+    assert ("new keys would lock out every client" in done.stderr, bool(done.returncode)) == (is_refused, is_refused)
+
+
+@pytest.mark.parametrize(
+    ("own", "is_refused"),
+    [([], True), ([secret(content="cmV0aXJlZA==")], True), ([secret()], False)],
+    ids=["missing", "outdated", "equal"],
+)
+def test_upgrade_without_the_values_does_not_change_the_keys(beside, nodes, own, is_refused):
+    done = beside([nodes({"auth": {"existingSecret": "our-keys"}}), secret("our-keys"), *own], UPGRADE)
+
+    assert ("auth.existingSecret: expected our-keys" in done.stderr, bool(done.returncode)) == (is_refused, is_refused)
+
+
+@pytest.mark.parametrize("name", ["raft-secret", "raft-record"])
+def test_secret_of_another_release_is_refused(beside, name):
+    refused = beside([secret(name, labels={"app.kubernetes.io/instance": "first"})], INSTALL)
+
+    assert f"The Secret {name} belongs to the release first" in refused.stderr
+
+
+def test_upgrade_from_a_chart_without_a_record_starts_no_cluster(beside, nodes):
+    upgraded = beside([nodes({"auth": {"mode": "none"}}, has_record=False)], UPGRADE, "--set=auth.mode=none")
+
+    (job,) = (manifest for (kind, _), manifest in read_manifests(upgraded).items() if kind == "Job")
+    assert json.loads(pod_spec(job)["containers"][0]["command"][-1])["facts"] == ["bootstrapped"]
+
+
+def test_reinstallation_without_disks_does_not_wait_for_the_test_client(beside):
+    kept = [secret(), record("bootstrapped", "has-keys")]
+    volume = {"kind": "PersistentVolumeClaim", "metadata": {"name": "data-raft-0", "namespace": NAMESPACE}}
+
+    assert ("Pod", "client") not in read_manifests(beside(kept, INSTALL))
+    assert ("Pod", "client") in read_manifests(beside([*kept, volume], INSTALL))
+
+
+def test_without_roles_only_hooks_of_the_installation_start_a_release(beside):
+    first = read_manifests(beside([], INSTALL, WITHOUT_ROLES))
+    again = read_manifests(beside([secret(labels=OURS)], INSTALL, WITHOUT_ROLES))
+
+    assert not {"Role", "RoleBinding"} & {kind for kind, _ in first}
+    assert first["Job", "raft-init"]["metadata"]["annotations"]["helm.sh/hook"] == "post-install"
+    policy = first["Secret", "raft-secret"]["metadata"]["annotations"]["helm.sh/hook-delete-policy"]
+    assert policy == "hook-failed", "the default is before-hook-creation"
+    assert not {"Job", "Secret"} & {kind for kind, _ in again}
 
 
 @pytest.mark.parametrize("value", ["auth.mode=curve", "auth.mode=none", "auth.existingSecret=raft-secret"])
-def test_upgrade_is_refused_if_helm_could_delete_the_secret(beside_secret, value):
-    refused = beside_secret(UPGRADE, f"--set={value}", labels={"app.kubernetes.io/instance": "raft"})
+def test_upgrade_is_refused_if_helm_could_delete_the_secret(beside, nodes, value):
+    refused = beside([nodes(has_record=False), secret(labels=OURS)], UPGRADE, f"--set={value}")
 
     assert "kubectl annotate secret raft-secret -n lab --overwrite helm.sh/resource-policy=keep" in refused.stderr
 
 
-def test_users_own_secret_of_the_same_name_needs_no_annotation(beside_secret):
-    assert beside_secret(UPGRADE, "--set=auth.existingSecret=raft-secret").returncode == 0
+@pytest.mark.parametrize(
+    ("metadata", "options"), [({}, ["--set=auth.existingSecret=raft-secret"]), ({"annotations": KEEP}, [])]
+)
+def test_secret_that_helm_keeps_is_accepted(beside, nodes, metadata, options):
+    assert beside([nodes(has_record=False), secret(**metadata)], UPGRADE, *options).returncode == 0
 
 
-def test_unrelated_secret_of_the_same_name_is_refused(beside_secret):
-    assert "has no key cluster.secret" in beside_secret(INSTALL, key="password").stderr
+def test_unrelated_secret_of_the_same_name_is_refused(beside):
+    assert "has no key cluster.secret" in beside([secret(data=["password"])], INSTALL).stderr

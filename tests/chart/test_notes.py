@@ -29,10 +29,11 @@ def notes(helm, tmp_path):
 
 def test_a_release_without_a_cluster_waits_for_a_backup(notes):
     """`kubectl rollout status` does not end before the restore."""
-    restore, rollout, *_ = [
+    restore, init, rollout, *_ = [
         line.strip() for line in notes({"startCluster": False}).splitlines() if line.startswith("  ")
     ]
     assert restore.startswith("kubectl exec -i raft-0 -n lab -- raftctl restore - < FILE")
+    assert init.startswith("kubectl exec raft-0 -n lab -- raftctl init --yes")
     assert rollout.startswith("kubectl rollout status")
     assert "raftctl restore" not in notes({"startCluster": False}, "--is-upgrade")
 
@@ -78,23 +79,10 @@ def test_notes_name_voters_without_a_pod(notes, replicas, text):
         assert text in notes({"replicas": replicas}, *READING, f"--kube-apiserver={server}")
 
 
-def test_notes_say_how_to_start_stopped_nodes(notes, render):
+def test_notes_say_how_to_start_stopped_nodes(notes):
     metadata = {"name": "raft", "namespace": "lab", "annotations": {"raft-zmq/replicas": "3"}}
     stopped = {"kind": "StatefulSet", "metadata": metadata, "spec": {"replicas": 0}, "status": {}}
-    with serving([stopped, render()["Secret", "raft-secret"]]) as server:
+    with serving([stopped]) as server:
         text = notes({}, *READING, f"--kube-apiserver={server}")
     assert "The nodes are stopped. To start them:\n\n  kubectl scale statefulset/raft -n lab --replicas=3\n" in text
     assert "WARNING" not in text
-
-
-def test_notes_say_why_pods_wait_without_hooks(notes):
-    with serving([]) as server:
-        text = notes({}, *READING[1:], f"--kube-apiserver={server}")
-    assert "If you passed --no-hooks, the pods wait" in text
-    assert "WARNING" not in text
-
-
-def test_notes_warn_if_existing_nodes_get_new_keys(notes, render):
-    with serving([render()["StatefulSet", "raft"]]) as server:
-        text = notes({}, *READING, f"--kube-apiserver={server}")
-    assert "give every client a new configuration" in text

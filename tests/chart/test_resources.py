@@ -14,7 +14,8 @@ from tests.sampling import slow
 KUBERNETES_VERSIONS = ("1.27", "1.37")  # the oldest supported version, and the lab's own
 POLICY = {("NetworkPolicy", "raft"), ("NetworkPolicy", "raft-clients")}
 CLIENT = {("Pod", "client"), ("Service", "client"), ("Job", "raft-pull-images"), ("ServiceAccount", "raft-pull-images")}
-SECRET = {("Secret", "raft-secret")}
+KEYGEN = {("Job", "raft-keygen")}
+RECORD = {(kind, "raft-record") for kind in ("Role", "RoleBinding", "ServiceAccount", "NetworkPolicy")}
 BACKUP = {("CronJob", "raft-backup"), ("PersistentVolumeClaim", "raft-backups")}
 ALL = {
     ("ConfigMap", "raft"),
@@ -24,7 +25,8 @@ ALL = {
     ("ServiceAccount", "raft"),
     ("StatefulSet", "raft"),
     ("Pod", "raft-test"),
-    *(POLICY | CLIENT | SECRET),
+    ("Job", "raft-init"),
+    *(POLICY | CLIENT | KEYGEN | RECORD),
 }
 
 
@@ -32,16 +34,14 @@ ALL = {
     ("values", "missing"),
     [
         ({}, set()),
-        ({"auth": {"mode": "none"}}, SECRET),
-        ({"auth": {"existingSecret": "our-keys"}}, SECRET),
+        ({"auth": {"mode": "none"}}, KEYGEN),
+        ({"auth": {"existingSecret": "our-keys"}}, KEYGEN),
         ({"client": {"enabled": False}}, CLIENT),
-        ({"networkPolicy": {"enabled": False}}, POLICY),
+        ({"networkPolicy": {"enabled": False}}, POLICY | {("NetworkPolicy", "raft-record")}),
     ],
 )
 def test_values_decide_which_resources_exist(render, values, missing):
-    manifests = render(values)
-    (job,) = (name for _, name in manifests if re.fullmatch(r"raft-init-[0-9a-f]{8}", name))
-    assert set(manifests) == ALL - missing | {("Job", job)}
+    assert {(kind, re.sub("-[0-9a-f]{8}$", "", name)) for kind, name in render(values)} == ALL - missing
 
 
 @pytest.mark.parametrize(
@@ -80,6 +80,7 @@ def test_manifests_are_valid_and_labeled(render, values):
             "client",
             "test",
             "init",
+            "keygen",
             "backup",
             "monitoring",
             "pull-images",
@@ -116,15 +117,16 @@ def test_services_budget_and_policy_select_only_servers(render):
 def test_one_template_holds_one_resource():
     for template in (CHART / "templates").rglob("*.yaml"):
         kinds = re.findall("^kind:", template.read_text(), re.MULTILINE)
-        assert len(kinds) == (template.name != "validate.yaml"), template.name
+        assert len(kinds) == (not template.name.startswith("validate")), template.name
 
 
 def test_backups_are_optional_and_outlive_the_release(render):
     manifests = render({"backup": {"schedule": "0 3 * * *", "keep": 3}})
     assert manifests.keys() >= BACKUP
-    assert manifests["PersistentVolumeClaim", "raft-backups"]["metadata"]["annotations"] == {
-        "helm.sh/resource-policy": "keep"
-    }
+    assert (
+        manifests["PersistentVolumeClaim", "raft-backups"]["metadata"]["annotations"]["helm.sh/resource-policy"]
+        == "keep"
+    )
     assert [name for kind, name in manifests if kind == "Job" and "-backup-" in name], "nothing binds the volume"
     pod = manifests["CronJob", "raft-backup"]["spec"]["jobTemplate"]["spec"]["template"]
     assert pod["metadata"]["labels"]["raft-client"] == "true"  # for the NetworkPolicy

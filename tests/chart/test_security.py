@@ -28,10 +28,22 @@ def test_security_check_detects_an_unrestricted_pod(render):
     ]
 
 
-def test_no_pod_gets_an_api_token(render):
-    pods = [pod for manifest in render().values() if (pod := pod_spec(manifest))]
-    assert {pod["automountServiceAccountToken"] for pod in pods} == {False}
+def test_only_the_two_jobs_may_use_the_api(render):
+    pods = {name: pod for (_, name), manifest in render().items() if (pod := pod_spec(manifest))}
+    (subject,) = render()["RoleBinding", "raft-record"]["subjects"]
+
+    with_token = [name for name, pod in pods.items() if pod["automountServiceAccountToken"]]
+    assert with_token == [name for name, pod in pods.items() if pod["serviceAccountName"] == subject["name"]]
+    assert sorted(name.split("-")[1] for name in with_token) == ["init", "keygen"]
     assert render()["ServiceAccount", "raft"]["automountServiceAccountToken"] is False
+
+
+@pytest.mark.parametrize(("auth", "names"), [({}, ["raft-secret"]), ({"existingSecret": "our-keys"}, [])])
+def test_jobs_may_use_only_the_charts_own_secrets(render, auth, names):
+    (rule,) = render({"auth": auth})["Role", "raft-record"]["rules"]
+
+    assert (rule["resources"], rule["verbs"]) == (["secrets"], ["get", "create", "patch"])
+    assert rule["resourceNames"] == ["raft-record", *names]
 
 
 @pytest.fixture
@@ -83,11 +95,10 @@ def test_node_connects_only_to_peers_and_dns(policy):
 def test_every_pod_reaches_the_nodes_in_a_closed_namespace(render):
     """Where all connections are denied by default, a pod without a rule for egress reaches neither nodes nor DNS."""
     manifests = render({"backup": {"schedule": "0 3 * * *"}})
-    del manifests["Job", "raft-pull-images"]  # connects to nothing
     rule = manifests["NetworkPolicy", "raft-clients"]["spec"]
     (selected,) = rule["podSelector"]["matchExpressions"]
     for (kind, name), manifest in manifests.items():
-        if kind not in ("Pod", "Job", "CronJob"):
+        if kind not in ("Pod", "Job", "CronJob") or name.startswith(("raft-pull-images", "raft-keygen")):
             continue
         owner = manifest["spec"]["jobTemplate"] if kind == "CronJob" else manifest
         labels = (owner if kind == "Pod" else owner["spec"]["template"])["metadata"]["labels"]

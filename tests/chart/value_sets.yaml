@@ -3,6 +3,7 @@ defaults: {}
 no auth: {auth: {mode: none}}
 keys from an existing Secret: {auth: {existingSecret: our-keys}}
 no client, no policy: {client: {enabled: false}, networkPolicy: {enabled: false}}
+no Roles: {rbac: {create: false}}
 five nodes: {replicas: 5}
 another name:
   fullnameOverride: ledger

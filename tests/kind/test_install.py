@@ -101,7 +101,8 @@ def test_chart_installs_with_limits_a_policy_a_narrow_role_and_a_late_secret(hom
     )
     home.kubectl("create", "role", "narrow", "--verb=*", f"--resource={RESOURCES}")
     home.kubectl("create", "rolebinding", "narrow", "--role=narrow", "--user=student")
-    install = ["install", "raft", CHART, *ONE_NODE, "--set=auth.existingSecret=late", "--kube-as-user=student"]
+    install = ["install", "raft", CHART, *ONE_NODE, "--kube-as-user=student"]
+    install += ["--set=auth.existingSecret=late,rbac.create=false"]
 
     with subprocess.Popen([*home.helm_command(), *install]) as helm:
         wait_for(lambda: helm.poll() is not None or "raft-0" in home.kubectl("get", "pods"), 120, "a node's pod")

@@ -36,15 +36,12 @@ def describe_changes(old: Document, new: Document) -> Iterator[str]:
 
 
 def _texts(release: Document, secrets: list[object]) -> dict[str, str]:
-    """Each object and hook as YAML, by its kind and name."""
+    """Each lasting object and hook as YAML, by its kind and name."""
     hooks = [hook["manifest"] for hook in release.get("hooks") or []]
     texts: dict[str, str] = {}
     for found in _objects("\n---\n".join([release["manifest"], *hooks])):
-        if found["kind"] == "Job":  # it cannot be updated, so each revision gives it a new name
-            found["metadata"].pop("name", None)
-
-        name = f"{found['kind']} {found['metadata'].get('name', '')}".strip()
-        texts[name] = texts.get(name, "") + yaml.safe_dump(_for_display(found, secrets))
+        if found["kind"] != "Job":  # each revision has its own, which depend on what has already happened
+            texts[f"{found['kind']} {found['metadata']['name']}"] = yaml.safe_dump(_for_display(found, secrets))
     return texts
 
 

@@ -32,6 +32,13 @@ argument_specs:
       operations_backup: &backup
         type: path
         description: Backup file. A restore also accepts the lab's copy of a release's volumes (.volumes.tar.gz).
+      operations_keys: &keys
+        type: str
+        choices: ["", new, saved]
+        description: Keys of a restored release. Without a choice, a restore stops unless it knows which are safe.
+      operations_command: &command
+        type: str
+        description: Command that repeats this run.
       operations_healthy_timeout_s: &healthy
         type: int
         description: Timeout in seconds for all voters to be ready before a change.
@@ -53,6 +60,8 @@ argument_specs:
       operations_values: *values
       operations_registry: *registry
       operations_nodes: *nodes
+      operations_keys: *keys
+      operations_command: *command
       operations_ready_timeout_s: *ready
   scale:
     short_description: Change the number of nodes in a healthy cluster. Deletes the data of removed nodes.

@@ -1,9 +1,20 @@
 ---
-- name: Put back the Secret that was saved with this release's backup
+- name: Provide the Secret
   ansible.builtin.command:
-    argv: "{{ operations_release_files + ['put-back', operations_backup] }}"
+    argv: "{{ operations_release_files + ['put-back', '--keys=' ~ operations_keys, operations_backup] }}"
   register: operations_put_back
-  changed_when: "'Created the Secret' in operations_put_back.stdout"
+  changed_when: "'Wrote ' in operations_put_back.stdout"
+
+- name: Check that the keys are chosen
+  ansible.builtin.fail:
+    msg: |-
+      Nothing in namespace {{ operations_namespace }} tells which keys were revoked or retired since this backup. {{
+        'Nothing was changed.' }}
+      To restore with new keys, which every client then needs, run:
+        {{ operations_command }} -e restore_keys=new
+      To restore with the saved keys, including any that have leaked since, run:
+        {{ operations_command }} -e restore_keys=saved
+  when: operations_put_back.stdout == "{}"
 
 - name: Install the release
   vars:
@@ -31,7 +42,6 @@
     - name: Say where the values, keys and images come from
       ansible.builtin.debug:
         msg: "{{ [operations_saved.message, operations_advice] | join(' ') | trim }}"
-      when: operations_saved.message != "" or operations_advice != ""
       vars:
         lab_show_at_once: true
         operations_advice: "{{ operations_request | operations_advice_on_images(operations_uninstall) }}"

@@ -5,12 +5,12 @@
 - name: Look for a release
   ansible.builtin.import_tasks: find.yml
 
-- name: Say that the values are not used
+- name: Say that the values and keys are not used
   ansible.builtin.debug:
     msg: >-
-      The release {{ operations_release }} already exists, and keeps its values. If it is left from a failed restore and
-      needs other ones, first run `{{ operations_uninstall }}`.
-  when: operations_set | length > 0 and operations_values | length > 0
+      The release {{ operations_release }} already exists, and keeps its values and keys. If it is left from a failed
+      restore and needs other ones, first run `{{ operations_uninstall }}`.
+  when: operations_set | length > 0 and (operations_values | length > 0 or operations_keys != "")
   vars:
     lab_show_at_once: true
 

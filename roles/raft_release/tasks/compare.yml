@@ -11,7 +11,7 @@
 # The first pipeline fails unless the deployed revision has this chart's hash.
 # The second fails if the live objects differ from that revision's manifest.
 # The loop fails if the nodes' Secret is missing, which is in no manifest.
-- name: Compare the chart and the objects  # without the client and the init job, which run only once
+- name: Compare the chart and the objects  # without the client and the Jobs, which run only once
   ansible.builtin.shell:
     cmd: |
       set -eo pipefail
@@ -19,9 +19,10 @@
         grep -Fx {{ raft_release_name | quote }}
       {{ raft_release_helm | map('quote') | join(' ') }} get manifest {{ raft_release_name | quote }} |
         {{ raft_release_kubectl | map('quote') | join(' ') }} diff --filename=- \
-          --selector='app.kubernetes.io/component notin (client, init)'
+          --selector='app.kubernetes.io/component notin (client, init, keygen)'
       for name in $({{ raft_release_kubectl | map('quote') | join(' ') }} get statefulsets \
-          --selector=app.kubernetes.io/instance={{ raft_release_name | quote }} --output='jsonpath={..secret.name}'); do
+          --selector=app.kubernetes.io/instance={{ raft_release_name | quote }} \
+          --output='jsonpath={..sources[?(@.secret.items)].secret.name}'); do
         {{ raft_release_kubectl | map('quote') | join(' ') }} get secret "$name"
       done
     executable: bash

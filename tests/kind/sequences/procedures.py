@@ -143,16 +143,17 @@ def replace_leaked_secret(admin: Admin) -> None:
     for client in admin.clients:
         admin.retire_key(client)
 
-    admin.follow([*steps(*ROTATION, last="local patch"), Step("rotate replace")])
-    admin.follow(steps(*ROTATION, "keys client", "rollout status"))
+    admin.follow([*steps(*ROTATION, last="local secret"), Step("rotate replace")])
+    admin.follow(steps(*ROTATION, "keys client", "keys client"))
     _configure_other_clients(admin)
 
     assert admin.nodes.pods() == pods, "a node was restarted"
 
 
 def _configure_other_clients(admin: Admin) -> None:
+    (step,) = steps(*ROTATION, "keys client", "keys client")
     for client in admin.clients[1:]:
-        admin.follow(replaced(steps(*ROTATION, "keys client", "keys client"), {"shop": client}))
+        admin.follow(replaced([Step(step.text.partition(" &&")[0])], {"shop": client}))
 
 
 def reinstall(admin: Admin) -> None:

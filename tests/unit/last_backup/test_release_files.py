@@ -1,14 +1,18 @@
 """The values and the Secret beside a backup, with stand-ins for kubectl and Helm."""
 
+import base64
 import json
 import subprocess
 from contextlib import nullcontext
+from functools import partial
 
 import pytest
 import yaml
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.last_backup.release_files import put_back, save
+from raftlab.last_backup import release_files
+from raftlab.last_backup.release_files import save
+from raftlab.last_backup.restored_keys import UnclearKeysError
 from raftlab.remote import programs
 from raftlab.remote.kubernetes.release import Release
 
@@ -27,6 +31,9 @@ REVISIONS = [
 ]
 
 
+put_back = partial(release_files.put_back, keys="saved")
+
+
 class Cluster:
     """Responds to a command that contains one of the keys in `outputs`, and forbids any other."""
 
@@ -40,7 +47,8 @@ class Cluster:
             "get secret keys --ignore-not-found": "",
             "history raft": json.dumps(REVISIONS),
             "get values --revision=2": '{"backup": {"schedule": "0 3 * * *"}}',
-            "create --filename": "",
+            "get secrets --selector": '{"items": []}',
+            "apply --server-side": "",
         }
 
     def run(self, command, **options):
@@ -127,7 +135,7 @@ def test_file_of_the_user_is_neither_changed_nor_restored(cluster, tmp_path, kin
     own = tmp_path / f"prod.{kind}.yaml"
     own.write_text("mine: true")
     if not may_read:
-        cluster.outputs.clear()
+        cluster.outputs = {"get secrets --selector": '{"items": []}'}
 
     with pytest.raises(RaftLabError, match="did not write"):
         save(RELEASE, tmp_path / "prod")
@@ -209,10 +217,11 @@ def test_release_from_helm_template_has_no_values_to_save(cluster, tmp_path):
 
 
 def test_backup_without_permission_does_not_get_the_keys_of_an_earlier_one(cluster, backup):
-    cluster.outputs.clear()
+    cluster.outputs = {"get secrets --selector": '{"items": []}'}
 
     assert "forbidden" in save(RELEASE, backup)[0]
-    assert put_back(RELEASE, backup) == {"values_file": "", "message": ""}
+    assert put_back(RELEASE, backup)["values_file"] == ""
+    assert cluster.created == []
     assert backup.with_name("earlier.a.secret.yaml").exists()
 
 
@@ -230,7 +239,7 @@ def test_same_release_gets_both_back_on_a_new_cluster(cluster, backup, by_hand):
     assert secret["metadata"]["annotations"]["helm.sh/resource-policy"] == "keep"
     assert "helm.sh/chart" not in secret["metadata"]["labels"]
     assert result["values_file"] == f"{backup}.values.yaml"
-    assert "as of the day of the backup" in result["message"]
+    assert "Repeat any later rotation or revocation" in result["message"]
 
 
 @pytest.mark.parametrize("by_hand", [False, True])
@@ -283,14 +292,43 @@ def test_restore_without_a_saved_secret_does_not_promise_the_old_keys(cluster, b
     message = put_back(RELEASE, backup)["message"]
 
     assert "No Secret was saved" in message
-    assert "Saved keys" not in message
+    assert "saved keys" not in message
 
 
-def test_existing_secret_stays(cluster, backup):
-    cluster.outputs["get secret keys --ignore-not-found"] = "secret/keys\n"
+def survive(cluster, *names):
+    found = {name: {"metadata": {"name": name}, "data": KEYS} for name in names}
+    cluster.outputs["get secrets --selector"] = json.dumps({"items": list(found.values())})
+    cluster.outputs["get secret keys --ignore-not-found"] = json.dumps(found.get("keys", {}))
 
-    assert "stays as it is" in put_back(RELEASE, backup)["message"]
+
+@pytest.mark.parametrize("survivors", [(), ("keys",), ("raft-record",)])
+def test_restore_asks_unless_the_secret_and_the_record_have_survived(cluster, backup, survivors):
+    survive(cluster, *survivors)
+
+    with pytest.raises(UnclearKeysError):
+        put_back(RELEASE, backup, keys="")
+
+    assert [command for command in cluster.commands if " create " in command or " apply " in command] == []
+
+
+@pytest.mark.parametrize(("keys", "survivors"), [("", ("keys", "raft-record")), ("saved", ("keys",))])
+def test_existing_secret_stays(cluster, backup, keys, survivors):
+    survive(cluster, *survivors)
+
+    assert "stays as it is" in put_back(RELEASE, backup, keys=keys)["message"]
     assert cluster.created == []
+
+
+def test_new_keys_replace_the_saved_ones(cluster, backup):
+    put_back(RELEASE, backup, keys="new")
+
+    (secret,) = cluster.created
+    assert secret["metadata"]["name"] == "keys"
+    assert len(base64.b64decode(secret["data"]["cluster.secret"])) == 64
+
+
+def test_new_namespace_needs_no_choice(cluster, backup):
+    assert "clients need new keys" in put_back(Release("prod", "test", "raft"), backup, keys="")["message"]
 
 
 @pytest.mark.parametrize(("suffix", "text"), [(".secret.yaml", ""), (".values.yaml", "a: [confidential")])

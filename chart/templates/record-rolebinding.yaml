@@ -1,0 +1,17 @@
+{{- if include "raft.keepsRecord" . }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ include "raft.record" . | quote }}
+  {{- include "raft.metadata" (list . "server") | nindent 2 }}
+  annotations:
+    {{ include "raft.firstWave" . }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ include "raft.record" . | quote }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "raft.record" . | quote }}
+    namespace: {{ quote .Release.Namespace }}
+{{- end }}
