@@ -67,9 +67,10 @@ def test_page_states_the_limits_of_a_students_program():
         f"server is limited to {limits.PROCESS_S_MAX} s of CPU time, {limits.MEMORY_BYTES_MAX >> 30} GB of memory",
         f"{limits.FILE_BYTES_MAX >> 20} MB per file.",
         f"Each call times out after {limits.RESPONSE_S_MAX:g} s;",
-        f"limited to {limits.CALL_S_MAX:g} s of CPU time and {limits.CALL_CHARACTERS_MAX:,} characters of output.",
+        f"limited to {limits.CALL_S_MAX:g} s of CPU time.",
+        f"output beyond {limits.CALL_CHARACTERS_MAX:,} characters per call is dropped.",
         f"Compilers have the same limits as servers and time out after {limits.BUILD_S_MAX / 60:g} minutes.",
-        f"moves on to the next submission after {limits.SUBMISSION_S_MAX / 60:g} minutes.",
+        f"or {limits.SUBMISSION_S_MAX / 60:g} minutes, grading moves on",
     ):
         assert sentence in page
 
