@@ -44,8 +44,14 @@ def wait_until_stopped(link):
 
 
 def retry_and_connect(link):
-    link.retry(link.retry_at)
-    wait_until(link, lambda: link.connected)
+    """Like the owner, ask again after each change: the last events of a failed attempt postpone the retry."""
+
+    def is_connected():
+        if link.retry_at < math.inf:
+            link.retry(link.retry_at)
+        return link.connected
+
+    wait_until(link, is_connected)
 
 
 def test_refused_and_lost_connections_wait_for_a_retry(context, connect):
