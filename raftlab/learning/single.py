@@ -87,11 +87,11 @@ def _found(
 
 def _run(file: Path, submission: Path, lessons: Sequence[Lesson], only: str, secret: str) -> Iterator[Result]:
     """Run the scenarios in a copy of the file's folder."""
-    with copy_around(file, submission) as (copy, copied):
-        # Other languages are built from the original, whose build is cached.
-        program = copied if file.suffix.lower() == ".py" and copied.exists() else file
-        with in_child(program, RUNS / file.stem, copied.parent, lessons[0].kind) as examine:
-            yield from map(copy.in_result, run_all(examine, lessons, only, secret))
+    with (
+        copy_around(file, submission) as (copy, program, folder),
+        in_child(program, RUNS / file.stem, folder, lessons[0].kind) as examine,
+    ):
+        yield from map(copy.in_result, run_all(examine, lessons, only, secret))
 
 
 def _summary(failure: Failure) -> str:

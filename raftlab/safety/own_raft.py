@@ -12,6 +12,7 @@ from raft_zmq.core.interface import RaftFactory
 from raft_zmq.errors import RaftLabError
 from raftlab import rules
 from raftlab.checker.explaining.usual_causes import causes_in_simulator
+from raftlab.learning.classroom.own_copy import OwnCopy
 from raftlab.learning.lessons import explain, lab
 from raftlab.learning.lessons.checks.every_call import LESSON_OF, RULES, Checked
 from raftlab.learning.lessons.cluster import Cluster
@@ -54,9 +55,10 @@ COUNTS = (rules.WON_BY_A_MAJORITY.id, rules.COMMITTED_IS_DURABLE.id)
 class OwnRaft:
     """The Raft in a file, with one process per server. Raises SettingsError or ProgramError if it cannot start."""
 
-    def __init__(self, file: Path, scratch: Path, *, keeps_output: bool = False) -> None:
+    def __init__(self, file: Path, scratch: Path, copy: OwnCopy, *, keeps_output: bool = False) -> None:
         self._keeps_output = keeps_output
         self._file = file
+        self._copy = copy
         executable = built(file)
         self._host = Host(executable, is_class=not is_program(executable), scratch=scratch)
         scaled = with_usual_timeouts(self._host.program)
@@ -122,7 +124,7 @@ class OwnRaft:
             program = self._program.with_record(keeps_output=self._keeps_output)
             with contextlib.suppress(RaftLabError):
                 run(factory(program))
-            return Recording(program.record.printed())
+            return Recording(self._printed(program))
 
         return Scenario(name, partial(self._simulate, run, is_cluster=False), record=record)
 
@@ -136,8 +138,8 @@ class OwnRaft:
             try:
                 run(factory(program), on_start=worlds.append)
             except RaftLabError:
-                return Recording(program.record.printed(), worlds[0])
-            return Recording(program.record.printed())
+                return Recording(self._printed(program), worlds[0])
+            return Recording(self._printed(program))
 
         return Scenario(name, partial(self._simulate, run, is_cluster=True), is_search, record)
 
@@ -155,12 +157,15 @@ class OwnRaft:
         def record() -> Recording:
             fixtures = lab.Lab(self._program, lesson, scenario)
             error = explain.error_in(scenario, fixtures)
-            printed = fixtures.program.record.printed()
+            printed = self._printed(fixtures.program)
             if error and fixtures.made and isinstance(cluster := fixtures.made[-1], Cluster):
                 return Recording(printed, cluster.world)
             return Recording(printed)
 
         return Scenario(scenario.name, partial(self._attempt, lesson, scenario), is_search, record)
+
+    def _printed(self, program: Any) -> list[str]:
+        return list(map(self._copy.in_text, program.record.printed()))
 
     def _simulate(self, run: Callable[[RaftFactory], None], *, is_cluster: bool) -> None:
         try:
@@ -227,7 +232,7 @@ class OwnRaft:
 
         Only a cluster proves that a crash can happen. A script may send what this design's peers never would.
         """
-        problem = str(error)
+        problem = self._copy.in_text(str(error))
         function = function_at(self._file, error.lines[0] if error.lines else 0)
         if self._host.failures:
             return StuckError(f"{problem} It stopped in {function}." if function else problem)

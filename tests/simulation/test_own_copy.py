@@ -1,13 +1,17 @@
 """A submission runs in its own copy, with its own home and temporary directory."""
 
 import csv
+import shlex
+import sys
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
+from raftlab.experiments.our_nodes.unsupported import unsupported_by
 from raftlab.learning.classroom import own_copy
 from raftlab.learning.command import grade
+from raftlab.safety.command import safety
 from tests.simulation.mistakes import SOLUTION
 
 pytestmark = pytest.mark.grader
@@ -18,6 +22,12 @@ open("settings.json").close()
 for folder in (".", os.path.dirname(__file__), os.path.expanduser("~"), tempfile.gettempdir()):
     for old in glob.glob(folder + "/*.csv"):
         os.remove(old)
+"""
+WRITES_TO_HOME = """
+import os, sys
+for folder in ("~", "~/.cache", "~/.local/share"):
+    os.makedirs(os.path.expanduser(folder + "/new-state"))
+sys.exit("started")
 """
 
 
@@ -43,6 +53,29 @@ def test_submission_reads_its_files_and_deletes_none(arguments, home):
     assert len(list(home.rglob("*.csv"))) == 2
 
 
+def test_safety_tests_and_experiments_start_a_raft_in_its_own_copy(home):
+    Path("nora/my_raft.py").write_text(SOLUTION.read_text() + CLEANS_UP, encoding="utf-8")
+
+    done = CliRunner().invoke(safety, ["nora/my_raft.py", "--only", "NewerTerm"])
+
+    assert done.exit_code == 0, done.output
+    assert "add_member" not in unsupported_by(Path("nora/my_raft.py"))
+    assert len(list(home.rglob("*.csv"))) == 2
+
+
+@pytest.mark.parametrize("folder", [".asdf", ".local/share/mise"])
+def test_program_starts_through_a_shim_that_looks_in_the_home_directory(folder, home):
+    Path(folder).mkdir(parents=True)
+    Path(folder, "python").write_text(f'exec {shlex.quote(sys.executable)} "$@"', encoding="utf-8")
+    Path("nora/my_raft").write_text(f'#!/bin/sh\nexec sh "$HOME/{folder}/python" server.py', encoding="utf-8")
+    Path("nora/server.py").write_text(WRITES_TO_HOME, encoding="utf-8")
+
+    done = CliRunner().invoke(grade, ["nora/my_raft", "--only", "NewerTerm"])
+
+    assert "started" in f"{done.output} {done.exception}"
+    assert not list(home.rglob("new-state"))
+
+
 def test_submission_in_a_class_reads_its_files_and_deletes_none(home):
     Path("nora/my_raft.py").write_text(f"{SOLUTION.read_text()}{CLEANS_UP}raise ValueError(__file__)", encoding="utf-8")
     Path("class").mkdir()
@@ -58,12 +91,13 @@ def test_submission_in_a_class_reads_its_files_and_deletes_none(home):
 
 @pytest.mark.usefixtures("home")
 @pytest.mark.parametrize("place", ["at the import", "in a call"])
-def test_messages_name_the_original(place):
+@pytest.mark.parametrize("command", [grade, safety])
+def test_messages_name_the_original(command, place):
     line = "        if message.term > self.current_term:\n" if place == "in a call" else "ELECTION_TIMEOUT_S = "
     code = " " * (len(line) - len(line.lstrip())) + "print(__file__); raise ValueError(__file__)\n"
     Path("nora/my_raft.py").write_text(SOLUTION.read_text().replace(line, code + line, 1), encoding="utf-8")
 
-    done = CliRunner().invoke(grade, ["nora/my_raft.py", "--only", "NewerTerm"])
+    done = CliRunner().invoke(command, ["nora/my_raft.py", "--only", "NewerTerm"])
 
     said = " ".join(f"{done.output} {done.exception}".split())
     assert ("ValueError: nora/my_raft.py" in said, "raftlab-" in said) == (True, False), said
@@ -77,5 +111,5 @@ def test_huge_folder_is_not_copied(home, monkeypatch):
         Path(name).parent.mkdir(exist_ok=True)
         Path(name).touch()
 
-    with own_copy.copy_around(file, file) as (copy, _):
+    with own_copy.copy_around(file, file) as (copy, _, _):
         assert {path.name for path in copy.folder.rglob("*.*")} == {"my_raft.py", "helper.py", "a b.json"}

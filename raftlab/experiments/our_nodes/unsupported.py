@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+from raftlab.learning.classroom.own_copy import copy_around
 from raftlab.learning.lessons.features import FEATURES, MEMBERSHIP, SNAPSHOTS, absent_in_file
 from raftlab.learning.runtime.adapter import LACKS
 
@@ -13,7 +14,8 @@ def unsupported_by(raft: Path) -> dict[str, str]:
     """Return the actions and situations that are impossible with the Raft in this file, each with its reason."""
     reasons = {action: f"{action} requires the built-in Raft. Remove --raft." for action in LACKS}
 
-    absent = absent_in_file(raft)
+    with copy_around(raft, raft) as (_, program, folder):
+        absent = absent_in_file(program, folder)
     for name, lesson in NEEDED_LESSONS.items():
         if lesson in absent:
             reasons[name] = f"{raft.name} does not implement {FEATURES[lesson]} (lesson {lesson})."

@@ -60,8 +60,11 @@ def empty_copy(original: Path) -> Iterator[OwnCopy]:
 
 
 @contextlib.contextmanager
-def copy_around(file: Path, submission: Path) -> Iterator[tuple[OwnCopy, Path]]:
-    """Copy a file of the submission with the files that it may need. Yields the copy, and the file's path in it."""
+def copy_around(file: Path, submission: Path) -> Iterator[tuple[OwnCopy, Path, Path]]:
+    """Copy a file of the submission with the files that it may need.
+
+    Yields the copy, the file to run and its working directory.
+    """
     root, sources = sources_of(file)
     if submission.is_dir() and root.is_relative_to(submission.resolve()):
         root = submission.resolve()
@@ -73,7 +76,10 @@ def copy_around(file: Path, submission: Path) -> Iterator[tuple[OwnCopy, Path]]:
             target.parent.mkdir(parents=True, exist_ok=True)
             with contextlib.suppress(OSError):  # the program reports it, if it needs the file
                 shutil.copy(path, target)
-        yield copy, copy.folder / sources[0].relative_to(root)
+
+        copied = copy.folder / sources[0].relative_to(root)
+        # Other languages are built from the original, whose build is cached.
+        yield copy, copied if file.suffix.lower() == ".py" and copied.exists() else file, copied.parent
 
 
 def _named_by(sources: list[Path]) -> list[Path]:

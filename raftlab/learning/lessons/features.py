@@ -2,7 +2,6 @@
 
 import contextlib
 import math
-import tempfile
 from pathlib import Path
 from typing import Any
 
@@ -25,13 +24,10 @@ READS, SNAPSHOTS, MEMBERSHIP = 5, 6, 7  # the lessons about optional features
 FEATURES = {READS: "reads that bypass the log", SNAPSHOTS: "snapshots", MEMBERSHIP: "membership changes"}
 
 
-def absent_in_file(file: Path) -> list[int]:
-    """Return the lessons whose features the Raft in the file lacks."""
+def absent_in_file(file: Path, scratch: Path) -> list[int]:
+    """Return the lessons whose features the Raft in the file lacks. `scratch` is its working directory."""
     executable = built(file)
-    with (
-        tempfile.TemporaryDirectory() as scratch,
-        contextlib.closing(Host(executable, is_class=not is_program(executable), scratch=Path(scratch))) as host,
-    ):
+    with contextlib.closing(Host(executable, is_class=not is_program(executable), scratch=scratch)) as host:
         return absent_in(with_usual_timeouts(host.program))
 
 

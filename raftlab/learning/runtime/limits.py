@@ -36,6 +36,7 @@ PRINTED_CHARACTERS_MAX = 200  # per line
 CALL_CHARACTERS_MAX = 100_000  # printed by a Python class during one event; the rest is dropped
 
 HIDDEN = ("RAFTLAB_SECRET",)  # environment variables withheld from student code
+SETTINGS_FOLDERS = (".cache", ".config", ".local", ".local/share", ".local/state")  # each program adds its own entry
 
 
 def limit_process() -> None:
@@ -76,3 +77,18 @@ def environment_in(folder: Path) -> dict[str, str]:
     shared = {name: value for name, value in environment().items() if not name.startswith("XDG_")}
     own = dict.fromkeys(("HOME", "TMPDIR", "TMP", "TEMP"), str(folder))
     return shared | own | {"PYTHONUSERBASE": site.getuserbase()}  # where `pip install --user` has put modules
+
+
+def link_tools(home: Path) -> None:
+    """Link the user's hidden files into a new home directory, in which new files stay private.
+
+    An interpreter may be a version manager's shim, which looks for its installation, settings and caches there.
+    """
+    real_home = Path(os.path.expanduser("~"))  # noqa: PTH111 - `Path.home` raises if the user has none
+    for folder in SETTINGS_FOLDERS:
+        (home / folder).mkdir()
+
+    for pattern in (".*", *(f"{folder}/*" for folder in SETTINGS_FOLDERS)):
+        for path in real_home.glob(pattern):
+            with contextlib.suppress(FileExistsError):  # one of the folders above
+                (home / path.relative_to(real_home)).symlink_to(path)

@@ -39,6 +39,7 @@ from raftlab.learning.runtime.limits import (
     RESPONSE_S_MAX,
     environment,
     environment_in,
+    link_tools,
 )
 from raftlab.learning.runtime.program import Print, ProgramError
 from raftlab.learning.runtime.responses import decode, explain_invalid, is_debug_message
@@ -101,6 +102,8 @@ class Host:
         options = [*([self._method] if self.is_class else []), *(["--free"] if self.is_free else [])]
         control, theirs = socket.socketpair()
         home = None if self.is_free else tempfile.TemporaryDirectory(prefix="raftlab-", ignore_cleanup_errors=True)
+        if home and not self.is_class:
+            link_tools(Path(home.name))
         with theirs:
             process = subprocess.Popen(
                 [sys.executable, "-P", "-m", "raftlab.learning.runtime.host", self._file, *options],
