@@ -119,7 +119,6 @@ class Solo:
         self.followers: dict[str, Follower] = {}
         self.snapshots: list[str] = []  # followers for which the class has requested a snapshot
         self.completed_reads: list[int] = []
-        self.commit_index_of_read = 0  # when the last read was served
         self.raft: LearnerRaft
         self._correct_lines: dict[str, list[int]] = {}  # by the attribute they set
 
@@ -247,7 +246,6 @@ class Solo:
 
     def answer_read(self, read: int) -> None:
         self.completed_reads.append(read)
-        self.commit_index_of_read = self.raft.commit_index
 
     def snapshot(self, to: str) -> None:
         """Record the recipient, which receives the snapshot immediately."""

@@ -88,6 +88,12 @@ class CheckedReads(Program):
             self._reads.clear()  # the node rejects them
         return response
 
+    def _do(self, action: Any, event: str, received: object) -> None:
+        """The node serves a read at the commit index of that moment, even if the call raises it afterwards."""
+        if isinstance(action, RespondToRead) and action.read in self._reads:
+            self._check_commit_index()
+        super()._do(action, event, received)
+
     def _note_members(self) -> None:
         latest = latest_members(self.log)
         committed = latest_members([entry for entry in self.log if entry.index <= self.commit_index])
@@ -103,11 +109,11 @@ class CheckedReads(Program):
                 for read in self._reads.values():
                     read.sent_to(peer)
             case RespondToRead(read=number) if number in self._reads:
-                self._check_served(self._reads.pop(number))
+                self._check_confirmed(self._reads.pop(number))
             case _:
                 pass
 
-    def _check_served(self, read: PendingRead) -> None:
+    def _check_confirmed(self, read: PendingRead) -> None:
         if not read.is_confirmed():
             problem = Text(
                 "{0} served a read, but only {1} had confirmed its leadership since the read arrived. The members are "
@@ -118,6 +124,7 @@ class CheckedReads(Program):
             )
             raise violated(UNCONFIRMED_READ, problem)
 
+    def _check_commit_index(self) -> None:
         inherited = [entry.index for entry in self.log if entry.term < self.current_term]
         if self.role == "leader" and inherited and self.commit_index < inherited[-1]:
             problem = Text(

@@ -1,6 +1,6 @@
 """Lesson 5: linearizable reads that bypass the log (§8), and client retries.
 
-The scenarios arrange the messages, and checks/reads.py checks the rounds that confirm each read.
+The scenarios arrange the messages, and checks/reads.py checks the rounds and the commit index of each read.
 """
 
 from collections.abc import Callable, Iterable
@@ -213,10 +213,6 @@ def first_commit_of_the_term(lab: Lab) -> None:
     )
     expect_progress(server.completed_reads, problem)
 
-    commit_index = server.commit_index_of_read
-    problem = "n1 serves the read before it knows that entries 1 and 2 are committed: its commit_index is {0}."
-    expect(commit_index >= 2, problem, commit_index, decided="response", unsafe=True)
-
 
 def _read_with_outdated_commit_index(lab: Lab) -> None:
     """Confirm a read in a second leadership, by replies that commit nothing."""
@@ -227,11 +223,6 @@ def _read_with_outdated_commit_index(lab: Lab) -> None:
         rejection = AppendReply(request.term, False, 0, request.round)
         without_entries = AppendReply(request.term, True, min(request.prev_log_index, inherited_index), request.round)
         _deliver(server, [rejection, without_entries])
-
-    commit_index = server.commit_index_of_read
-    is_stale = server.completed_reads and commit_index < inherited_index
-    problem = "n1 serves the read at commit_index {0}, but the previous leader may have committed entry {1}."
-    expect(not is_stale, problem, commit_index, inherited_index, decided="response", unsafe=True)
 
 
 def stale_leader(lab: Lab) -> None:

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from raftlab.learning import AppendEntries, AppendReply, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
-from raftlab.learning.lessons.checks.elections import rules_out_rivals
+from raftlab.learning.lessons.checks import elections
 from raftlab.learning.lessons.figure_2 import NEWER, OLDER, TERM, UP_TO_DATE, Case, cases, check_all
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ME, Solo, append
@@ -23,7 +23,7 @@ from raftlab.texts import Text, said
 
 KEEPS_VOTE = (
     "RequestVote, step 2 (§5.2): a server votes for at most one candidate per term.",
-    "Clear voted_for only when the term increases, not whenever the server becomes a follower.",
+    elections.KEEPS_VOTE.hint,
 )
 
 
@@ -120,7 +120,7 @@ def _keeps_vote(server: Solo, case: Case) -> None:
 def _refuses_rivals(server: Solo, case: Case) -> None:
     because = Text("n1 already voted for {0} in term {1}", case.vote, case.term)
     _repeat_rejection(server, case)
-    if not rules_out_rivals(server.raft.log[-1].term, case.term):
+    if not elections.rules_out_rivals(server.raft.log[-1].term, case.term):
         _remembers_vote(server, case, because)
     if isinstance(case.message, RequestVote) and case.message.term == case.term:
         with advice.hinting(advice.VOTE_AGAIN if case.vote == "n2" else ""):
