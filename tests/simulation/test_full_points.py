@@ -20,11 +20,38 @@ pytestmark = pytest.mark.grader
 
 # Unsafe variants, by the lesson that teaches their rule
 UNSAFE = {
-    1: ("any_batch_erases_vote", "yields_but_still_counts", "yields_after_restart+lazy_no_op", "election_on_one_vote"),
-    2: ("last_index_not_lowered", "reports_whole_log", "commit_one_ahead", "commit_on_one_reply", "vote_needs_either"),
-    5: ("read_on_one_reply",),
-    6: ("snapshot_cuts_tail", "snapshot_saved_before_cut", "snapshot_erases_vote"),
-    7: ("restart_forgets_configuration", "quorum_does_not_grow"),
+    1: (
+        "any_batch_erases_vote",
+        "yields_but_still_counts",
+        "yields_after_restart+lazy_no_op",
+        "election_on_one_vote",
+        "lost_quorum_clears_vote+lazy_no_op",
+        "conflict_erases_vote",
+    ),
+    2: (
+        "last_index_not_lowered",
+        "reports_whole_log",
+        "commit_one_ahead",
+        "commit_on_one_reply",
+        "vote_needs_either",
+        "read_probe_commits",
+        "rejection_raises_match_index",
+    ),
+    5: ("read_on_one_reply", "reuses_rounds"),
+    6: (
+        "snapshot_cuts_tail",
+        "snapshot_saved_before_cut",
+        "snapshot_erases_vote",
+        "first_request_after_snapshot",
+        "snapshot_sets_term",
+        "trailing_entries_get_wrong_term",
+    ),
+    7: (
+        "restart_forgets_configuration",
+        "quorum_does_not_grow",
+        "snapshot_keeps_later_configuration",
+        "commit_counts_removed_server",
+    ),
 }
 # The same for the rows of mistakes.py that name no lesson
 OTHER_MISTAKES = {
@@ -146,6 +173,14 @@ def test_safe_design_keeps_its_points(name, file):
 
     assert [scenario for each in found for scenario in each.failed] == DEPARTURES.get(name, [])
     assert [each.lesson for each in found if each.unsafe or each.not_run] == []
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("name", ["reuses_rounds", "read_on_one_reply"])
+def test_unsafe_reads_cost_nothing_in_the_lesson_about_snapshots(file):
+    (snapshots,) = marks(file, [LESSONS[5]])
+
+    assert snapshots.failed == ()
 
 
 def test_leader_may_infer_what_a_reply_acknowledges_from_its_round(tmp_path):

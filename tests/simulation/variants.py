@@ -53,6 +53,48 @@ def checks_quorum():
     ]
 
 
+MATCHES = "        if not self.matches(request.prev_log_index,"
+REJECTS = "            hint = self.last_possible_match(request)\n"
+DISCARDS = "            self.log = [last]\n"
+RETRIES = (
+    "        elif match_index <= reply.match_index < self.next_index[peer] - 1:\n"
+    "            self.next_index[peer] = reply.match_index + 1\n"
+)
+RETRIES_AFTER_MATCH = """        elif max(match_index, reply.match_index) < self.next_index[peer] - 1:
+            self.next_index[peer] = max(match_index, reply.match_index) + 1
+"""
+COMMITS_ITS_LOG = "self.commit_index = max(self.commit_index, min(request.leader_commit, self.log[-1].index))\n"
+STARTS_READ = "            self.send_to_all()\n            self.reads[read] = self.round\n"
+SERVES_READ = "                self.node.answer_read(read)\n"
+IGNORES_STRANGER = "        if peer not in self.peers:\n            return"
+
+
+def pipelines(retries):
+    """A leader sends ahead to a follower that has accepted a request, until it rejects one (thesis 10.2.2)."""
+    return [
+        attribute("self.streaming = set()"),
+        before(NO_OP, "            self.streaming = set()\n"),
+        after("            self.match_index.pop(removed, None)\n", "            self.streaming.discard(removed)\n"),
+        (
+            "tuple(self.log[start:])\n",
+            """tuple(self.log[start : start + 16])
+        if peer in self.streaming:
+            self.next_index[peer] += len(entries)
+""",
+        ),
+        (
+            "            self.next_index[peer] = self.match_index[peer] + 1\n",
+            """            sent = self.next_index[peer] if peer in self.streaming else 0
+            self.next_index[peer] = max(sent, self.match_index[peer] + 1)
+            self.streaming.add(peer)
+            if self.next_index[peer] <= self.log[-1].index and reply.match_index > match_index:
+                self.send_entries(peer)
+""",
+        ),
+        (RETRIES, retries + "            self.streaming.discard(peer)\n"),
+    ]
+
+
 # From public bug reports
 PUBLIC = {
     # camunda/camunda#6092: a received snapshot that ends inside the log deletes the entries after it.
@@ -108,6 +150,77 @@ PUBLIC = {
     ],
     # ravendb/ravendb#9330: a follower reports its last index, not the last one that the request verified.
     "reports_whole_log": [(ACKNOWLEDGES, ACKNOWLEDGES.replace("last_new_index", "self.log[-1].index"))],
+    # RedisLabs/raft#49: a request that starts at index 0 is appended, even if the log has been compacted.
+    "first_request_after_snapshot": [
+        before(
+            "        for entry in request.entries:\n",
+            """        if request.prev_log_index == 0 and self.log[0].index > 0:
+            for entry in request.entries:
+                self.append(Entry(self.log[-1].index + 1, entry.term, entry.command))
+""",
+        )
+    ],
+    # hazelcast/hazelcast#16643: a leader that loses its quorum clears its vote. A no-op would make that harmless.
+    "lost_quorum_clears_vote": [
+        *checks_quorum(),
+        after(
+            "                    self.become_follower()\n",
+            "                    self.voted_for = None\n                    self.node.save()\n",
+        ),
+    ],
+    # camunda/camunda#57393: a configuration is never replaced by one with a lower index, here that of a snapshot.
+    "snapshot_keeps_later_configuration": [
+        (
+            "last.index)\n        self.use_latest_configuration()\n",
+            """last.index)
+        if last.index >= self.configuration_index:
+            self.use_latest_configuration()
+""",
+        )
+    ],
+    # scylladb/scylladb#10578: the request that confirms a read advances the commit index, but verifies no entry.
+    "read_probe_commits": [
+        (
+            STARTS_READ,
+            """            self.round += 1
+            for peer in self.peers:
+                self.node.send(peer, AppendEntries(self.current_term, 0, 0, (), self.commit_index, self.round))
+            self.reads[read] = self.round
+""",
+        ),
+        before(
+            MATCHES, f"        if not request.prev_log_index and not request.entries:\n            {COMMITS_ITS_LOG}"
+        ),
+    ],
+    # etcd-io/etcd#20418: the number of a finished read is used again.
+    "reuses_rounds": [
+        after(
+            SERVES_READ, "                if not self.reads:\n                    self.round, self.last_round = 0, {}\n"
+        )
+    ],
+    # jgroups-extras/jgroups-raft#23: a follower takes the term of a snapshot's last entry for the current term.
+    "snapshot_sets_term": [after(DISCARDS, "            self.current_term = last.term\n")],
+    # deventlab/d-engine#418: the log keeps a few covered entries, and its start gets the term of the snapshot.
+    "trailing_entries_get_wrong_term": [
+        (
+            "            self.log = [last, *self.log[last.index - self.log[0].index + 1 :]]\n",
+            """            start = max(0, last.index - self.log[0].index - 2)
+            commands = [entry.command for entry in self.log[: start + 1]]
+            configuration = [command for command in commands if isinstance(command, Configuration)][-1]
+            self.log = [Entry(self.log[start].index, last.term, configuration), *self.log[start + 1 :]]
+""",
+        )
+    ],
+    # microsoft/CCF#8094: a request whose previous entry conflicts erases the vote.
+    "conflict_erases_vote": [
+        before(
+            REJECTS,
+            """            if self.term_at(request.prev_log_index) is not None:
+                self.voted_for = None
+                self.node.save()
+""",
+        )
+    ],
 }
 
 SAFE = {
@@ -124,7 +237,7 @@ SAFE = {
 """,
         ),
         before(
-            "            self.send_to_all()\n            self.reads[read]",
+            STARTS_READ,
             """            if self.log[-1].term < self.current_term:
                 self.append_as_leader(b"")
 """,
@@ -182,6 +295,59 @@ SAFE = {
             "        self.has_leader = False\n",
         ),
     ],
+    "pipelines": pipelines(RETRIES_AFTER_MATCH),
+    # A candidate repeats its requests once, and reads wait until the round of the earlier ones has ended.
+    "repeats_and_batches": [
+        *checks_quorum(),
+        attribute("self.may_repeat, self.queued = False, []"),
+        before(NO_OP, "            self.queued = []\n"),
+        after("        self.votes = {self.me}\n", "        self.may_repeat = True\n"),
+        before(
+            "        else:\n            self.start_election()\n",
+            """        elif self.role == "candidate" and self.may_repeat:
+            self.may_repeat = False
+            self.node.set_timer(self.node.random(0.1, 0.2))
+            for peer in sorted(set(self.peers) - self.votes):
+                self.node.send(peer, RequestVote(self.current_term, self.log[-1].index, self.log[-1].term))
+""",
+        ),
+        (STARTS_READ, "            self.queued.append(read)\n"),
+        before(
+            "        if self.term_at(self.commit_index) != self.current_term:\n",
+            """        if self.queued and not self.reads:
+            self.send_to_all()
+            self.reads, self.queued = dict.fromkeys(self.queued, self.round), []
+""",
+        ),
+        after(SERVES_READ, "        if self.queued and not self.reads:\n            self.respond_to_reads()\n"),
+    ],
+    # A follower keeps requests that arrive early. Its hint is its commit index.
+    "reorders_requests": [
+        attribute("self.early = []"),
+        (
+            REJECTS,
+            """            if request.entries and request.prev_log_index > self.log[-1].index:
+                self.early = [*self.early[-7:], request]
+            hint = min(self.commit_index, request.prev_log_index - 1)
+""",
+        ),
+        after(
+            f"{ACKNOWLEDGES})\n",
+            """        for early in self.early:
+            if early.term == self.current_term and self.matches(early.prev_log_index, early.prev_log_term):
+                self.early.remove(early)
+                self.on_append_entries(leader, early)
+                return
+""",
+        ),
+        (RETRIES, RETRIES_AFTER_MATCH),
+    ],
+    # A log that ends in the leader's term is a prefix of the leader's, so even a rejected request commits it.
+    "commits_by_term": [
+        before(MATCHES, f"        if self.log[-1].term == request.term:\n            {COMMITS_ITS_LOG}"),
+        ("dict.fromkeys(self.peers, self.log[-1].index + 1)", "dict.fromkeys(self.peers, self.commit_index + 1)"),
+        after("                self.commit_index = index\n", "                self.send_to_all()\n"),
+    ],
 }
 
 # Safe, but too cautious, each in one place
@@ -225,7 +391,7 @@ UNSAFE = {
             f'        if self.role != "leader" and {RIVAL}:\n{GIVES_UP}',
         )
     ],
-    "snapshot_erases_vote": [after("            self.log = [last]\n", "            self.voted_for = None\n")],
+    "snapshot_erases_vote": [after(DISCARDS, "            self.voted_for = None\n")],
     "commit_one_ahead": [
         (
             "                self.commit_index = index\n",
@@ -241,6 +407,16 @@ UNSAFE = {
         )
     ],
     "read_on_one_reply": [(CONFIRMED, "any(last >= round_ for last in self.last_round.values()) or not self.peers")],
+    "commit_counts_removed_server": [
+        (IGNORES_STRANGER, "        self.next_index.setdefault(peer, self.log[-1].index + 1)"),
+        (COUNT, f"2 * len({HOLDERS} - ({{self.me}} - self.members)) > len(self.members)"),
+    ],
+    "rejection_raises_match_index": pipelines(
+        """        elif reply.match_index < self.next_index[peer] - 1:
+            self.next_index[peer] = reply.match_index + 1
+            self.match_index[peer] = reply.match_index
+"""
+    ),
 }
 
 

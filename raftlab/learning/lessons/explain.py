@@ -28,7 +28,7 @@ from raftlab.learning.runtime.failure import (
 )
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.program import ProgramError
-from raftlab.rules import PROMISE_IS_DURABLE
+from raftlab.rules import PROMISE_IS_DURABLE, READ_IS_FRESH
 from raftlab.simulator.checker import ViolationError
 from raftlab.texts import Text, said
 
@@ -202,6 +202,8 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
             failure.hint = error.hint or failure.hint
             failure.unsafe = error.unsafe
             failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
+            if isinstance(made, Solo) and error.unsafe and error.decided == "response":
+                failure.invariant = READ_IS_FRESH.id  # so that later lessons do not deduct points for it again
             lines = error.lines or program.record.lines.get(error.decided, [])
             if isinstance(made, Solo | Services) and not lines and made.method in program.methods:
                 lines = [program.methods[made.method]]

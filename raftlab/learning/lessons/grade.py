@@ -169,7 +169,7 @@ LESSONS = (
         Random(NETWORK + COMMANDS + CRASHES, {"snapshot_entries": 3, "snapshot_s": 0.005, "trailing_entries": 0}),
         attempts.compacts,
         teaches=(rules.SNAPSHOT_KEEPS_WHAT_MATCHES, rules.EQUAL_STATES),
-        extends=COMMITMENT,
+        extends=(*COMMITMENT, rules.READ_IS_FRESH),
     ),
     Lesson(
         7,

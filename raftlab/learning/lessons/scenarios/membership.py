@@ -168,6 +168,14 @@ def _former_member_counts_for_nothing(lab: Lab) -> None:
     if server.raft.log[-1].term == 2:  # otherwise, lesson 2 reports why
         _counts_only_members(server, members)
 
+    server = lab.server(1, 1, term=1, servers=4)
+    server.receive("n2", AppendEntries(1, 2, 1, (Entry(3, 1, _configuration(1, 2, 3, 4, 5)),), 1))
+    server.wait(REACTION_S)
+    if hasattr(server.raft, "on_snapshot"):
+        server.install(Entry(2, 2, members))
+    if server.raft.log[-1].term == 2:  # otherwise, lesson 6 reports why
+        _counts_only_members(server, members)
+
     server = lab.server(1, term=1, servers=5)
     server.receive("n2", AppendEntries(1, 1, 1, (Entry(2, 1, members),), 2))
     server.wait(REACTION_S)

@@ -8,7 +8,13 @@ from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
 from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import CALL_FAILS_S, COPY_S, HEARTBEAT_S, REACTION_S, Follower, Solo, append
-from raftlab.learning.runtime.failure import NotApplicableError, TooManyMessagesError, expect, expect_progress
+from raftlab.learning.runtime.failure import (
+    NotApplicableError,
+    TooManyMessagesError,
+    expect,
+    expect_progress,
+    only_safety,
+)
 from raftlab.texts import Text
 
 AGREEMENT_CALLS_MAX = 200  # for ten entries
@@ -219,6 +225,9 @@ def majority_commits(lab: Lab) -> None:
         _plurality_commits_nothing(lab)
     except NotApplicableError as error:  # the remaining checks may still apply
         lab.skipped.append(error)
+    if isinstance(lab, Lab):  # only its servers are checked after every call
+        with only_safety():
+            _rejection_commits_nothing(lab)
 
     server = lab.server(servers=5)
     _lead_through(server, 3)
@@ -261,6 +270,26 @@ def _plurality_commits_nothing(lab: Lab) -> None:
     commits = server.wait(HEARTBEAT_S, lambda: server.raft.commit_index >= 3)
     problem = "n1 commits entry 3, but only 2 of 5 servers (n1 and n2) have it."
     expect(not commits, problem, decided="commit_index", unsafe=True)
+
+
+def _rejection_commits_nothing(lab: Lab) -> None:
+    """Lose the first requests of a leader that may send ahead, so that a follower with stale entries rejects the next.
+
+    Only the class knows what its hint means, so it plays both servers. Each sees the other as n2.
+    """
+    follower = lab.server(1, 1, 1, term=1)
+    leader = lab.server(1, term=1)
+    _lead_through(leader, 2)
+    leader.acknowledge("n2", 1)
+    for _ in range(3):
+        leader.command()
+        leader.wait(REACTION_S)
+
+    leader.heartbeat()
+    follower.receive("n2", leader.message("n2", AppendEntries))
+    leader.receive("n2", follower.message("n2", AppendReply))
+    leader.acknowledge("n3", 1)  # a class may count the copies only after a successful reply
+    leader.wait(HEARTBEAT_S)
 
 
 def _lead_through(server: Solo, index: int) -> None:

@@ -1,6 +1,7 @@
 """Lesson 6: log compaction with snapshots (§7, Figure 13). The node writes, sends and restores the snapshots."""
 
 from collections.abc import Callable
+from itertools import combinations_with_replacement
 
 from raftlab.learning import AppendEntries, AppendReply, Entry
 from raftlab.learning.lessons import advice
@@ -88,6 +89,9 @@ def request_before_the_log(lab: Lab) -> None:
 
     Hint: A delayed request may start before log[0]. Make sure you never index the log with a negative position.
     """
+    if isinstance(lab, Lab):  # only its servers are checked after every call
+        _receive_every_late_request(lab)
+
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
     problem = "n1 acknowledges entry {0}, but the new leader may have other entries after the snapshot."
     for reply in _replies_to(server, append(3, (1, 1), 1)):
@@ -110,6 +114,15 @@ def request_before_the_log(lab: Lab) -> None:
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
     with advice.hinting(advice.SNAPSHOT_IS_COMMITTED):
         server.is_now("a snapshot covers only committed entries", commit_index=3)
+
+
+def _receive_every_late_request(lab: Lab) -> None:
+    """Send every part of the leader's log to a follower with a snapshot, with and without entries after it."""
+    terms = (0, 1, 1, 1, 2, 2)  # by index
+    for last_index in (3, 4):
+        server = lab.server(*terms[1 : last_index + 1], term=2, snapshot=3)
+        for after, through in combinations_with_replacement(range(len(terms)), 2):
+            _replies_to(server, append(2, (after, terms[after]), *terms[after + 1 : through + 1]))
 
 
 def _replies_to(server: Solo, request: AppendEntries) -> list[AppendReply]:
