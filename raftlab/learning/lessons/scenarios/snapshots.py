@@ -1,5 +1,6 @@
 """Lesson 6: log compaction with snapshots (§7, Figure 13). The node writes, sends and restores the snapshots."""
 
+import contextlib
 from collections.abc import Callable
 from itertools import combinations_with_replacement
 
@@ -10,6 +11,7 @@ from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import COPY_S, REACTION_S, Solo, append
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.failure import RuleBrokenError, expect, expect_progress
+from raftlab.learning.runtime.program import ProgramError
 from raftlab.texts import Text
 
 INTERVAL = 10  # number of applied entries between two snapshots
@@ -90,7 +92,8 @@ def request_before_the_log(lab: Lab) -> None:
     Hint: A delayed request may start before log[0]. Make sure you never index the log with a negative position.
     """
     if isinstance(lab, Lab):  # only its servers are checked after every call
-        _receive_every_late_request(lab)
+        with contextlib.suppress(ProgramError):  # the cases below explain a wrong position better than its exception
+            _receive_every_late_request(lab)
 
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
     problem = "n1 acknowledges entry {0}, but the new leader may have other entries after the snapshot."
