@@ -60,9 +60,8 @@ class Secrets:
         nothing, and fails if another has meanwhile given a key a different value.
         """
         data = {key: base64.b64encode(text.encode()).decode() for key, text in texts.items()}
-        secret: Object = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, **metadata}}
-        if data:  # an empty map would conflict with every later key
-            secret["data"] = data
+        metadata = _without_empty_maps({"name": name, **metadata})
+        secret = _without_empty_maps({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data})
         self._request("PATCH", f"{name}?fieldManager=raft-{secrets.token_hex(4)}", json.dumps(secret).encode())
 
     def _request(self, method: str, path: str, body: bytes | None = None) -> Object:
@@ -71,6 +70,11 @@ class Secrets:
         request = urllib.request.Request(f"{self._url}/{path}", body, headers, method=method)  # noqa: S310  # https
         found: Object = json.load(self._api.open(request, timeout=30))
         return found
+
+
+def _without_empty_maps(fields: Object) -> Object:
+    """An applied empty map would conflict with every later key in it."""
+    return {name: value for name, value in fields.items() if value}
 
 
 def record(api: Secrets, wishes: Object, facts: Iterable[str] = ()) -> set[str]:
@@ -109,13 +113,26 @@ def keygen(api: Secrets, wishes: Object) -> None:
     facts, secret = record(api, wishes), api.read(name)
 
     if not _has_key(secret) and "has-keys" not in facts:
-        api.add(name, {KEY: secrets.token_hex(32)}, {} if secret else wishes["metadata"])
+        api.add(name, {KEY: secrets.token_hex(32)}, _lacking(secret, wishes["metadata"]))
         print("Generated the keys.")
     elif not _has_key(secret):
         print(wishes["lostSecret"])
         while not _has_key(api.read(name)):
             time.sleep(POLL_S)
+
+    # One that was made by hand must also go when the record is deleted by its labels, or revoked keys would work again.
+    if not _release_of(secret := api.read(name)):
+        api.add(name, {}, _lacking(secret, wishes["metadata"]))
     print(f"{name} has a cluster secret.")
+
+
+def _lacking(secret: Object, metadata: Object) -> Object:
+    """The labels and annotations that the Secret does not have yet."""
+    present = secret.get("metadata", {})
+    return {
+        kind: {key: value for key, value in wanted.items() if key not in present.get(kind, {})}
+        for kind, wanted in metadata.items()
+    }
 
 
 def init(api: Secrets, wishes: Object) -> None:

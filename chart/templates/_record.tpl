@@ -104,7 +104,8 @@ For new keys, begin with `keys=$(openssl rand -hex 32) &&` instead.
 {{- $record := lookup "v1" "Secret" .Release.Namespace (include "raft.record" .) | default dict -}}
 {{- $secret := lookup "v1" "Secret" .Release.Namespace (include "raft.secret" .) | default dict -}}
 {{- $hasKeys := and (dig "data" "cluster.secret" "" $secret) (dig "metadata" "labels" "app.kubernetes.io/instance" "" $secret) -}}
-{{- $hasEarlierKeys := and (not $record) (include "raft.ownsSecret" .) $hasKeys -}}
+{{- $precedesRecord := dig "metadata" "annotations" "raft-zmq/precedes-record" "" $secret -}}
+{{- $hasEarlierKeys := and (not $record) (include "raft.ownsSecret" .) $hasKeys (not $precedesRecord) -}}
 {{- if or (dig "data" "bootstrapped" "" $record) $hasEarlierKeys (include "raft.predatesRecord" .) }}yes{{ end -}}
 {{- end -}}
 
@@ -115,6 +116,6 @@ For new keys, begin with `keys=$(openssl rand -hex 32) &&` instead.
 {{- end -}}
 
 {{/* Without a Role, no Job can keep the record. Helm's hooks start a new release instead, because no rollback repeats them. */}}
-{{- define "raft.startsWithHooks" -}}
-{{- if and (not (include "raft.keepsRecord" .)) (include "raft.seesCluster" .) (not (include "raft.hasRun" .)) }}yes{{ end -}}
+{{- define "raft.usesHooks" -}}
+{{- if and (not (include "raft.keepsRecord" .)) (include "raft.seesCluster" .) }}yes{{ end -}}
 {{- end -}}

@@ -7,7 +7,9 @@
 {{- range $name := list (include "raft.record" .) ($owns | empty | ternary "" $ownName) | compact -}}
 {{- $owner := lookup "v1" "Secret" $.Release.Namespace $name | default dict | dig "metadata" "labels" "app.kubernetes.io/instance" "" -}}
 {{- if and $owner (ne $owner $.Release.Name) -}}
-{{- fail (printf "The Secret %s belongs to the release %s. Choose another release name or fullnameOverride. To take over that release's keys and volumes, run `kubectl label secret %s --overwrite -l app.kubernetes.io/instance=%s,app.kubernetes.io/component=server app.kubernetes.io/instance=%s`." $name $owner $n $owner $.Release.Name) -}}
+{{- $problem := printf "The Secret %s belongs to the release %s. Choose another release name or fullnameOverride." $name $owner -}}
+{{- $takeover := printf " To take over that release's keys and volumes, run `kubectl label pvc,secret %s --overwrite -l app.kubernetes.io/instance=%s,app.kubernetes.io/component=server app.kubernetes.io/instance=%s`." $n $owner $.Release.Name -}}
+{{- fail (print $problem (include "raft.live" $ | fromJson | empty | ternary $takeover "")) -}}
 {{- end -}}
 {{- end -}}
 
@@ -25,8 +27,8 @@
 
 {{- $isRecorded := hasKey (include "raft.secretData" (list . (include "raft.record" .)) | fromJson) "has-keys" -}}
 {{- $hasReadyNodes := include "raft.live" . | fromJson | dig "status" "readyReplicas" 0 -}}
-{{- $lacksRecord := or (include "raft.predatesRecord" .) (not (include "raft.keepsRecord" .)) -}}
-{{- if and (not $key) (or $isRecorded (and (eq $usedName $ownName) (or $hasReadyNodes $lacksRecord))) -}}
+{{- $isInUse := and (eq $usedName $ownName) (or $hasReadyNodes (include "raft.predatesRecord" .)) -}}
+{{- if and (not $key) (or $isRecorded $isInUse (and (include "raft.usesHooks" .) (include "raft.hasRun" .))) -}}
 {{- fail (include "raft.lostSecret" .) -}}
 {{- end -}}
 {{- end -}}

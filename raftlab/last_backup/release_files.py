@@ -173,10 +173,10 @@ def _git_warning(file: Path) -> str:
     return " Git does not ignore it, so add it to .gitignore." if checked.returncode == _NOT_IGNORED else ""
 
 
-def put_back(release: Release, backup: Path, keys: Choice = "") -> Document:
+def put_back(release: Release, backup: Path, keys: Choice = "", existing_secret: str = "") -> Document:
     """Provide the release's Secret. Returns the `values_file` to install with, or "", and a `message`.
 
-    Raises UnclearKeysError.
+    `existing_secret` is the one that this run's values name. Raises UnclearKeysError.
     """
     values_file, secret_file = _beside(backup, "values"), _beside(backup, "secret")
     files = [file for file in (values_file, secret_file) if file.exists()]
@@ -192,7 +192,11 @@ def put_back(release: Release, backup: Path, keys: Choice = "") -> Document:
         caution = ", which allow fault injection" if node_settings.get("fault_injection") else ""
         said.append(f"The release gets the values in {values_file}{caution}.")
 
-    said.append(restore_keys(release, _saved_secret(release, secret_file) if secret_file in files else None, keys))
+    saved = _saved_secret(release, secret_file) if secret_file in files else None
+    if existing_secret and not (saved and saved["metadata"]["name"] == existing_secret):
+        said.append(f"The release uses the keys in your Secret {existing_secret}.")
+    else:
+        said.append(restore_keys(release, saved, keys))
     return {"values_file": str(values_file.absolute()) if values_file in files else "", "message": " ".join(said)}
 
 
@@ -232,16 +236,19 @@ def _saved_secret(release: Release, file: Path) -> Document:
 @click.argument("action", type=click.Choice(["save", "put-back"]))
 @click.argument("backup", type=click.Path(path_type=Path))
 @click.option("--keys", type=click.Choice(get_args(Choice)), default="")
+@click.option("--existing-secret", default="")
 @release_options
 @release_name_option
-def release_files(action: str, backup: Path, keys: Choice, context: str, namespace: str, release: str) -> None:
+def release_files(
+    action: str, backup: Path, keys: Choice, existing_secret: str, context: str, namespace: str, release: str
+) -> None:
     """Save the files beside BACKUP, or put them back and print the result as JSON, which is {} if --keys is needed."""
     selected = Release(context, namespace, release)
     try:
         if action == "save":
             click.echo("\n".join(save(selected, backup)))
         else:
-            click.echo(json.dumps(put_back(selected, backup, keys)))
+            click.echo(json.dumps(put_back(selected, backup, keys, existing_secret)))
     except UnclearKeysError:
         click.echo("{}")
     except OSError as error:

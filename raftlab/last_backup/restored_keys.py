@@ -9,6 +9,7 @@ import json
 import secrets
 from typing import Any, Literal
 
+from raft_zmq.errors import SettingsError
 from raft_zmq.keys.key_folder import SECRET_FILE
 from raftlab.remote.kubernetes.release import Release
 
@@ -21,37 +22,52 @@ class UnclearKeysError(Exception):
 
 
 def restore_keys(release: Release, saved: Document | None, choice: Choice) -> str:
-    """Keep or write the release's Secret, and say which. Raises UnclearKeysError."""
-    kept = _kept_secrets(release)
-    secret = saved or kept.get("secret")
-    if secret is None:
+    """Keep or write the release's Secret, and say which. Raises UnclearKeysError and SettingsError."""
+    own_name, has_record = _survivors(release)
+    secret = saved or {"metadata": {"name": own_name}}
+    name = secret["metadata"]["name"]
+    if not name:
         return "No Secret was saved or has survived, so the clients need new keys."
 
-    name = secret["metadata"]["name"]
-    has_survived = _has_keys(release, name)
     if choice == "new":
         _write(release, secret | {"data": {SECRET_FILE: base64.b64encode(secrets.token_hex(32).encode()).decode()}})
         return f"Wrote new keys to the Secret {name}. Give every client a new configuration."
-    if not choice and not (has_survived and "record" in kept):
-        raise UnclearKeysError
-    if has_survived:
-        return f"The Secret {name} exists and stays as it is."
 
-    _write(release, secret)
+    present = _present_keys(release, name)
+    if not choice and not (present and has_record):
+        raise UnclearKeysError
+    if present:
+        return _keep(name, choice, differs=bool(saved) and present != secret["data"][SECRET_FILE])
+    if not saved:
+        raise SettingsError("No Secret of this release was saved beside the backup. Choose restore_keys=new.")
+
+    _write(release, saved)
     return f"Wrote the saved keys to the Secret {name}. Repeat any later rotation or revocation."
 
 
-def _kept_secrets(release: Release) -> dict[str, Document]:
-    """The chart's Secrets that have content, by the end of their names, and without what the API server added."""
+def _keep(name: str, choice: Choice, *, differs: bool) -> str:
+    if differs and choice == "saved":
+        raise SettingsError(
+            f"The Secret {name} has other keys than the saved ones, which may have been retired. To use the saved ones "
+            "anyway, delete that Secret. To keep it, move the saved one away from the backup."
+        )
+    return f"The Secret {name} exists and stays as it is{', with other keys than the saved ones' if differs else ''}."
+
+
+def _survivors(release: Release) -> tuple[str, bool]:
+    """The name of the chart's Secret, if anything shows that it had keys, and whether the Jobs' record is there."""
     selector = f"--selector=app.kubernetes.io/instance={release.name},app.kubernetes.io/component=server"
     found = json.loads(release.kubectl("get", "secrets", selector, "--output=json"))["items"]
-    names = [secret["metadata"]["name"] for secret in found if secret.get("data")]
-    return {name.rpartition("-")[2]: {"metadata": {"name": name}} for name in names}
+    content = {key: secret["metadata"]["name"] for secret in found for key in secret.get("data", {})}
+
+    if record := content.get("has-keys"):
+        return f"{record.removesuffix('-record')}-secret", True
+    return content.get(SECRET_FILE, ""), False
 
 
-def _has_keys(release: Release, name: str) -> bool:
+def _present_keys(release: Release, name: str) -> str:
     found = release.kubectl("get", "secret", name, "--ignore-not-found", "--output=json")
-    return SECRET_FILE in json.loads(found or "{}").get("data", {})
+    return str(json.loads(found or "{}").get("data", {}).get(SECRET_FILE, ""))
 
 
 def _write(release: Release, secret: Document) -> None:

@@ -14,6 +14,7 @@ pytestmark = pytest.mark.keys
 
 KEEP = {"helm.sh/resource-policy": "keep"}
 OURS = {"app.kubernetes.io/instance": "raft"}
+ONCE = ("Job", "Secret")
 WITHOUT_ROLES = "--set=rbac.create=false"
 INSTALL, UPGRADE = READING[1:], READING
 
@@ -124,10 +125,14 @@ def test_upgrade_without_the_values_does_not_change_the_keys(beside, nodes, own,
 
 
 @pytest.mark.parametrize("name", ["raft-secret", "raft-record"])
-def test_secret_of_another_release_is_refused(beside, name):
-    refused = beside([secret(name, labels={"app.kubernetes.io/instance": "first"})], INSTALL)
+def test_secret_of_another_release_is_refused(beside, nodes, name):
+    theirs = secret(name, labels={"app.kubernetes.io/instance": "first"})
+
+    refused = beside([theirs], INSTALL)
 
     assert f"The Secret {name} belongs to the release first" in refused.stderr
+    assert "kubectl label pvc,secret" in refused.stderr
+    assert "take over" not in beside([theirs, nodes()], INSTALL).stderr, "that release still runs"
 
 
 def test_upgrade_from_a_chart_without_a_record_starts_no_cluster(beside, nodes):
@@ -145,15 +150,29 @@ def test_reinstallation_without_disks_does_not_wait_for_the_test_client(beside):
     assert ("Pod", "client") in read_manifests(beside([*kept, volume], INSTALL))
 
 
-def test_without_roles_only_hooks_of_the_installation_start_a_release(beside):
-    first = read_manifests(beside([], INSTALL, WITHOUT_ROLES))
-    again = read_manifests(beside([secret(labels=OURS)], INSTALL, WITHOUT_ROLES))
+@pytest.mark.parametrize(
+    ("left", "hooks"),
+    [
+        ([], {"raft-secret", "raft-init", "raft-record"}),
+        ([secret(labels=OURS, annotations={"raft-zmq/precedes-record": "yes"})], {"raft-init", "raft-record"}),
+        ([secret(labels=OURS)], {"raft-record"}),
+        ([secret(), record("bootstrapped")], set()),
+    ],
+    ids=["nothing", "a failed installation", "0.12.0", "a cluster has run"],
+)
+def test_without_roles_hooks_start_a_release_once(beside, left, hooks):
+    manifests = read_manifests(beside(left, INSTALL, WITHOUT_ROLES, "--set=client.enabled=false"))
+    found = {name: each["metadata"]["annotations"] for (kind, name), each in manifests.items() if kind in ONCE}
 
-    assert not {"Role", "RoleBinding"} & {kind for kind, _ in first}
-    assert first["Job", "raft-init"]["metadata"]["annotations"]["helm.sh/hook"] == "post-install"
-    policy = first["Secret", "raft-secret"]["metadata"]["annotations"]["helm.sh/hook-delete-policy"]
-    assert policy == "hook-failed", "the default is before-hook-creation"
-    assert not {"Job", "Secret"} & {kind for kind, _ in again}
+    assert not {"Role", "RoleBinding"} & {kind for kind, _ in manifests}
+    assert found.keys() == hooks
+    for name, annotations in found.items():
+        assert "rollback" not in annotations["helm.sh/hook"]
+        assert name == "raft-init" or annotations["helm.sh/hook-delete-policy"] == "hook-failed", "it deletes nothing"
+
+
+def test_without_roles_a_lost_secret_is_refused_too(beside):
+    assert "lock out every client" in beside([record("bootstrapped")], INSTALL, WITHOUT_ROLES).stderr
 
 
 @pytest.mark.parametrize("value", ["auth.mode=curve", "auth.mode=none", "auth.existingSecret=raft-secret"])

@@ -25,7 +25,10 @@ class Namespace:
         return json.loads(json.dumps(self.secrets.get(name, {})))
 
     def add(self, name, texts, metadata):
-        self.secrets.setdefault(name, {"metadata": metadata, "data": {}})["data"].update(texts)
+        secret = self.secrets.setdefault(name, {"metadata": {}, "data": {}})
+        secret["data"] |= texts
+        for kind, entries in metadata.items():
+            secret["metadata"][kind] = secret["metadata"].get(kind, {}) | entries
 
     def bootstrap(self, command):
         assert command[-2:] == ["init", "--yes"], "without --majority, because any node may have data"
@@ -115,6 +118,7 @@ def test_lost_secret_is_awaited_and_not_replaced(apply, namespace, monkeypatch, 
     apply()
 
     assert namespace.keys() == "saved"
+    assert OURS["labels"].items() <= namespace.secrets["raft-secret"]["metadata"]["labels"].items()
     assert "new keys would lock out every client" in capsys.readouterr().out
 
 

@@ -1,7 +1,11 @@
 ---
 - name: Provide the Secret
   ansible.builtin.command:
-    argv: "{{ operations_release_files + ['put-back', '--keys=' ~ operations_keys, operations_backup] }}"
+    argv: "{{ operations_release_files + ['put-back', operations_backup] + operations_key_options }}"
+  vars:
+    operations_key_options:
+      - --keys={{ operations_keys }}
+      - --existing-secret={{ operations_values.auth.existingSecret | default('', true) }}
   register: operations_put_back
   changed_when: "'Wrote ' in operations_put_back.stdout"
 

@@ -295,8 +295,8 @@ def test_restore_without_a_saved_secret_does_not_promise_the_old_keys(cluster, b
     assert "saved keys" not in message
 
 
-def survive(cluster, *names):
-    found = {name: {"metadata": {"name": name}, "data": KEYS} for name in names}
+def survive(cluster, *names, keys=KEYS):
+    found = {name: {"metadata": {"name": name}, "data": keys if name == "keys" else {"has-keys": ""}} for name in names}
     cluster.outputs["get secrets --selector"] = json.dumps({"items": list(found.values())})
     cluster.outputs["get secret keys --ignore-not-found"] = json.dumps(found.get("keys", {}))
 
@@ -325,6 +325,28 @@ def test_new_keys_replace_the_saved_ones(cluster, backup):
     (secret,) = cluster.created
     assert secret["metadata"]["name"] == "keys"
     assert len(base64.b64decode(secret["data"]["cluster.secret"])) == 64
+
+
+def test_saved_keys_are_neither_ignored_nor_put_over_others(cluster, backup):
+    survive(cluster, "keys", "raft-record", keys={"cluster.secret": "bmV3"})
+
+    with pytest.raises(SettingsError, match="other keys than the saved ones"):
+        put_back(RELEASE, backup, keys="saved")
+
+    assert "other keys than the saved ones" in put_back(RELEASE, backup, keys="")["message"]
+    assert cluster.created == []
+
+
+def test_scheduled_backup_can_get_new_keys_beside_a_record(cluster, tmp_path):
+    survive(cluster, "raft-record")
+    cluster.outputs["get secret raft-secret"] = ""
+    with pytest.raises(UnclearKeysError):
+        put_back(RELEASE, tmp_path / "scheduled", keys="")
+
+    assert "your Secret own" in put_back(RELEASE, tmp_path / "scheduled", keys="", existing_secret="own")["message"]
+    put_back(RELEASE, tmp_path / "scheduled", keys="new")
+
+    assert [secret["metadata"]["name"] for secret in cluster.created] == ["raft-secret"]
 
 
 def test_new_namespace_needs_no_choice(cluster, backup):

@@ -1,5 +1,5 @@
 {{- $exists := lookup "v1" "Secret" .Release.Namespace (include "raft.secret" .) }}
-{{- if and (include "raft.startsWithHooks" .) (include "raft.ownsSecret" .) (not $exists) }}
+{{- if and (include "raft.usesHooks" .) (include "raft.ownsSecret" .) (not $exists) }}
 apiVersion: v1
 kind: Secret
 metadata:
@@ -7,6 +7,7 @@ metadata:
   {{- include "raft.metadata" (list . "server") | nindent 2 }}
   annotations:
     {{- include "raft.kept" . | nindent 4 }}
+    raft-zmq/precedes-record: "yes"  # so it does not show that a cluster has run
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "1"  # after the check of the images
     # Without a policy, Helm would first delete a Secret that has appeared since it rendered the chart.

@@ -1,12 +1,12 @@
-{{- if and (include "raft.startsWithHooks" .) .Values.startCluster }}
+{{- if and (include "raft.usesHooks" .) .Values.startCluster (not (include "raft.hasRun" .)) }}
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: "{{ include "raft.fullname" . }}-init"
   {{- include "raft.metadata" (list . "init") | nindent 2 }}
   annotations:
-    helm.sh/hook: post-install
-    helm.sh/hook-weight: "-1"  # before the test client
+    helm.sh/hook: post-install,post-upgrade
+    helm.sh/hook-weight: "-2"  # before the record
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
 spec:
   template:
