@@ -125,7 +125,7 @@ def upgrade_with_a_typo(home):
 
 
 def restore_as_suggested(printed, old_home):
-    suggested = re.findall(r"Restore it +(.+)", printed)
+    suggested = re.findall(r"To restore it: (.+)", printed)
     (command,) = [command for command in suggested if f"-{old_home.namespace}.raft." in command]
     (namespace,) = re.findall(r"lab_namespace=(\S+)", command)
 
