@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from raftlab import rules
 from raftlab.checker.explaining.usual_causes import STORES_WHAT_WAS_SENT
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks import commits, elections, logs, members
 from raftlab.learning.lessons.checks.reads import CheckedReads
 from raftlab.learning.lessons.checks.state import Broken, Knowledge, State
@@ -98,6 +99,8 @@ class Checked(CheckedReads):
         for rule, problem in broken:
             if LESSON_OF[rule] not in self.checked_lessons:
                 continue
+            if rule is logs.SENDS_ITS_LOG and not self.methods:  # a program in another language reports its log
+                problem = Text("{0} {1}", problem, advice.UNREPORTED_ENTRY)
             if self.violations is None:
                 raise violated(rule, problem)
             self.violations.append(violated(rule, problem))

@@ -180,7 +180,7 @@ def _second_vote_is_safe(server: Solo, case: Case) -> None:
     chosen = {"n2" for reply in server.messages("n2", VoteReply) if reply.vote_granted}
     _repeat_rejection(server, case)
     is_cleared = not server.raft.voted_for
-    chosen |= {name for name in ("n3", "n2") if server.grants_vote(name, rival_request(case.term))}
+    chosen |= {name for name, request in _possible_requests(case).items() if server.grants_vote(name, request)}
     if not chosen and not is_cleared:
         return
 
@@ -196,6 +196,16 @@ def _second_vote_is_safe(server: Solo, case: Case) -> None:
     with contextlib.suppress(SlowServerError):  # other scenarios check how it wins an election
         server.elect()
         _keeps_vote_after_a_restart(server, "n3")  # a former leader has the same term and vote as a former candidate
+
+
+def _possible_requests(case: Case) -> dict[str, RequestVote]:
+    """The rivals' requests that a real cluster could send after the case's message."""
+    request = rival_request(case.term)
+    if _has_lost_to_n2(case):
+        return {"n2": request}  # n3 has voted for n2
+    if isinstance(case.message, RequestVote) and case.message.term == case.term:
+        return {"n3": request, "n2": case.message}  # a candidate's log does not change
+    return {"n3": request, "n2": request}
 
 
 def _frees_its_vote_only_once(lab: Lab) -> None:
