@@ -40,7 +40,7 @@ RUN python -m venv --without-pip /opt/raft \
      || ($install -r newer.txt --no-index && echo 'WARNING: using unpinned libraries from build/wheelhouse.')) \
  && (cd /opt/raft/lib/python*/site-packages && rm -r openpyxl* et_xmlfile* pygments*) \
  && find /opt/raft -type d \( -name tests -o -name test \) -prune -exec rm -rf {} + \
- && find /opt/raft -type f \( -name '*.pyi' -o -name '*.pyx' -o -name '*.pxd' -o -name '*.h' \) -delete \
+ && find /opt/raft -type f \( -name '*.pyi' -o -name '*.pyx' -o -name '*.pxd' -o -name '*.[ch]' -o -name '*.[ch]pp' \) -delete \
  && python -m compileall -q -j0 --invalidation-mode unchecked-hash /opt/raft/lib
 
 # Our code, always from the sources, below /code. A checkout made under umask 027 has files that only their owner may read.
