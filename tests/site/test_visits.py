@@ -29,6 +29,15 @@ def test_tabs_follow_each_other(page: Page) -> None:
     page.evaluate("document.querySelector('iframe').remove()")
 
 
+def test_progress_of_two_tabs_is_merged(page: Page) -> None:
+    key = f"raftlab {FOLDERS[0]} course solved"
+    page.follow("task=10")
+    page.evaluate(f"localStorage.setItem('{key}', '[0, 2]')")  # another tab, whose event this one has missed
+    page.click('[data-choice="it is replaced"]')
+    page.wait("!!document.querySelector('#course .result.right')")
+    assert {0, 2, 9} <= set(page.evaluate(f"JSON.parse(localStorage.getItem('{key}'))"))
+
+
 def test_text_outlives_the_data_of_the_browser(page: Page) -> None:
     page.write("mine = 1\n")
     page.evaluate("window.kept = {...localStorage}, localStorage.clear(), dispatchEvent(new Event('focus'))")

@@ -3,7 +3,7 @@
 import { refill } from "./panels.js";
 import { showLinked } from "./paper.js";
 import { putTaskIntoAddress } from "./sharing.js";
-import { store, stored } from "./storage.js";
+import { onOtherTab, store, stored, storedJson } from "./storage.js";
 import { say, translated } from "./texts.js";
 
 const STORED = "course";
@@ -12,15 +12,26 @@ const SOLVED = "course solved"; // numbers of the solved tasks
 const onPhone = matchMedia("(max-width: 820px)"); // as in style.css: the cluster is below the course
 
 export class Course {
+  #solved = new Set();
+
   /** @param {{call: Function, play: Function, share: Function, write: Function}} page `write` opens the editor */
   constructor(element, page) {
     this.element = element;
     this.page = page;
     this.number = Number(stored(STORED)) || 0;
-    this.solved = new Set(JSON.parse(stored(SOLVED)) ?? []);
     this.task = null;
     this.result = null;
     this.chosen = new Set();
+    onOtherTab(() => {
+      const shown = this.#solved.size;
+      if (this.solved.size > shown) this.show();
+    });
+  }
+
+  /** The tasks that any tab has solved. Progress only grows, so merging it never needs a choice. */
+  get solved() {
+    for (const number of storedJson(SOLVED) ?? []) this.#solved.add(number);
+    return this.#solved;
   }
 
   /** Whether a question is waiting for an answer. */

@@ -14,6 +14,15 @@ export function stored(name) {
   }
 }
 
+/** A value that was stored as JSON, or null. */
+export function storedJson(name) {
+  try {
+    return JSON.parse(stored(name));
+  } catch {
+    return null;
+  }
+}
+
 /** @returns {boolean} Whether the value was stored */
 export function store(name, text) {
   try {
