@@ -4,7 +4,7 @@ With a correct Raft, the same actions are harmless.
 """
 
 from collections.abc import Callable
-from contextlib import closing, suppress
+from contextlib import suppress
 
 from raftlab.playground.plan import Plan
 from raftlab.playground.recording import Playground
@@ -94,6 +94,7 @@ SCRIPTS: dict[str, Script] = {
 
 def demonstration(bug: str) -> Plan:
     """Return a run that shows this bug's impact."""
-    with closing(Playground(Plan(bug=bug))) as cluster, suppress(NoLeaderError):  # raised once the impact is visible
+    cluster = Playground(Plan(bug=bug))
+    with suppress(NoLeaderError):  # raised once the impact is visible
         SCRIPTS[bug](Run(cluster))
     return cluster.plan

@@ -7,7 +7,6 @@ check-quorum are off, so that the servers follow Figure 2 of the paper, which vi
 import hashlib
 import random
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack
 from functools import partial
 from typing import Any, assert_never
 
@@ -40,7 +39,7 @@ from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.failure import explain, sentence
 from raftlab.simulator.network import Conditions, isolate
 from raftlab.simulator.options import Options
-from raftlab.simulator.server import Server
+from raftlab.simulator.server import Server, no_bug
 from raftlab.simulator.trace import as_text
 from raftlab.simulator.world import World, noop_command
 from raftlab.texts import Text, said
@@ -128,10 +127,7 @@ class Playground:
         self.plan = msgspec.structs.replace(plan, actions=())
         self.make_raft = make_raft
         self.leaders: list[str] = []  # at each action, "" if there was none
-        self._stack = ExitStack()
-        if plan.bug:
-            self._stack.enter_context(find_bug(plan.bug).planted())
-        self.world = World(plan.seed, _options(plan), make_raft)
+        self.world = World(plan.seed, _options(plan), make_raft, find_bug(plan.bug).inject if plan.bug else no_bug)
         self._faults = SimulatedFaults(self.world)
         self._harm, self._first = Harm(self.world), FirstViolation()
         self.cause: Violation | None = None
@@ -161,10 +157,6 @@ class Playground:
         for action in plan.actions:
             self.advance(action.at_s)
             self.act(action.name, *action.servers)
-
-    def close(self) -> None:
-        """Remove the injected bug."""
-        self._stack.close()
 
     # -- time ----------------------------------------------------------------------------------------------------------
 

@@ -10,7 +10,7 @@ from raft_zmq.core.interface import RaftFactory, Role
 from raft_zmq.core.membership import Member
 from raftlab.simulator import network
 from raftlab.simulator.options import Options
-from raftlab.simulator.server import Environment, Server
+from raftlab.simulator.server import Environment, Inject, Server
 from raftlab.simulator.service import Respond
 
 CLIENT_DELAY_S = (0.001, 0.004)
@@ -19,8 +19,8 @@ CLIENT_DELAY_S = (0.001, 0.004)
 class Cluster(Environment):
     """The servers, and the network between them."""
 
-    def __init__(self, seed: int | str, options: Options, make_raft: RaftFactory) -> None:
-        super().__init__(seed, options, make_raft)
+    def __init__(self, seed: int | str, options: Options, make_raft: RaftFactory, inject: Inject) -> None:
+        super().__init__(seed, options, make_raft, inject)
         self.client_rng = random.Random(f"{seed}/clients")
         self.clients_stopped = False
         self.servers: dict[str, Server] = {}

@@ -2,14 +2,14 @@
 
 `python -m raftlab.simulator.known_bugs` updates their table in docs/develop/known-bugs.md.
 
-While a seed runs, a bug replaces one function in the core or in the request handling code. To trigger sooner, a rare
-bug may override the plan's options or restrict the kinds of faults.
+A bug replaces one function in a run's private copy of the core, the request handling or the address handling. To
+trigger sooner, a rare bug may override the plan's options or restrict the kinds of faults.
 """
 
 import math
 import pkgutil
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import contextmanager
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -28,6 +28,7 @@ from raft_zmq.requests.requests import Requests
 from raftlab.simulator.faults import ADDRESSES
 from raftlab.simulator.network import Conditions
 from raftlab.simulator.plan import Plan, draw
+from raftlab.simulator.private_copy import PrivateCopy
 from raftlab.simulator.run import run_plan
 from raftlab.simulator.scripts import (
     elected_again_after_a_transfer,
@@ -35,6 +36,7 @@ from raftlab.simulator.scripts import (
     late_replies_to_an_old_leader,
     read_during_a_transfer,
 )
+from raftlab.simulator.server import Inject, Part
 
 CAUGHT = "InvariantError: "  # prefix of failures detected by an invariant or the history check
 DOCUMENT = Path(__file__).parents[2] / "docs" / "develop" / "known-bugs.md"
@@ -47,18 +49,33 @@ class Bug(msgspec.Struct, frozen=True):
     name: str
     description: str
     replaces: str  # qualified name of the correct function
-    broken_function: Any
+    broken_function: Callable[..., Any]  # its first argument is the correct function
     rule: int
     seeds: int  # maximum number of seeds needed to find it
     options: dict[str, Any] = {}  # overrides for the plan's options
     faults: tuple[str, ...] = ()  # allowed kinds of faults; (): as drawn from the seed
-    scenario: Callable[[int], None] | None = None  # runs instead of a plan, for bugs that random faults rarely trigger
+    scenario: Callable[[int, Inject], None] | None = None  # replaces the plan if random faults rarely trigger the bug
     reports: tuple[str, ...] = ()  # reports of this bug in real systems, as GitHub references
 
-    def planted(self) -> AbstractContextManager[Any]:
-        """Replace the function inside the `with` block."""
-        owner, _, name = self.replaces.rpartition(".")
-        return _replaced(pkgutil.resolve_name(owner), name, self.broken_function)
+    def inject(self, part: Part) -> Part:
+        """Return a private copy of the class that has this bug, or the class itself if the bug is elsewhere."""
+        package = part.__module__.rpartition(".")[0]
+        if not self.replaces.startswith(f"{package}."):
+            return part
+        copy = PrivateCopy(package)
+        owner_name, _, name = self.replaces.rpartition(".")
+        owner = copy.of(pkgutil.resolve_name(owner_name))
+        setattr(owner, name, self.instead_of(getattr(owner, name)))
+        broken: Part = copy.of(part)
+        return broken
+
+    def instead_of(self, original: Any) -> Any:
+        """Return the replacement for the correct function or property."""
+
+        def broken(*arguments: Any, **named: Any) -> Any:
+            return self.broken_function(original, *arguments, **named)
+
+        return property(broken) if isinstance(original, property) else broken
 
     def plan(self, seed: int) -> Plan:
         """The plan of a seed, with the bug's options and kinds of faults."""
@@ -70,29 +87,25 @@ class Bug(msgspec.Struct, frozen=True):
             faults = tuple(msgspec.structs.replace(fault, kind=rng.choice(self.faults)) for fault in faults)
         return msgspec.structs.replace(plan, options=options, faults=faults)
 
-    def run(self, seed: int) -> str:
+    def run(self, seed: int, inject: Inject) -> str:
         """Run the scenario or the plan with this seed. Returns the failure, or "" if it passes."""
         if self.scenario is None:
-            return run_plan(self.plan(seed))[0].failure
+            return run_plan(self.plan(seed), inject)[0].failure
         try:
-            self.scenario(seed)
+            self.scenario(seed, inject)
         except InvariantError as error:
             return f"{CAUGHT}{error}"
         return ""
 
 
 @contextmanager
-def _replaced(owner: Any, name: str, value: Any) -> Iterator[None]:
-    """Replace an attribute. unittest.mock would add half a megabyte to the web page."""
-    own = vars(owner).get(name)  # None if the attribute is inherited
-    setattr(owner, name, value)
+def _every_term_is(log: RaftLog, term: int | None) -> Iterator[None]:
+    """Make this one log report the same term for every index."""
+    vars(log)["term_at"] = lambda _index: term
     try:
         yield
     finally:
-        if own is None:
-            delattr(owner, name)
-        else:
-            setattr(owner, name, own)
+        del vars(log)["term_at"]
 
 
 BUGS: list[Bug] = []
@@ -103,25 +116,19 @@ def known_bug(replaces: str, **fields: Any) -> Callable[[Callable[..., Any]], No
 
     The docstring describes the bug. `fields` are the other fields of `Bug`.
     """
-    original = pkgutil.resolve_name(replaces)
 
     def add(function: Callable[..., Any]) -> None:
-        def broken(*arguments: Any, **named: Any) -> Any:
-            return function(original, *arguments, **named)
-
-        broken_function = property(broken) if isinstance(original, property) else broken
         description = (function.__doc__ or "").removesuffix(".")
-        BUGS.append(Bug(function.__name__, description, replaces, broken_function, **fields))
+        BUGS.append(Bug(function.__name__, description, replaces, function, **fields))
 
     return add
 
 
 def find(bug: Bug, likely_seed: int = 1) -> tuple[int, str]:
     """Inject the bug and try its seeds in order, but the likely one first. Returns the failing seed and its failure."""
-    with bug.planted():
-        for seed in sorted(range(1, bug.seeds + 1), key=lambda seed: seed != likely_seed):
-            if failure := bug.run(seed):
-                return seed, failure
+    for seed in sorted(range(1, bug.seeds + 1), key=lambda seed: seed != likely_seed):
+        if failure := bug.run(seed, bug.inject):
+            return seed, failure
     raise LookupError(f"{bug.name}: not found within {bug.seeds} seeds")
 
 
@@ -136,7 +143,7 @@ NO_CHECK_QUORUM: dict[str, Any] = {"check_quorum": False, "lease_reads": False} 
 )
 def commits_an_earlier_term_by_counting(original: Any, state: State) -> Any:
     """A leader commits an entry from an earlier term by counting replicas (Figure 8)."""
-    with _replaced(state.log, "term_at", lambda _: state.current_term):
+    with _every_term_is(state.log, state.current_term):
         return original(state)
 
 
@@ -312,7 +319,7 @@ def lease_outlives_a_transfer(original: Any, state: State) -> None:
 )
 def snapshot_drops_a_log_that_matches(original: Any, state: State, sender: str, chunk: Any) -> None:
     """Installing a snapshot discards the entire log, even if the log matches it and contains later entries."""
-    with _replaced(state.log, "term_at", lambda _: None):
+    with _every_term_is(state.log, None):
         original(state, sender, chunk)
 
 
@@ -425,7 +432,7 @@ def removes_the_living(original: Any, state: State, voters: Any, read_token: int
     "raft_zmq.core.following.check_match",
     rule=34,
     seeds=10,
-    options={"servers": 3, "established": True, **BUSY},
+    options={"servers": 3, "established": True, "detect_old_copies": False, **BUSY},  # which would also notice it
     faults=("old_copy",),
 )
 def lost_entries_are_not_noticed(original: Any, state: State, message: Any) -> Any:

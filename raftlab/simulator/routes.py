@@ -33,6 +33,7 @@ class Routes:
 
     def __init__(self, world: Cluster) -> None:
         self._world = world
+        self._make_book, self._make_reach = world.inject(AddressBook), world.inject(Reach)
         self._moves = 0
         self._swapped: dict[str, str] = {}  # servers whose addresses point to a different server
         self._at: dict[str, str] = {}  # the server at each address
@@ -90,7 +91,7 @@ class Routes:
             settings = self._settings.get(node_id, {})
             own = Contact(node_id, settings.get(node_id, f"{node_id}-0:{PORT}"))
             members = [Member(name, address) for name, address in settings.items()]
-            book = AddressBook(own, members, self._saved.get(server.disk.incarnation, ()))
+            book = self._make_book(own, members, self._saved.get(server.disk.incarnation, ()))
             self._books[node_id] = server.core, book
             self._links = {ends: link for ends, link in self._links.items() if ends[0] != node_id}
         book.use_members(Member(name, f"{name}-0:{PORT}") for name in self._world.servers)
@@ -112,13 +113,13 @@ class Routes:
         now_s = self._world.now_s
         if link.reach.has_failed(now_s, book.try_s(to)):
             book.failed(to)
-            self._links[node_id, to] = Link(book.contact(to).peer_address, Reach(now_s))
+            self._links[node_id, to] = Link(book.contact(to).peer_address, self._make_reach(now_s))
 
     def _link_at(self, node_id: str, to: str, address: str) -> Link:
         """Return the link between two servers. It is a new one if the address has changed."""
         link = self._links.get((node_id, to))
         if link is None or link.address != address:
-            link = self._links[node_id, to] = Link(address, Reach(self._world.now_s))
+            link = self._links[node_id, to] = Link(address, self._make_reach(self._world.now_s))
         return link
 
     def _disconnect_if_process_ended(self, link: Link) -> None:

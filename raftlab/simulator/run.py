@@ -16,7 +16,7 @@ from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.failure import explain
 from raftlab.simulator.faults import Faults
 from raftlab.simulator.plan import Plan, draw
-from raftlab.simulator.server import Server
+from raftlab.simulator.server import Inject, Server, no_bug
 from raftlab.simulator.simulation import UndecidedError
 from raftlab.simulator.trace import utc
 from raftlab.simulator.world import World, noop_command
@@ -41,9 +41,9 @@ def run_seed(seed: int) -> Result:
     return run_plan(draw(seed))[0]
 
 
-def run_plan(plan: Plan) -> tuple[Result, World]:
+def run_plan(plan: Plan, inject: Inject = no_bug) -> tuple[Result, World]:
     """Run a plan to completion or to its first failure. Also returns the world, for inspection."""
-    world = World(plan.seed, plan.options)
+    world = World(plan.seed, plan.options, inject=inject)
     result = Result(plan.seed, world.counts)
     try:
         _run(plan, world)

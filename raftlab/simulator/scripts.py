@@ -8,17 +8,17 @@ from raft_zmq.wire.client_messages import Done, Response
 from raft_zmq.wire.commands import Get
 from raftlab.rules import ACKNOWLEDGED_WRITES
 from raftlab.simulator.network import NORMAL, Conditions, isolate
-from raftlab.simulator.server import Server
+from raftlab.simulator.server import Inject, Server
 from raftlab.simulator.violated import violated
 from raftlab.simulator.world import World, noop_command
 
 
-def late_replies_to_an_old_leader(seed: int) -> None:
+def late_replies_to_an_old_leader(seed: int, inject: Inject) -> None:
     """A client reads from an isolated leader, after a new leader has committed an entry.
 
     The old leader then receives replies that the followers sent before the partition.
     """
-    world = World.cluster(3, seed=seed, check_quorum=False)
+    world = World.cluster(3, seed=seed, inject=inject, check_quorum=False)
     old = world.run(until=world.leader)
     world.run_for(1.0)
     world.propose(b"", to=old.node_id)
@@ -28,12 +28,12 @@ def late_replies_to_an_old_leader(seed: int) -> None:
     _read_from_replaced(world, old)
 
 
-def read_during_a_transfer(seed: int) -> None:
+def read_during_a_transfer(seed: int, inject: Inject) -> None:
     """A leader tells another server to start an election and is then partitioned. The new leader commits an entry.
 
     Then a client reads from the old leader, whose last lease would still be valid.
     """
-    world = World.cluster(3, seed=seed, lease_reads=True, check_quorum=True)
+    world = World.cluster(3, seed=seed, inject=inject, lease_reads=True, check_quorum=True)
     old = world.run(until=world.leader)
     world.run_for(1.0)
     old.deliver(TransferLeadership(0, ""))
@@ -50,13 +50,13 @@ def _read_from_replaced(world: World, old: Server) -> None:
     world.run_for(2.5)
 
 
-def entries_of_the_next_leader(seed: int) -> None:
+def entries_of_the_next_leader(seed: int, inject: Inject) -> None:
     """An isolated leader accepts two writes. The next leader commits different entries at those indexes.
 
     The old leader receives these entries during a slow sync. It then steps down, truncates its log, appends the new
     entries and commits them in one step.
     """
-    world = World.cluster(3, seed=seed, check_quorum=False)
+    world = World.cluster(3, seed=seed, inject=inject, check_quorum=False)
     old = world.run(until=world.leader)
     world.run_for(1.0)
     world.network.cut(isolate(old.node_id, list(world.servers)))
@@ -78,9 +78,9 @@ def entries_of_the_next_leader(seed: int) -> None:
         raise violated(ACKNOWLEDGED_WRITES, "A write was acknowledged, although no log contains it.")
 
 
-def elected_again_after_a_transfer(seed: int) -> None:
+def elected_again_after_a_transfer(seed: int, inject: Inject) -> None:
     """A leader is partitioned during a leadership transfer. It is later reelected, and a client writes."""
-    world = World.cluster(3, seed=seed)
+    world = World.cluster(3, seed=seed, inject=inject)
     first = world.run(until=world.leader)
     world.run_for(1.0)
     first.deliver(TransferLeadership(0, ""))

@@ -3,7 +3,8 @@
 import math
 import random
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any
+from functools import partial
+from typing import Any, Protocol, TypeVar
 
 import msgspec
 
@@ -27,6 +28,7 @@ from raft_zmq.core.membership import Member, Membership, decode
 from raft_zmq.core.messages import InstallSnapshot, PeerMessage, VoteRequest
 from raft_zmq.core.ready import Ready
 from raft_zmq.errors import InvariantError, StorageError
+from raft_zmq.requests.requests import Requests
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raftlab.simulator.checker import InvariantChecker
@@ -43,15 +45,29 @@ STAGES = ("ready", "sent", "written", "synced", "half_promised", "promised", "ap
 
 TICK_S_MIN = 1e-4  # minimum delay of a tick, so that simulated time always advances
 
+Part = TypeVar("Part")
+
+
+class Inject(Protocol):
+    """Given a class of raft_zmq, returns the class that a run uses instead. See `known_bugs.Bug.inject`."""
+
+    def __call__(self, part: Part) -> Part: ...
+
+
+def no_bug(part: Part) -> Part:
+    return part
+
 
 class Environment(Simulation):
     """State shared by all servers in a cluster."""
 
-    def __init__(self, seed: int | str, options: Options, make_raft: RaftFactory) -> None:
+    def __init__(self, seed: int | str, options: Options, make_raft: RaftFactory, inject: Inject) -> None:
         super().__init__()
         self.seed = seed
         self.options = options
-        self.make_raft = make_raft
+        self.inject = inject
+        self.make_raft = inject(make_raft)
+        self.make_requests = inject(Requests)
         self.first_members = tuple(f"n{number}" for number in range(1, options.servers + 1))
         self.rng = random.Random(f"{seed}/world")
         self.disk_rng = random.Random(f"{seed}/disk")
@@ -116,9 +132,8 @@ class Server:
         self.core = self.world.make_raft(self.config, stored, self.uniform, self.now_s)
         self.up = True
         self.world.network.receivers[self.node_id] = self.deliver
-        self.service = Service(
-            self.core, self.replica, self.config.uncommitted_bytes_max, self._deliver_request, self.world.counts
-        )
+        make_requests = partial(self.world.make_requests, waiting_bytes_max=self.config.uncommitted_bytes_max)
+        self.service = Service(self.core, self.replica, make_requests, self._deliver_request, self.world.counts)
         self.world.checker.started(self, stored)
         log = self.core.log
         self._log(

@@ -36,14 +36,14 @@ class Service:
         self,
         core: RaftCore,
         replica: Replica,
-        uncommitted_bytes_max: int,
+        make_requests: Callable[..., Requests],
         deliver: Callable[[CoreInput], None],
         counts: Counter[str],
     ) -> None:
         self._replica, self._deliver, self._counts = replica, deliver, counts
         measures = Measures()
         self._responses = Responses(Admission(REQUESTS_MAX, REQUESTS_MAX), measures.counters)
-        self._requests = Requests(core, self._responses, measures, replica.machine.query, uncommitted_bytes_max)
+        self._requests = make_requests(core, self._responses, measures, replica.machine.query)
         self._clients: dict[int, Respond] = {}  # by request id
         self.requested: dict[int, tuple[str, Membership]] = {}  # by ticket: undecided changes with their names
         self._request_ids, self._tickets = itertools.count(1), itertools.count(CHANGE_TICKETS)

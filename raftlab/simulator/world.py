@@ -23,7 +23,7 @@ from raftlab.simulator.cluster import Cluster
 from raftlab.simulator.disk import Snapshot
 from raftlab.simulator.invariants import Seen
 from raftlab.simulator.options import Options
-from raftlab.simulator.server import Server
+from raftlab.simulator.server import Inject, Server, no_bug
 from raftlab.simulator.simulation import Steps
 
 BOOTSTRAP_INTERVAL_S = 2.0
@@ -33,14 +33,23 @@ GROWTH_INTERVAL_S = 0.3
 class World(Cluster):
     """A cluster with clients, started according to its options."""
 
-    def __init__(self, seed: int | str, options: Options, make_raft: RaftFactory = Raft) -> None:
-        super().__init__(seed, options, make_raft)
+    def __init__(
+        self, seed: int | str, options: Options, make_raft: RaftFactory = Raft, inject: Inject = no_bug
+    ) -> None:
+        super().__init__(seed, options, make_raft, inject)
         self.clients: list[Client] = []
 
     @classmethod
-    def cluster(cls, servers: int = 3, seed: int | str = 0, make_raft: RaftFactory = Raft, **options: Any) -> "World":
+    def cluster(
+        cls,
+        servers: int = 3,
+        seed: int | str = 0,
+        make_raft: RaftFactory = Raft,
+        inject: Inject = no_bug,
+        **options: Any,
+    ) -> "World":
         """Create and start a cluster of n1 … n<servers>. `options` are the fields of `Options`."""
-        world = cls(seed, Options(servers=servers, **options), make_raft)
+        world = cls(seed, Options(servers=servers, **options), make_raft, inject)
         world.start()
         return world
 

@@ -60,7 +60,7 @@ class Bridge:
         """Start a new run and simulate it up to `until_s`. Raises msgspec.ValidationError."""
         decoded = msgspec.json.decode(plan, type=Plan)
         if decoded.bug:
-            self._make_raft = Raft  # the bug patches the built-in Raft
+            self._make_raft = Raft  # the bug is in the built-in Raft
         self._use(Playground(decoded, self._make_raft))
         self._playground.advance(until_s)
         return self._update(restarted=True)
@@ -93,7 +93,6 @@ class Bridge:
     def task(self, number: int) -> str:
         """Put the cluster into a task's situation. A number that is too high selects the last task."""
         self._make_raft = Raft
-        self._use(Playground(Plan()))  # removes an injected bug, because a task runs its cluster while it is prepared
         number = min(number, len(COURSE) - 1)
         task = self._task = COURSE[number].for_course()
         self._use(task.run.cluster)
@@ -119,7 +118,6 @@ class Bridge:
         return self._playground.digest()
 
     def _use(self, playground: Playground) -> None:
-        self._playground.close()
         self._playground = playground
 
     def _update(self, restarted: bool = False, **fields: Any) -> str:

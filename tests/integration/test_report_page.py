@@ -45,9 +45,8 @@ def pages(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
     sample.logs["raft-1"][8].update(digest="0123456789abcdef")
     sample.write(folders["failed"])
     bug = next(bug for bug in BUGS if bug.name == "counts_votes_by_message")
-    with bug.planted():
-        seeds = range(24, 200)  # the first one that fits today
-        result, world = next(run for seed in seeds if elects_incomplete_leader((run := run_plan(bug.plan(seed)))[0]))
+    runs = (run_plan(bug.plan(seed), bug.inject) for seed in range(24, 200))  # from the first that fits today
+    result, world = next(run for run in runs if elects_incomplete_leader(run[0]))
     write_run(folders["simulated"], world, result.violation)
     for folder in folders.values():
         written = CliRunner().invoke(report, [str(folder)])

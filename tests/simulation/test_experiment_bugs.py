@@ -8,7 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from raftlab.experiments.commands.experiment import experiment
-from raftlab.experiments.our_nodes.simulator import BUG_NAMES, Simulator
+from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
 from tests.simulation.shown_bugs import ROWS
@@ -24,8 +24,7 @@ def test_document_lists_planted_bugs():
 @pytest.mark.parametrize(("bug", "name", "rule"), ROWS)
 def test_experiment_names_the_broken_rule(bug, name, rule):
     one = catalog.read(catalog.find(name))
-    with BUG_NAMES[bug].planted():
-        results = run(one, Simulator(), 1, Path(), lambda _: None)
+    results = run(one, Simulator(bug=bug), 1, Path(), lambda _: None)
     assert results[0].violation.rule == rule
     assert {result.status for result in results[1:]} == {"inconclusive"}
 

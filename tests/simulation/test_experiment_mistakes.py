@@ -1,5 +1,6 @@
 """Each built-in experiment catches an injected bug."""
 
+from functools import partial
 from pathlib import Path
 from unittest import mock
 
@@ -11,12 +12,13 @@ from raft_zmq.core.interface import Role
 from raft_zmq.core.raft import Raft
 from raft_zmq.state_machine.kv import KeyValueStore
 from raftlab.experiments.judging.judge import verdict
-from raftlab.experiments.our_nodes.simulator import BUG_NAMES, Simulator
+from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
 from raftlab.simulator.disk import Disk
 from raftlab.simulator.server import Server
 from tests.sampling import nightly
+from tests.simulation.patched_bugs import patched
 
 pytestmark = pytest.mark.experiments
 
@@ -35,8 +37,8 @@ def bug(owner, name, *experiments):
     return add
 
 
-BUGS["commits_by_counting"] = BUG_NAMES["commits-an-earlier-term-by-counting"].planted, ["figure-8"]
-BUGS["votes_twice"] = BUG_NAMES["votes-twice"].planted, ["split-votes"]
+BUGS["commits_by_counting"] = partial(patched, "commits_an_earlier_term_by_counting"), ["figure-8"]
+BUGS["votes_twice"] = partial(patched, "votes_twice"), ["split-votes"]
 
 
 @bug(

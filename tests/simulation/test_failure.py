@@ -21,11 +21,9 @@ pytestmark = pytest.mark.engine
 
 def test_violation_names_missing_votes():
     bug = next(bug for bug in BUGS if bug.name == "counts_votes_by_message")
-    with bug.planted():
-        violations = (
-            run_plan(bug.plan(seed))[0].violation for seed in range(24, 50)
-        )  # earlier seeds break other rules
-        found = next(each for each in violations if each and each.rule == "Leader Completeness")
+    seeds = range(24, 50)  # earlier seeds break other rules
+    violations = (run_plan(bug.plan(seed), bug.inject)[0].violation for seed in seeds)
+    found = next(each for each in violations if each and each.rule == "Leader Completeness")
     assert found.section == "Figure 3, §5.4"
     assert f"{found.node} became leader in term {found.term} without committed entry" in found.what
     assert found.why[-1].endswith("did not vote for it.")
@@ -35,8 +33,7 @@ def test_violation_names_missing_votes():
 def test_explanation_leaves_out_what_others_did():
     bug = next(bug for bug in BUGS if bug.name == "reads_before_the_first_commit_of_the_term")
     seed, _ = find(bug)
-    with bug.planted():
-        found = run_plan(bug.plan(seed))[0].violation
+    found = run_plan(bug.plan(seed), bug.inject)[0].violation
     assert f"{found.node} served a read" in found.what
     assert found.why
     assert all(f" {found.node} " in reason or f"of term {found.term}" in reason for reason in found.why)
@@ -45,8 +42,7 @@ def test_explanation_leaves_out_what_others_did():
 def test_violation_without_term_explains_its_server():
     bug = next(bug for bug in BUGS if bug.name == "truncates_without_a_conflict")
     seed, _ = find(bug)
-    with bug.planted():
-        found = run_plan(bug.plan(seed))[0].violation
+    found = run_plan(bug.plan(seed), bug.inject)[0].violation
     assert found.rule == "Only conflicting entries are deleted"
     assert "deleted entry 7 (term 1), although" in found.why[-1]
 

@@ -3,6 +3,7 @@
 import pytest
 
 from raftlab.simulator.known_bugs import BUGS, CAUGHT, DOCUMENT, HEADER, find, row
+from raftlab.simulator.server import no_bug
 from tests.sampling import sweep
 
 pytestmark = pytest.mark.engine
@@ -25,7 +26,7 @@ def test_an_injected_bug_is_caught(bug):
     print(f"seed {seed}: {failure}")
     expected = NO_PROGRESS if bug.rule in LIVENESS_RULES else CAUGHT
     assert failure.startswith(expected), "the bug broke more than its rule"
-    assert bug.run(seed) == "", "the same seed fails without the bug"
+    assert bug.run(seed, no_bug) == "", "the same seed fails without the bug"
 
 
 def test_every_rule_of_the_list_is_broken_once():

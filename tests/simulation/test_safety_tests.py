@@ -2,6 +2,7 @@
 
 import shlex
 import subprocess
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -18,6 +19,7 @@ from raftlab.simulator import known_bugs
 from tests.sampling import sweep
 from tests.simulation import designs
 from tests.simulation.nodes import injected_bugs
+from tests.simulation.patched_bugs import patched
 from tests.simulation.planting import changed, first_violation
 
 pytestmark = [pytest.mark.engine, pytest.mark.grader]
@@ -60,7 +62,8 @@ STORAGE_BUGS = {  # from the same page; the core's simulator does not run their 
     "reply_before_the_sync": rules.PROMISE_IS_DURABLE,
     "snapshot_leaves_the_old_data": rules.EQUAL_STATES,
 }
-INJECT = {bug.name: bug.planted for bug in known_bugs.BUGS} | {bug.name: bug.injected for bug in injected_bugs.BUGS}
+INJECT = {bug.name: partial(patched, bug.name) for bug in known_bugs.BUGS}
+INJECT |= {bug.name: bug.injected for bug in injected_bugs.BUGS}
 
 
 @pytest.mark.slow

@@ -1,8 +1,8 @@
 """The cluster and the course of the web page, without a browser."""
 
 import base64
+import itertools
 import re
-from contextlib import closing
 from pathlib import Path
 
 import msgspec
@@ -89,7 +89,6 @@ def test_shared_links_of_earlier_versions_give_the_same_run():
         playground.advance(until_s)
         playground.world.trace[:] = as_logged_before_0_8(playground.world.trace)
         found.append(playground.digest())
-        playground.close()
     assert found == ["fe6f68ff79b0fca2", "bcf66b94a80c0135", "34ab37dba497b154"]
 
 
@@ -116,10 +115,10 @@ HARMS = {
 
 @pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
 def test_injected_bug_runs_until_its_harm_is_visible(bug):
-    with closing(Playground(bug.plan)) as playground:
-        playground.advance(5.0)
-        records = playground.take_records()
-        playground.advance(30.0)
+    playground = Playground(bug.plan)
+    playground.advance(5.0)
+    records = playground.take_records()
+    playground.advance(30.0)
     assert records.violation.what.startswith(HARMS[bug.name])
     broken_s, cause = records.cause
     assert cause.section
@@ -129,9 +128,38 @@ def test_injected_bug_runs_until_its_harm_is_visible(bug):
 @pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
 def test_same_actions_are_harmless_without_the_bug(bug):
     """This other bug changes only pre-votes, which the page does not use. It turns the checks for harm on."""
-    with closing(Playground(msgspec.structs.replace(bug.plan, bug="pre_vote_changes_the_term"))) as playground:
-        playground.advance(5.0)
+    playground = Playground(msgspec.structs.replace(bug.plan, bug="pre_vote_changes_the_term"))
+    playground.advance(5.0)
     assert (playground.cause, playground.violation) == (None, None)
+
+
+PLANS = [Plan(), *(bug.plan for bug in BUGS)]
+UNTIL_S = 2.0
+
+
+def digest_in(bridge: Bridge, plan: Plan) -> str:
+    bridge.start(msgspec.json.encode(plan).decode(), UNTIL_S)
+    return bridge.digest()
+
+
+@pytest.mark.slow
+def test_plan_gives_the_same_run_after_any_other():
+    alone = {plan: digest_in(Bridge(), plan) for plan in PLANS}
+    bridge = Bridge()
+    for pair in itertools.combinations_with_replacement(PLANS, 2):  # in a row, these have both orders
+        assert [digest_in(bridge, plan) for plan in pair] == [alone[plan] for plan in pair]
+
+
+def test_runs_that_are_open_at_once_do_not_affect_each_other():
+    alone = [digest_in(Bridge(), plan) for plan in PLANS]
+    runs = [Playground(msgspec.structs.replace(plan, actions=())) for plan in PLANS]
+    actions = [(action, run) for plan, run in zip(PLANS, runs, strict=True) for action in plan.actions]
+    for action, run in sorted(actions, key=lambda pair: pair[0].at_s):
+        run.advance(action.at_s)
+        run.act(action.name, *action.servers)
+    for run in runs:
+        run.advance(UNTIL_S)
+    assert [run.digest() for run in runs] == alone
 
 
 def test_leader_shows_its_next_and_match_indexes():
@@ -276,18 +304,7 @@ def test_injected_bug_needs_the_built_in_raft(tmp_path, monkeypatch):
     assert msgspec.json.decode(bridge.use_raft(SOLUTION.read_text()))["own_raft"]
     assert msgspec.json.decode(bridge.start("{}", 1.0))["own_raft"]
     found = msgspec.json.decode(bridge.start('{"bug": "votes_twice"}', 0.0))
-    bridge.start("{}", 0.0)  # the bug is injected into the modules, and other tests use them
     assert not found["own_raft"]
-
-
-def test_task_is_prepared_without_the_injected_bug():
-    """In Figure 8, a server that votes twice would break the task's own elections."""
-    bridge = Bridge()
-    bridge.start('{"bug": "votes_twice"}', 0.0)
-    try:
-        assert msgspec.json.decode(bridge.task(9))["task"]["number"] == 9
-    finally:
-        bridge.start("{}", 0.0)  # the bug is injected into the modules, and other tests use them
 
 
 def test_own_raft_runs_among_built_in_servers(tmp_path, monkeypatch):

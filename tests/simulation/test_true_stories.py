@@ -31,6 +31,7 @@ from raftlab.simulator.server import Server
 from raftlab.simulator.trace import BEGIN_S
 from tests.sampling import nightly, sweep
 from tests.simulation.nodes.simulated_lab import SimulatedLab
+from tests.simulation.patched_bugs import patched
 from tests.simulation.shown_bugs import ROWS
 from tests.simulation.truth import Audit, Truth
 
@@ -195,9 +196,9 @@ def test_experiment(tmp_path, bug, name, seed):
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", sweep(list(simulator.BUG_NAMES)[:8], "votes-twice"))
 def test_random_faults_outside_an_experiment(tmp_path, bug):
-    with simulator.BUG_NAMES[bug].planted(), pytest.MonkeyPatch.context() as watching:
+    with pytest.MonkeyPatch.context() as watching:
         truth = watch(watching)
-        result, world = run_plan(simulator.BUG_NAMES[bug].plan(1))
+        result, world = run_plan(simulator.BUG_NAMES[bug].plan(1), simulator.BUG_NAMES[bug].inject)
     write_run(tmp_path, world, result.violation)
     audit = audit_of(tmp_path, truth)
     assert audit.errors == []
@@ -210,7 +211,7 @@ def test_lab(tmp_path, monkeypatch, nodes, bug):
     """Whole nodes log far fewer of their entries than the core simulator does."""
     lab = SimulatedLab(tmp_path, nodes, log_level="debug")
     truth = Truth(monkeypatch, lambda: lab.cluster.now_s)
-    with simulator.BUG_NAMES[bug].planted() if bug else nullcontext():
+    with patched(bug) if bug else nullcontext():
         lab.verdict()
 
     audit = audit_of(lab.evidence_folder, truth, gaps=6, kill_s=2 * RESPONSE_S)

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any, Self
+from typing import Any
 
 from raft_zmq.core.raft import Raft
 from raft_zmq.errors import SettingsError
@@ -20,6 +20,7 @@ from raftlab.simulator.failure import explain
 from raftlab.simulator.known_bugs import BUGS
 from raftlab.simulator.run import final_reads
 from raftlab.simulator.run_folder import write_run
+from raftlab.simulator.server import no_bug
 from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import BEGIN_S
 from raftlab.simulator.world import World
@@ -48,12 +49,7 @@ class Simulator(Platform):
         if raft:
             self.exclude(unsupported_by(raft))
         self._bug = bug
-
-    def __enter__(self) -> Self:
-        super().__enter__()
-        if self._bug:
-            self.running.enter_context(BUG_NAMES[self._bug].planted())
-        return self
+        self._inject = BUG_NAMES[bug].inject if bug else no_bug
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         super().prepare(experiment, seed, folder)
@@ -61,7 +57,7 @@ class Simulator(Platform):
         options = limits | {"keys": experiment.workload.keys}
         if "snapshot_catch_up" in experiment.situations:
             options |= {"snapshot_entries": SNAPSHOT_ENTRIES, "trailing_entries": 0}
-        self._world = World.cluster(experiment.nodes, seed, self._make_raft, **options)
+        self._world = World.cluster(experiment.nodes, seed, self._make_raft, self._inject, **options)
         self._cluster = SimulatedFaults(self._world)
         self.injectors = (self._cluster,)
 
