@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from functools import partial
+from itertools import takewhile
 from pathlib import Path
 
 import msgspec
@@ -80,5 +81,6 @@ def _progress(course: Course, results: Sequence[Result]) -> dict[str, object]:
     return {
         "result": results[-1],
         "marks": [{**msgspec.structs.asdict(each), "remark": each.remark or each.warning} for each in begun],
+        "passed": [each.lesson for each in takewhile(lambda each: not each.failed, begun)],
         "total": {"points": points, "possible": possible},
     }

@@ -21,20 +21,11 @@ pytestmark = [
 EXPLAINED = [mistake for mistake in MISTAKES if mistake.lesson == 1][:3]
 WITH_REPORT = next(mistake for mistake in MISTAKES if mistake.name == "sends heartbeats too rarely")
 FIRST_LINE = "        self.role = "  # of the constructor in the solution
-# A simple loop ends after 2 s, and so perhaps before the test stops it.
-CATCHES_THE_LIMIT = """
-def loop():
-    while True: pass
-
-while True:
-    try: loop()
-    except BaseException: pass
-"""
 
 
-def elections_only(mistake: Any) -> str:
+def elections_only(source: str) -> str:
     """The page runs every lesson that the class attempts, which takes long."""
-    source: str = mistake.source().replace("self.log.append(entry)", "pass").replace("self.node.save()", "pass")
+    source = source.replace("self.log.append(entry)", "pass").replace("self.node.save()", "pass")
     source = source.replace(" + len(request.entries)", "")
     return source.replace("def on_snapshot", "def no_snapshot").replace("def on_read", "def no_read")
 
@@ -47,11 +38,18 @@ def test_solution_passes_all_lessons(page: Page) -> None:
 
 @pytest.mark.parametrize("mistake", sweep(EXPLAINED, EXPLAINED[0]), ids=lambda mistake: mistake.name)
 def test_mistake_is_explained_with_its_line(page: Page, mistake: Any) -> None:
-    found = page.grade(elections_only(mistake))
+    found = page.grade(elections_only(mistake.source()))
     assert mistake.places[0].rule in found
     assert "line " in found
     assert "Log replication (not attempted)" in found
     page.wait("!!document.querySelector('.cm-line.mistake')")
+
+
+def test_passed_lesson_comes_before_the_next_one(page: Page) -> None:
+    found = page.grade(elections_only(SOLUTION.read_text()))
+    assert found.startswith("Lesson 1 passed.")
+    assert page.text("#results h2") == "Next is lesson 2: Log replication"
+    assert not page.evaluate("!!document.querySelector('#results .problem, .cm-line.mistake')")
 
 
 def test_exception_gets_a_hint_of_its_own(page: Page) -> None:
@@ -69,7 +67,7 @@ def test_line_that_cannot_be_imported_is_marked(page: Page) -> None:
 
 def test_printed_lines_are_shown_and_cut(page: Page) -> None:
     printing = "        for number in range(100): print('line', number)\n"
-    page.grade(elections_only(EXPLAINED[0]).replace(FIRST_LINE, printing + FIRST_LINE, 1))
+    page.grade(elections_only(EXPLAINED[0].source()).replace(FIRST_LINE, printing + FIRST_LINE, 1))
     lines = page.text("#results .output").splitlines()
     assert lines[0] == "…"
     assert lines[-1].endswith("line 99")
@@ -77,10 +75,14 @@ def test_printed_lines_are_shown_and_cut(page: Page) -> None:
     assert page.text("#results h3") == f"Output of your class in {page.text('#results .problem').partition(':')[0]}"
 
 
-def test_stop_ends_a_grading(page: Page) -> None:
+def test_only_stop_ends_a_grading(page: Page) -> None:
     page.evaluate("window.graded")
-    page.write(CATCHES_THE_LIMIT)
-    page.click("#grade")
+    page.write("sum(iter(int, 1))")  # a loop in Python would end after seconds, perhaps before the test stops it
+    box = page.evaluate("document.querySelector('#grade').getBoundingClientRect().toJSON()")
+    for _ in range(2):
+        page.browser.click(box["x"] + 10, box["y"] + 10)
+    page.settle()
+    assert "stopped" not in page.text("#results"), "a double click only starts the grading"
     assert page.evaluate("getComputedStyle(document.querySelector('#results'), '::before').animationName") == "turn"
     page.click("#stop:not([hidden])")
     page.shows("#results", "You stopped the lessons.")
@@ -89,7 +91,7 @@ def test_stop_ends_a_grading(page: Page) -> None:
 
 @pytest.mark.parametrize(("language", "limits"), [nightly("es", "0,25"), ("en", "0.25 to 0.5 s")])
 def test_guide_is_beside_the_editor(page: Page, language: str, limits: str) -> None:
-    page.grade(elections_only(EXPLAINED[0]))
+    page.grade(elections_only(EXPLAINED[0].source()))
     page.use_language(language)
     for text in (limits, "node.set_timer(seconds)", "last_log_index"):
         page.shows("#guide", text)
@@ -100,7 +102,7 @@ def test_guide_is_beside_the_editor(page: Page, language: str, limits: str) -> N
 
 
 def test_report_of_a_failed_cluster_opens(page: Page) -> None:
-    page.grade(elections_only(WITH_REPORT))
+    page.grade(elections_only(WITH_REPORT.source()))
     page.evaluate(
         "window.open = (address) => fetch(address).then((file) => file.text()).then((text) => (window.opened = text))"
     )

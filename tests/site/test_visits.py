@@ -48,10 +48,7 @@ def test_text_outlives_the_data_of_the_browser(page: Page) -> None:
 
 def test_each_grading_keeps_a_version(page: Page) -> None:
     page.grade("this is no Python\n")
-    page.click("#template")
-    page.wait(f"{EDITOR}.then((text) => text.includes('class MyRaft'))")
-    found = "[...document.querySelectorAll('#versions option')].length"
-    assert page.evaluate(found) > 1
+    page.write("something = 'else'\n")
     page.choose("#versions", "1")
     page.wait(f"{EDITOR}.then((text) => text === 'this is no Python\\n')")
 
@@ -85,6 +82,17 @@ def test_reload_shows_the_same_part_with_the_last_result(page: Page) -> None:
     page.shows("#results", result)
     page.wait_for_python()
     assert page.evaluate("!document.querySelector('#own').hidden")
+    assert page.text("#results") == result
+    assert page.text(".cm-line.mistake") == "this is no Python"
+
+
+def test_result_of_other_code_is_marked_as_outdated(page: Page) -> None:
+    result = page.grade("this is no Python\n")
+    page.write("other = 1\n")
+    assert page.text("#results").startswith("This result is outdated.")
+    assert not page.text(".cm-line.mistake")
+    page.write("this is no Python\n")
+    assert page.text("#results") == result
 
 
 @pytest.mark.nightly

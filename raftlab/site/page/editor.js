@@ -67,14 +67,11 @@ export function createEditor(parent, text, onChange) {
   return {
     text: () => view.state.doc.toString(),
     setText: (value) => view.dispatch({ changes: difference(view.state.doc.toString(), value) }),
-    /** Highlight a line with an error and scroll to it; 0 clears the highlight. */
-    mark(line) {
-      const effects = [markLine.of(line)];
-      if (line) {
-        const { from } = view.state.doc.line(Math.min(line, view.state.doc.lines));
-        effects.push(EditorView.scrollIntoView(from, { y: "center" }));
-      }
-      view.dispatch({ effects });
+    /** Highlight a line with an error; 0 clears the highlight. */
+    mark: (line) => view.dispatch({ effects: markLine.of(line) }),
+    scrollToMark() {
+      const { value, from } = view.state.field(marked).iter();
+      if (value) view.dispatch({ effects: EditorView.scrollIntoView(from, { y: "center" }) });
     },
   };
 }

@@ -39,7 +39,7 @@ const player = new Player(simulation, () => !asks());
 const course = new Course(find("course"), { call: callNew, play: (play) => (player.isPlaying = play && moves), share: copyAddress, write: () => chooseTab("own") });
 export const own = new Own(
   elements({
-    editor: "editor", results: "results", grade: "grade", stop: "stop", run: "run-own", save: "save-file",
+    editor: "editor", results: "results", grade: "grade", stop: "stop", run: "run-own", save: "save-file", open: "open-file", file: "file",
     template: "template", versions: "versions", notice: "own-notice", guide: "guide-text", documentation: "documentation",
   }),
   async (source) => {

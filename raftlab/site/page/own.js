@@ -1,18 +1,23 @@
 // "Write a Raft": the editor, and the lessons that grade it.
 
+import { Draft } from "./draft.js";
 import { load } from "./loading.js";
+import { onDroppedFiles, readCode } from "./opening.js";
 import { Python } from "./python.js";
-import { addResult, problemReport, showReport } from "./report.js";
+import { addResult, mistakeLine, problemReport, showReport } from "./report.js";
 import { save } from "./sharing.js";
-import { onOtherTab, store, stored } from "./storage.js";
+import { onOtherTab, store, storedJson } from "./storage.js";
 import { currentLanguage, say } from "./texts.js";
-import { keep, versions } from "./versions.js";
+import { keepBackup, keepGraded, versions } from "./versions.js";
 
-const TEXT = "my_raft";
 const REPORT = "report";
 
 export class Own {
-  #lastStored = null; // the stored text as this tab last saw it
+  #draft = null;
+  #template = "";
+  #showsOutdated = false;
+  #listed = []; // the versions in the list, which other tabs may have changed since
+  #inCluster = { source: "", problem: "" }; // the code that the cluster runs, and its failure that was last shown
 
   /** @param {(source: string) => Promise<void>} runInCluster */
   constructor(elements, runInCluster) {
@@ -26,9 +31,10 @@ export class Own {
     elements.stop.addEventListener("click", () => this.python.end(say("stopped")));
     elements.run.addEventListener("click", () => this.run());
     elements.save.addEventListener("click", () => save(this.editor.text(), "my_raft.py", "text/x-python"));
-    elements.template.addEventListener("click", async () => this.replaceText(await template()));
-    elements.versions.addEventListener("change", () => this.replaceText(versions()[elements.versions.value - 1].text));
-    onOtherTab(() => this.#follow());
+    elements.open.addEventListener("click", () => elements.file.click());
+    elements.file.addEventListener("change", () => this.#openFile([...elements.file.files]));
+    elements.template.addEventListener("click", () => this.#replace(this.#template, say("ask_start_over")));
+    elements.versions.addEventListener("change", () => this.#replace(this.#listed[elements.versions.value - 1].text));
   }
 
   /** Load the editor with the code and results from the last visit. */
@@ -36,97 +42,137 @@ export class Own {
     if (this.editor) return;
     const { elements } = this;
     try {
-      const [{ createEditor }, first] = await Promise.all([import("./editor.js"), stored(TEXT) ?? template()]);
+      const [{ createEditor }, template] = await Promise.all([import("./editor.js"), loadTemplate()]);
       if (this.editor) return;
-      this.#lastStored = stored(TEXT);
-      this.editor = createEditor(elements.editor, this.#lastStored ?? first, (changed) => this.#store(changed));
+      this.#template = template;
+      this.#draft = new Draft();
+      this.editor = createEditor(elements.editor, this.#draft.seen ?? template, (text) => this.#changed(text));
     } catch {
       elements.notice.textContent = say("no_editor");
       return;
     }
-    elements.notice.textContent = ""; // clear the error from an earlier attempt
-    for (const button of [elements.grade, elements.run, elements.save, elements.template]) button.disabled = false;
-    this.report ??= JSON.parse(stored(REPORT));
-    this.show();
+    this.#notify(); // clear the error from an earlier attempt
+    for (const name of ["grade", "run", "open", "save", "template"]) elements[name].disabled = false;
+    onOtherTab(() => this.#follow());
+    onDroppedFiles(elements.editor.parentElement, (files) => this.#openFile(files));
+    addEventListener("beforeunload", (event) => this.#draft.isUnsaved && event.preventDefault());
+    this.#showReport(this.report ?? storedJson(REPORT));
   }
 
-  #store(text) {
-    if (text === this.#lastStored) return; // it came from another tab, which may have a newer one by now
-    if (store(TEXT, text)) this.#lastStored = text;
-    else this.elements.notice.textContent = say("not_stored");
+  #changed(text) {
+    this.#draft.save(text);
+    this.#notify();
+    if (this.#isOutdated() !== this.#showsOutdated) this.#showResults(); // not at each key, which would close the hint
   }
 
-  /** Another tab may have changed the text. */
+  #isOutdated() {
+    return this.report?.source !== this.editor?.text();
+  }
+
   #follow() {
-    const text = stored(TEXT);
-    if (!this.editor || text === this.#lastStored) return;
-    this.#lastStored = text;
-    if (text === null) this.#store(this.editor.text()); // the browser has deleted its data
-    else this.editor.setText(text);
+    const text = this.#draft.follow(this.editor.text());
+    if (text !== this.editor.text()) this.editor.setText(text);
+    this.#showVersions();
   }
 
-  /** Replace the code, keeping the current text as an earlier version. */
-  replaceText(text) {
-    keep(this.editor.text());
-    this.editor.setText(text);
-    this.show();
+  /** Show a message. The warning about unsaved code stays for as long as it is true. */
+  #notify(message = "") {
+    const text = [message, this.#draft.isUnsaved && say("not_stored")].filter(Boolean).join(" ");
+    if (this.elements.notice.textContent !== text) this.elements.notice.textContent = text; // screen readers repeat it
+  }
+
+  async #openFile(files) {
+    this.elements.file.value = ""; // so that the same file can be opened again
+    try {
+      if (files.length) this.#replace(await readCode(files));
+    } catch ({ message }) {
+      this.#notify(message);
+    }
+  }
+
+  /** Replace the code, and keep a backup. If the browser cannot store that, the visitor decides. */
+  #replace(text, question = "") {
+    const current = this.editor.text();
+    if ([text, this.#template, ""].includes(current)) {
+      this.editor.setText(text);
+    } else if (!question || confirm(question)) {
+      const isKept = keepBackup(current);
+      if (isKept || confirm(say("ask_discard"))) this.editor.setText(text);
+      this.#notify(isKept ? say("backup_kept") : "");
+    }
+    this.#showVersions();
   }
 
   async run() {
+    const before = this.#inCluster;
+    const source = this.editor.text();
+    this.#inCluster = { source, problem: "" };
+    this.elements.run.disabled = true;
     this.#showReport(null);
     try {
-      await this.runInCluster(this.editor.text());
-    } catch (error) {
-      this.explain(error.message, error.line);
+      await this.runInCluster(source);
+    } catch ({ message, line }) {
+      this.#inCluster = before;
+      this.#showReport(problemReport(message, line, source));
+    } finally {
+      this.elements.run.disabled = false;
     }
   }
 
   async grade() {
-    const { elements } = this;
-    const text = this.editor.text();
-    const report = {};
+    const source = this.editor.text();
+    const report = { source };
     let isLoaded = false;
     this.#showReport(report);
-    elements.grade.hidden = true;
-    elements.stop.hidden = false;
-    elements.results.setAttribute("aria-busy", "true");
+    this.#showGrading(true);
     try {
       if (!this.python || this.python.hasEnded) this.python = new Python("grader", () => true);
-      elements.notice.textContent = say("loading_grader");
+      this.#notify(say("loading_grader"));
       await this.python.ready;
       isLoaded = true;
-      elements.notice.textContent = "";
+      this.#notify();
       this.python.onProgress = (result) => {
         addResult(report, JSON.parse(result));
-        this.#showReport(report);
+        this.report = report;
+        this.#showResults();
       };
-      const unusable = JSON.parse(await this.python.call("grade", text));
+      const unusable = JSON.parse(await this.python.call("grade", source));
       if (unusable) throw { message: unusable.problem, line: unusable.line };
       report.isDone = true;
     } catch ({ message, line }) {
       const problem = isLoaded || message === say("stopped") ? message : say("not_loaded", { error: message });
-      Object.assign(report, problemReport(problem, line, text));
+      Object.assign(report, problemReport(problem, line, source));
     } finally {
-      elements.notice.textContent = "";
-      elements.grade.hidden = false;
-      elements.stop.hidden = true;
-      elements.results.removeAttribute("aria-busy");
+      this.#notify();
+      this.#showGrading(false);
     }
-    keep(text, report.isDone ? report.total : {});
+    keepGraded(source, report.isDone ? report.total : {});
     store(REPORT, JSON.stringify(report));
     this.#showReport(report);
-    elements.results.scrollIntoView({ block: "nearest" }); // on a phone, they are below the editor
+    this.elements.results.scrollIntoView({ block: "nearest" }); // on a phone, they are below the editor
   }
 
-  /** Show a problem that the class had in the cluster. */
+  /** "Stop" has a place of its own, so that a double click on either button does not hit the other. */
+  #showGrading(isGrading) {
+    const { grade, stop, results } = this.elements;
+    grade.disabled = isGrading;
+    stop.hidden = !isGrading;
+    if (isGrading) results.setAttribute("aria-busy", "true");
+    else results.removeAttribute("aria-busy");
+  }
+
+  /** Show a problem that the class had in the cluster. The cluster repeats it, which must not hide a newer result. */
   explain(problem, line) {
-    this.#showReport(problemReport(problem, line, this.editor?.text()));
+    const described = JSON.stringify([problem, line]);
+    if (described === this.#inCluster.problem) return;
+    this.#inCluster.problem = described;
+    this.#showReport(problemReport(problem, line, this.#inCluster.source));
   }
 
   #showReport(report) {
     this.report = report;
-    this.editor?.mark(report?.failed?.line ?? report?.line ?? 0);
     this.show();
+    this.editor?.scrollToMark();
   }
 
   /** Show the guide in the current language. */
@@ -141,12 +187,26 @@ export class Own {
   /** Show the result and the versions again, perhaps in another language. */
   show() {
     this.#showGuide();
-    const { results, versions: list } = this.elements;
-    if (this.report) showReport(results, this.report, this.python && !this.python.hasEnded && ((page) => this.#openRun(page)));
-    else results.textContent = say("own_intro");
-    const shown = versions().map((version, number) => new Option(describe(version), number + 1));
-    list.replaceChildren(new Option(say("versions"), ""), ...shown);
-    list.hidden = !shown.length;
+    this.#showResults();
+    this.#showVersions();
+  }
+
+  #showResults() {
+    const { report, editor, python } = this;
+    const isOutdated = this.#isOutdated();
+    this.#showsOutdated = isOutdated;
+    const openRun = python && !python.hasEnded ? (page) => this.#openRun(page) : null;
+    editor?.mark(report && !isOutdated ? mistakeLine(report) : 0);
+    if (report) showReport(this.elements.results, report, isOutdated, openRun);
+    else this.elements.results.textContent = say("own_intro");
+  }
+
+  #showVersions() {
+    const { versions: list } = this.elements;
+    this.#listed = versions();
+    const options = this.#listed.map((version, number) => new Option(describe(version), number + 1));
+    list.replaceChildren(new Option(say("versions"), ""), ...options);
+    list.hidden = !options.length;
   }
 
   async #openRun(path) {
@@ -155,9 +215,9 @@ export class Own {
   }
 }
 
-const template = async () => (await load("template.txt")).text();
+const loadTemplate = async () => (await load("template.txt")).text();
 
 function describe({ at, points, possible }) {
-  const time = new Date(at).toLocaleString(currentLanguage(), { dateStyle: "medium", timeStyle: "short" });
+  const time = new Date(at).toLocaleString(currentLanguage(), { dateStyle: "medium", timeStyle: "medium" });
   return points === undefined ? time : `${time}: ${say("points", { points, possible })}`;
 }
