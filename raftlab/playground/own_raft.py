@@ -2,7 +2,6 @@
 
 import linecache
 import re
-import sys
 from importlib import import_module
 from pathlib import Path
 from typing import Any
@@ -11,33 +10,32 @@ from raft_zmq.core.config import Config
 from raft_zmq.core.interface import RaftCore, RaftFactory, Uniform
 from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
-from raft_zmq.errors import SettingsError
-from raftlab.texts import changed, said
+from raft_zmq.errors import RaftLabError, SettingsError
+from raftlab.texts import Text, changed, said
 
 FILE = Path("/home/my_raft.py")
 OWN_SERVER = "n1"  # the others run the built-in Raft
 
 
-def load(source: str) -> Any:
-    """Import the class and put a time limit on its calls. Raises SettingsError."""
+def load(source: str, *, gives_up: bool = True) -> Any:
+    """Return the server class for this code, as the lessons run it. Raises SettingsError."""
     FILE.parent.mkdir(exist_ok=True)
     FILE.write_text(source, encoding="utf-8")
-    linecache.checkcache(str(FILE))
+    linecache.clearcache()
     # The lessons are slow to import, and most visitors start without their own Raft.
     try:
-        own_class = import_module("raftlab.learning.runtime.load").load(FILE)
+        return import_module("raftlab.learning.runtime.in_process").InProcessHost(FILE, gives_up=gives_up).program
     except SettingsError as error:
         raise SettingsError(changed(said(error), shorten)) from error.__cause__
-    if hasattr(sys, "monitoring"):  # Python 3.12 and later, so always in the browser
-        import_module("raftlab.learning.runtime.endless").Limit(str(FILE)).start()
-    return own_class
+    except RaftLabError as error:  # an infinite loop outside the class
+        raise SettingsError(Text("Cannot import {0}", describe(error))) from error
 
 
 def factory(source: str, everywhere: bool) -> RaftFactory:
     """Use the class on one server, or on all. Raises SettingsError."""
     # Until lesson 3, the node saves after each call.
     make_node = import_module("raftlab.learning.runtime.bootstrap").factory
-    own: RaftFactory = make_node(load(source), save_always=".save" not in source)
+    own: RaftFactory = make_node(load(source, gives_up=False), save_always=".save" not in source)
 
     def make_raft(config: Config, stored: Stored, uniform: Uniform, now_s: float) -> RaftCore:
         make = own if everywhere or config.node_id == OWN_SERVER else Raft

@@ -29,7 +29,6 @@ from raftlab.experiments.our_nodes.simulated_faults import SimulatedFaults, evid
 from raftlab.experiments.plan.experiment_format import Experiment, Step
 from raftlab.experiments.plan.targets import Effect, Fault, Link
 from raftlab.experiments.steps import play
-from raftlab.learning.runtime.failure import EndlessLoopError
 from raftlab.playground import own_raft
 from raftlab.playground.happened import done
 from raftlab.playground.harm import FirstViolation, Harm, HarmError
@@ -182,7 +181,7 @@ class Playground:
             self.violation = explain(error.violation, self.world)
         except (InvariantError, HarmError) as error:
             self.violation = Violation(what=said(error))
-        except (Exception, EndlessLoopError, SystemExit) as error:
+        except Exception as error:
             if self.make_raft is Raft and self.cause is None:  # after a violation, the core may fail in any way
                 raise
             self.violation, self.raised = Violation(what=own_raft.describe(error)), error

@@ -8,16 +8,13 @@ from pathlib import Path
 import msgspec
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.lessons.explain import Failure, Result
-from raftlab.learning.lessons.grade import LESSONS, Examine, Lesson, examine, run_all
-from raftlab.learning.lessons.lab import Scenario
+from raftlab.learning.lessons.explain import Result
+from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.last_events import last_events
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.syllabus import Course, select
-from raftlab.learning.runtime import endless
-from raftlab.learning.runtime.limits import FAILURES_MAX
 from raftlab.playground import own_raft
-from raftlab.texts import Text, to_json
+from raftlab.texts import to_json
 
 RUNS = Path("/home/runs")
 COURSE = Path(__file__).with_name("course.json")  # written by `build` if a course file is given
@@ -42,8 +39,7 @@ class Grader:
         except SettingsError as error:
             return _encode(own_raft.problem_of(error)).decode()
         results = []
-        limited = partial(_unless_looping, partial(examine, new_raft, runs=RUNS), endless.Limit.stopped_calls)
-        for result in run_all(limited, course.lessons):
+        for result in run_all(partial(examine, new_raft, runs=RUNS), course.lessons):
             if result.failure:
                 result.failure.events = last_events(result.failure.events)
             results.append(result)
@@ -62,16 +58,6 @@ def _course() -> Course:
     lessons = [each for each in select(given.lessons) if each in LESSONS]
     is_whole = len(lessons) == len(given.lessons)  # the page has no editor for the service of lesson 8
     return Course(lessons, given.weights or {}, given.maximum) if is_whole else Course(lessons or LESSONS)
-
-
-def _unless_looping(examine: Examine, stopped_before: int, lesson: Lesson, scenario: Scenario) -> Result:
-    """Run a scenario, or fail it at once if the class has had as many infinite loops as `raftlab grade` tolerates."""
-    if endless.Limit.stopped_calls - stopped_before < FAILURES_MAX:
-        return examine(lesson, scenario)
-    problem = Text(
-        "The scenario did not run because {1} has already failed to respond {0} times.", FAILURES_MAX, "your class"
-    )
-    return Result(lesson=lesson.number, scenario=scenario.name, failure=Failure(problem=problem, rule="", hint=""))
 
 
 def _progress(course: Course, results: Sequence[Result]) -> dict[str, object]:

@@ -44,7 +44,7 @@ let before; // the memory before Python starts
 const python = await loadPyodide({
   indexURL: pyodide,
   stdLibURL: `${site}/python/python_stdlib.zip`,
-  env: { HOME: "/home", PYTHONDONTWRITEBYTECODE: "1" },
+  env: { HOME: "/home", PYTHONDONTWRITEBYTECODE: "1", PYTHONHASHSEED: "0" }, // so that each build gives the same points
   _makeSnapshot: true,
   createPyodideModule: async (settings) => {
     const keep = (created) => (module = created);

@@ -1,10 +1,8 @@
 """Fixtures for tests of students' programs."""
 
-import sys
-
 import pytest
 
-from raftlab.learning.runtime import endless, processes
+from raftlab.learning.runtime import processes
 from raftlab.safety import lost_entries, mixed_faults, progress
 from tests.waiting import TIMEOUT_S
 
@@ -32,11 +30,3 @@ def few_majorities(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(progress, "SEEDS", progress.SEEDS[:4])
     monkeypatch.setattr(mixed_faults, "SEEDS", mixed_faults.SEEDS[:3])
     monkeypatch.setattr(lost_entries, "SEEDS", lost_entries.SEEDS[:4])
-
-
-@pytest.fixture(autouse=True)
-def no_leftover_time_limit():
-    """The page limits a student's class for the life of the interpreter, which would slow down all later tests."""
-    yield
-    if hasattr(sys, "monitoring") and sys.monitoring.get_tool(sys.monitoring.DEBUGGER_ID) == endless.TOOL:
-        sys.monitoring.set_events(sys.monitoring.DEBUGGER_ID, 0)

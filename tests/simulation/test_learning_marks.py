@@ -1,15 +1,11 @@
 """The points of a class: each lesson counts for itself, and no submission can change its points."""
 
-import json
 from functools import partial
 
 import msgspec
 import pytest
-from click.testing import CliRunner
 
-from raftlab.learning.classroom.course_file import as_line
 from raftlab.learning.classroom.similarity import runs_of, similar
-from raftlab.learning.command import grade
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.explain import Failure, Result
 from raftlab.learning.lessons.grade import LESSONS, SEEDS, examine, run_all
@@ -18,8 +14,6 @@ from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.output import JsonOutput, TextOutput
 from raftlab.learning.runtime.failure import NotApplicableError
 from raftlab.learning.runtime.load import load
-from raftlab.playground import own_raft
-from raftlab.site import grading
 from tests.sampling import sweep
 from tests.simulation.mistakes import SOLUTION, named
 
@@ -181,21 +175,3 @@ def test_submission_cannot_change_its_points(cheat, tmp_path):
     with in_child(file) as examine_in_child:
         scenarios = [each for each in LESSONS[0].scenarios() if each.name == "OneVote"]
         assert examine_in_child(LESSONS[0], scenarios[0]).failure
-
-
-@pytest.mark.slow
-def test_web_page_counts_like_the_command(tmp_path, monkeypatch):
-    """There, the class runs without a process of its own."""
-    file = named("votes twice in a term").write(tmp_path)
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(own_raft, "FILE", tmp_path / "page" / "my_raft.py")
-    monkeypatch.setattr(grading, "RUNS", tmp_path / "runs")
-    monkeypatch.setattr(grading, "COURSE", tmp_path / "course.json")
-    grading.COURSE.write_text(as_line(Course(LESSONS[:1], maximum=10)))
-    reports = []
-    assert grading.Grader().grade(file.read_text(), reports.append) == "null"
-    page = json.loads(reports[-1])
-    command = json.loads(CliRunner().invoke(grade, [str(file), "--course", "course.json", "--json"]).stdout)
-    assert page["total"] == {"points": command["mark"], "possible": 10}
-    assert page["marks"][0]["failed"] == command["lessons"][0]["failed"]
-    assert 0 < command["mark"] < 10 / 3

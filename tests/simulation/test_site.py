@@ -329,7 +329,7 @@ def test_own_raft_of_the_first_lessons_runs_without_save(tmp_path, monkeypatch):
 
 def test_exception_of_own_raft_ends_the_run(tmp_path, monkeypatch):
     monkeypatch.setattr(own_raft, "FILE", tmp_path / "my_raft.py")
-    problem = "my_raft.py, line {}: NameError: name 'unknown' is not defined"
+    problem = "my_raft.py, line {}: Your class raised NameError: name 'unknown' is not defined"
     solution, bridge = SOLUTION.read_text(), Bridge()
     in_constructor = solution.replace(FIRST_LINE, f"        unknown()\n{FIRST_LINE}", 1)
     found = msgspec.json.decode(bridge.use_raft(in_constructor))

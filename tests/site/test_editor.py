@@ -132,6 +132,8 @@ def test_failure_in_the_cluster_marks_its_line(page: Page, code: str, message: s
     ("code", "message"),
     [
         ("while True: pass", "did not return within 2 s"),
+        nightly("while True: __import__('time').sleep(0.1)", "did not return within 2 s"),
+        nightly("with (lock := __import__('threading').Lock()), lock: pass", "Is there an infinite loop?"),
         nightly("while True: print('here')", "did not return within 2 s"),
         nightly("sum(iter(int, 1))", "Is there an infinite loop?"),
     ],

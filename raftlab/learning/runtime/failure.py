@@ -105,7 +105,3 @@ def only_safety() -> Iterator[None]:
     except RuleBrokenError as error:
         if error.unsafe:
             raise
-
-
-class EndlessLoopError(BaseException):
-    """A call into the student's class never returns. `except Exception` cannot catch this."""

@@ -16,7 +16,6 @@ import msgspec
 from raftlab.learning import Configuration, Entry, Message
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.attributes import NAMES, Attributes, has_all_attributes, role_name
-from raftlab.learning.runtime.failure import EndlessLoopError
 from raftlab.learning.runtime.log import common_length
 from raftlab.learning.runtime.program import Change, Raised, RespondToRead, Response, Save, Send, SendSnapshot, SetTimer
 from raftlab.learning.runtime.watch import Watch, lines_of, student_lines
@@ -70,10 +69,8 @@ def raised(error: BaseException, student_class: type, file: str, call: str) -> R
         code = getattr(getattr(student_class, call.partition("(")[0], None), "__code__", None)
         return Raised(Text("The node calls {0}. {1}.", call, said(error)), [code.co_firstlineno] if code else [])
     lines, place = student_lines(((frame.f_code.co_filename, line) for frame, line in frames), file)
-    problem, hint = said(error), None
-    if not isinstance(error, EndlessLoopError):
-        hint = next(text for kind, text in HINTS.items() if isinstance(error, kind))
-        problem = Text("Your class raised {0}: {1}", type(error).__name__, problem)
+    hint = next(text for kind, text in HINTS.items() if isinstance(error, kind))
+    problem = Text("Your class raised {0}: {1}", type(error).__name__, said(error))
     return Raised(Text("{0}{1}", problem, place) if place else problem, lines, hint)
 
 

@@ -9,6 +9,7 @@ import contextlib
 import faulthandler
 import gc
 import os
+import random
 import select
 import signal
 import socket
@@ -25,7 +26,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.waiting import wait
 from raftlab.learning.runtime.attributes import Attributes
 from raftlab.learning.runtime.kinds import KINDS, describe
-from raftlab.learning.runtime.limits import CALL_S_MAX, EXIT_S_MAX, IMPORT_S_MAX, limit_process
+from raftlab.learning.runtime.limits import CALL_S_MAX, EXIT_S_MAX, IMPORT_S_MAX, IMPORT_SEED, limit_process
 from raftlab.learning.runtime.load import import_class
 from raftlab.learning.runtime.printing import Printing
 from raftlab.learning.runtime.processes import NUMBER_BYTES, Loaded
@@ -52,6 +53,7 @@ def main(file: str, method: str = "", *, is_free: bool = False) -> None:
     if method:
         _dump_stack_on_signal(control.fileno())
         _limit_call(IMPORT_S_MAX)
+        random.seed(IMPORT_SEED)
         try:
             with _ending_with_the_grader(control):
                 student_class = import_class(Path(file), method)

@@ -27,7 +27,7 @@ KINDS = {kind.method: kind for kind in (RAFT, SERVICE)}
 
 
 class Here:
-    """A server that runs in this process, because a browser cannot start subprocesses."""
+    """A server that runs in this process."""
 
     def __init__(self, new_guest: partial[Any], watched: bool, report: Print) -> None:
         self._guest = new_guest(watched)
@@ -44,7 +44,7 @@ class Here:
 
 
 def as_program(student_class: Any) -> Any:
-    """Wrap the class so that the lessons can run it in this process."""
+    """Wrap the class so that the lessons can run it in this process. Its servers share its variables."""
     if issubclass(student_class, Remote):
         return student_class
     file = inspect.getfile(student_class)

@@ -16,6 +16,7 @@ CALL_S_MAX = 2.0  # CPU time for a Python class, which can then report the line 
 
 # One process
 IMPORT_S_MAX = 5.0  # CPU time to import a Python class; other programs start when they get their first event
+IMPORT_SEED = 0  # for random numbers that a Python class draws during its import, so that scores are reproducible
 LOAD_S_MAX = 60.0
 EXIT_S_MAX = 2.0  # from closing its output to exiting; after that, the exit code stays unknown
 PROCESS_S_MAX = 60  # CPU time

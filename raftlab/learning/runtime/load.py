@@ -1,16 +1,18 @@
 """Load a student's Raft from its file."""
 
+import contextlib
 import inspect
 import os
 import shlex
 import sys
 import tokenize
 import traceback
+from collections.abc import Iterator
 from functools import partial
 from importlib.machinery import SourceFileLoader
 from importlib.util import module_from_spec, spec_from_loader
 from pathlib import Path
-from types import ModuleType, TracebackType
+from types import CodeType, ModuleType, TracebackType
 from typing import Any
 
 from raft_zmq.core.interface import RaftFactory
@@ -21,9 +23,10 @@ from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.languages import LANGUAGES, built
 from raftlab.learning.runtime.module_sets import IMPORTS, PACKAGE, CoreWithModules, ModuleSet
 from raftlab.learning.runtime.processes import Host
+from raftlab.learning.runtime.program import ProgramError
 from raftlab.learning.runtime.sources import import_roots
 from raftlab.learning.runtime.watch import student_lines
-from raftlab.texts import Text
+from raftlab.texts import Text, said
 
 MODULE = f"{PACKAGE}.raft"  # not the file's name, which could be random.py
 
@@ -75,6 +78,13 @@ def is_program(file: Path) -> bool:
 
 def import_class(file: Path, method: str) -> type:
     """Return the only class in the file that has this method. Raises SettingsError."""
+    code = compile_file(file)
+    sys.path += [str(folder) for folder in import_roots(file.resolve()) if str(folder) not in sys.path]
+    return class_in(code, file, method)
+
+
+def compile_file(file: Path) -> CodeType:
+    """Raises SettingsError."""
     if file.is_dir():
         raise SettingsError(Text("Cannot read {0}: it is a folder. Specify a file inside it.", file))
     if not file.is_file():
@@ -85,18 +95,20 @@ def import_class(file: Path, method: str) -> type:
         problem = Text("Cannot import {0}: expected an executable, or a file name that ends in .py, {1}.", file, known)
         raise SettingsError(problem)
     _check_encoding(file)
-    loader = SourceFileLoader(MODULE, str(file.resolve()))  # Python would not find a loader for MY_RAFT.PY
-    spec = spec_from_loader(MODULE, loader)
+    with _importing(file):
+        return compile(file.read_bytes(), file.resolve(), "exec", dont_inherit=True)
+
+
+def class_in(code: CodeType, file: Path, method: str) -> type:
+    """Run the file's code as a new module, and return the only class that has this method. Raises SettingsError."""
+    spec = spec_from_loader(MODULE, SourceFileLoader(MODULE, code.co_filename))  # Python has no loader for MY_RAFT.PY
     assert spec is not None
     module = module_from_spec(spec)
     sys.modules[MODULE] = module  # dataclasses need it
     sys.modules[PACKAGE] = package = ModuleType(PACKAGE)
-    package.__path__ = [str(file.resolve().parent)]
-    sys.path += [str(folder) for folder in import_roots(file.resolve()) if str(folder) not in sys.path]
-    try:
-        loader.exec_module(module)
-    except (Exception, SystemExit) as error:
-        raise SettingsError(Text("Cannot import {0}", describe(error, file))) from error
+    package.__path__ = [str(Path(code.co_filename).parent)]
+    with _importing(file):
+        exec(code, vars(module))  # noqa: S102 - as an import does
     classes = [each for each in vars(module).values() if inspect.isclass(each) and each.__module__ == MODULE]
     servers: list[type] = [each for each in classes if hasattr(each, method)]
     found = [each for each in servers if not any(each in other.__mro__[1:] for other in servers)]
@@ -104,6 +116,14 @@ def import_class(file: Path, method: str) -> type:
         names = ", ".join(each.__name__ for each in found) or "0"
         raise SettingsError(Text("{0}: expected one class with the method {1}, found {2}.", file, method, names))
     return found[0]
+
+
+@contextlib.contextmanager
+def _importing(file: Path) -> Iterator[None]:
+    try:
+        yield
+    except (Exception, SystemExit) as error:
+        raise SettingsError(Text("Cannot import {0}", describe(error, file))) from error
 
 
 def _check_encoding(file: Path) -> None:
@@ -119,7 +139,7 @@ def _check_encoding(file: Path) -> None:
 
 def describe(error: BaseException, file: Path) -> str:
     """Describe the exception, with the innermost line of the student's file in its traceback."""
-    problem = traceback.format_exception_only(error)[-1].strip()
+    problem = said(error) if isinstance(error, ProgramError) else traceback.format_exception_only(error)[-1].strip()
     lines, place = lines_before(error, file)
     problem = Text("{0}{1}", problem, place) if place else problem
     return Text("{0}, line {1}: {2}", file, lines[0], problem) if lines else problem
@@ -127,6 +147,8 @@ def describe(error: BaseException, file: Path) -> str:
 
 def lines_before(error: BaseException, file: Path) -> tuple[list[int], str]:
     """The lines that led to the exception, as `student_lines` returns them."""
+    if isinstance(error, ProgramError):
+        return error.lines, ""
     trace = [(frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(error.__traceback__)]
     if isinstance(error, SyntaxError):
         trace.append((error.filename or "", error.lineno or 0))

@@ -27,11 +27,11 @@ import msgspec
 
 from raft_zmq.errors import SettingsError
 from raftlab.learning import Configuration, Entry
+from raftlab.learning.runtime.endless import check_failures, did_not_return
 from raftlab.learning.runtime.exits import explain_exit
 from raftlab.learning.runtime.kinds import RAFT, Kind
 from raftlab.learning.runtime.limits import (
     CALL_S_MAX,
-    FAILURES_MAX,
     IMPORT_S_MAX,
     LINE_BYTES_MAX,
     LOAD_S_MAX,
@@ -146,13 +146,7 @@ class Host:
         """Start the process for one server."""
         if self._loaded.died:
             raise self.explain(self._loaded.died)
-        if self.failures >= FAILURES_MAX:
-            problem = Text(
-                "The scenario did not run because {1} has already failed to respond {0} times.",
-                FAILURES_MAX,
-                self.name.lower(),
-            )
-            raise ProgramError(problem)
+        check_failures(self.failures, self.name)
         if self._is_interrupted or self._process.poll() is not None:
             self.close()
             self._loaded = self._start()
@@ -188,10 +182,7 @@ class Host:
             problem = Text("Your class crashed its process: {0}.", reason[0])
         elif "most recent call first" in trace:
             self.failures += 1
-            limit_s = self._exceeded_limit_s()
-            problem = Text("Your class did not return within {0} s{1}. Look for an infinite loop.", limit_s, place)
-            if self._is_interrupted:
-                problem = Text("{0} If it is waiting for something, use node.set_timer instead.", problem)
+            problem = did_not_return(self._exceeded_limit_s(), place, may_wait=self._is_interrupted)
         else:
             problem = Text("{0} exited instead of waiting for the next event.", self.name)
             problem = problem if has_printed else Text("{0} {1}", problem, PROCESS_LIMITS)

@@ -36,7 +36,7 @@ def sources_of(file: Path) -> tuple[Path, list[Path]]:
 
 
 def _imported_files(importer: Path, roots: list[Path]) -> Iterator[Path]:
-    for level, name in _imports(importer):
+    for level, name in imports_of(importer):
         parts = name.strip(".").split(".")
         if parts[0] in INSTALLED:
             continue
@@ -48,7 +48,7 @@ def _imported_files(importer: Path, roots: list[Path]) -> Iterator[Path]:
                 yield from filter(Path.is_file, (module.with_suffix(".py"), module / "__init__.py"))
 
 
-def _imports(file: Path) -> Iterator[tuple[int, str]]:
+def imports_of(file: Path) -> Iterator[tuple[int, str]]:
     """The number of leading dots and the dotted name of everything that the file imports."""
     try:
         tree = ast.parse(file.read_bytes())

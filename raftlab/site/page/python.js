@@ -19,7 +19,7 @@ export class Python {
   #waiting = new Map();
   #number = 0;
   #silent = 0; // checks since its last message
-  #line = 0; // the line in the visitor's class that called a built-in function
+  #line = 0; // the running line of the visitor's class, if it is known
   #checking = 0;
   #reason = ""; // why Python was terminated
 

@@ -29,9 +29,9 @@ async function withModules() {
   }
 }
 
-/** Report each line of the visitor's class that calls a built-in function, in case the function never returns. */
+/** Report the running line of the visitor's class, in case it never ends. */
 function nameLines(python) {
-  python.pyimport("raftlab.learning.runtime.endless").on_builtin = (line) => postMessage({ line });
+  python.pyimport("raftlab.learning.runtime.endless").on_line = (line) => postMessage({ line });
   return python;
 }
 
