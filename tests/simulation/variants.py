@@ -66,7 +66,7 @@ RETRIES_AFTER_MATCH = """        elif max(match_index, reply.match_index) < self
 COMMITS_ITS_LOG = "self.commit_index = max(self.commit_index, min(request.leader_commit, self.log[-1].index))\n"
 STARTS_READ = "            self.send_to_all()\n            self.reads[read] = self.round\n"
 SERVES_READ = "                self.node.answer_read(read)\n"
-IGNORES_STRANGER = "        if peer not in self.peers:\n            return"
+IGNORES_NON_MEMBER = "        if peer not in self.peers:\n            return"
 
 
 def pipelines(retries):
@@ -408,7 +408,7 @@ UNSAFE = {
     ],
     "read_on_one_reply": [(CONFIRMED, "any(last >= round_ for last in self.last_round.values()) or not self.peers")],
     "commit_counts_removed_server": [
-        (IGNORES_STRANGER, "        self.next_index.setdefault(peer, self.log[-1].index + 1)"),
+        (IGNORES_NON_MEMBER, "        self.next_index.setdefault(peer, self.log[-1].index + 1)"),
         (COUNT, f"2 * len({HOLDERS} - ({{self.me}} - self.members)) > len(self.members)"),
     ],
     "rejection_raises_match_index": pipelines(
