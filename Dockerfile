@@ -18,6 +18,8 @@ FROM ${BASE_IMAGE} AS base
 RUN python -m compileall -q -j0 --invalidation-mode unchecked-hash \
       -x '/(site-packages|config-.*|ensurepip|idlelib|lib2to3|pydoc_data|test|tkinter|turtledemo)/' \
       "$(python -c 'import os; print(os.path.dirname(os.__file__))')" \
+ && echo 'raft:*:10001:10001::/:/usr/sbin/nologin' >> /etc/passwd \
+ && echo 'raft:*:10001:' >> /etc/group \
  && install -d -o 10001 -g 10001 /var/lib/raft
 
 # ---------------------------------------------------------------------------------------------------------------------
@@ -52,6 +54,8 @@ COPY client /code/app/client
 COPY raftlab raftlab
 COPY raft_zmq raft_zmq
 RUN /opt/raft/bin/python image.py install /code \
+ && install -D raftlab/image_programs/ps.py /code/opt/raft/fallback/ps \
+ && install -D raftlab/image_programs/netstat.py /code/opt/raft/fallback/netstat \
  && find /code -type d -name tests -prune -exec rm -rf {} + \
  && chmod -R a+rX /code \
  && python -m compileall -q -j0 --invalidation-mode unchecked-hash -s /code -p / /code
@@ -67,7 +71,8 @@ ARG REVISION=unknown
 LABEL org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}" \
       org.opencontainers.image.base.name="${BASE_IMAGE}"
-ENV PATH=/opt/raft/bin:${PATH} \
+# Our small ps and netstat come last, so that an image with the real ones uses those.
+ENV PATH=/opt/raft/bin:${PATH}:/opt/raft/fallback \
     PYTHONDONTWRITEBYTECODE=1 \
     PYTHONUNBUFFERED=1
 USER 10001:10001

@@ -1,21 +1,22 @@
 """The live pods of the lab: who runs what, what it may touch, and how it responds. No test changes the cluster.
 
-testinfra's modules for processes and sockets need ps and ss, which the images lack, so those are read from /proc. The
-node runs meanwhile: its threads, connections and temporary files come and go, and on a busy machine, so do leaders.
+The node runs meanwhile: its threads, connections and temporary files come and go, and on a busy machine, so do leaders.
 """
 
 import json
+import re
 
 import pytest
 
 from raft_zmq.waiting import wait
+from tests.infra.lab_guide import check
+from tests.infra.named_tests import ROOT
 from tests.kind.release import NODES
 from tests.waiting import TIMEOUT_S, wait_until
 
 pytestmark = pytest.mark.chart
 
 POD = "raft-1"  # all pods come from one template
-LISTEN = "0A"  # the state in /proc/net/tcp
 WRITE_MODES = 0o3  # O_WRONLY | O_RDWR
 OPEN_FILES = """
 import contextlib, json, os
@@ -59,11 +60,8 @@ def page(host, path):
 
 def test_container_runs_only_the_node(node):
     """Process 1 is the node and has no children. Commands of other tests run next to it."""
-    assert node.check_output("tr '\\0' ' ' < /proc/1/cmdline").split()[1] == "/opt/raft/bin/raft-node"
-    lines = node.run("grep --no-messages --no-filename ^PPid: /proc/[0-9]*/status").stdout.splitlines()
-    parents = {line.split()[1] for line in lines}
-    assert "0" in parents, "the parent of process 1"
-    assert "1" not in parents
+    assert node.process.get(pid=1).args.split()[1] == "/opt/raft/bin/raft-node"
+    assert node.process.filter(ppid=1) == []
 
 
 def test_process_has_no_privileges(node):
@@ -75,10 +73,20 @@ def test_process_has_no_privileges(node):
 
 
 def test_exactly_the_three_ports_are_listened_on(node):
-    lines = node.check_output("cat /proc/net/tcp /proc/net/tcp6").splitlines()
-    fields = [line.split() for line in lines if not line.lstrip().startswith("sl")]
-    listening = {int(field[1].rpartition(":")[2], 16) for field in fields if field[3] == LISTEN}
-    assert listening == {6000, 6001, 8080}
+    listening = [address for address in node.socket.get_listening_sockets() if address.startswith("tcp:")]
+    assert {int(address.rpartition(":")[2]) for address in listening} == {6000, 6001, 8080}
+
+
+@pytest.mark.docs
+def test_the_manuals_example_passes(lab, tmp_path):
+    section = (ROOT / "docs/develop/testing.md").read_text().partition("## Inspect a pod with testinfra")[2]
+    (tmp_path / "test_node.py").write_text(re.search(r"(?s)```python\n(.+?)```", section)[1])
+    command = re.search(r"(?m)^    (pytest .+)", section)[1]
+    actual = {"namespace=raft": f"namespace={lab.namespace}", "kind-raft-lab": lab.context, "/tmp": str(tmp_path)}
+    for example, name in actual.items():
+        command = command.replace(example, name)
+
+    assert "1 passed" in check(command, ROOT)
 
 
 @pytest.mark.parametrize("path", ["/", "/tmp", "/opt/raft", "/etc/raft"])
