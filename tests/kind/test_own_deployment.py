@@ -4,6 +4,7 @@ A run removes the deployment of an earlier one, so these tests share a file, and
 """
 
 import json
+import re
 import shutil
 
 import pytest
@@ -18,6 +19,7 @@ pytestmark = [pytest.mark.servers, pytest.mark.nightly, pytest.mark.timeout(900)
 DEFAULT = Release(LAB_CONTEXT, "default")
 PORTS = {"kv-a": 8080, "kv-b": 8081, "kv-c": 8082}
 PASSWORD = "correct-horse"
+UNREPLICATED_WRITE = "without a quorum|is lost|missed the newer write"
 
 
 @pytest.fixture
@@ -60,15 +62,16 @@ def test_example_without_a_volume_passes_if_it_is_declared_in_memory(deploy_and_
     [
         ("wrong_selector", ["failed nodes", "service/raft-service Field spec.selector", "app=rafts"]),
         ("no_volume", ["failed all-deleted", "The nodes mount no persistent volume"]),
+        ("broken_rule", [f"failed (follower-deleted|leader-deleted|leader-isolated) .*({UNREPLICATED_WRITE})"]),
     ],
-    ids=["wrong_selector", "no_volume"],
+    ids=["wrong_selector", "no_volume", "broken_rule"],
 )
 def test_mistake_fails_with_its_cause(deploy_and_test, mistake, evidence):
     code, output = deploy_and_test(mistake)
 
     assert (code, output.endswith("VERDICT: failed")) == (1, True), output
     summary = output.rpartition("passed images")[2]
-    assert [text for text in evidence if text not in summary] == [], output
+    assert [pattern for pattern in evidence if not re.search(pattern, summary)] == [], output
 
 
 def node(name):

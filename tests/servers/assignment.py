@@ -24,6 +24,8 @@ _VOLUME = """\
 MISTAKES = {
     "wrong_selector": ("raft.yaml", "  selector:\n    app: raft\n", "  selector:\n    app: rafts\n"),
     "no_volume": ("raft.yaml", _VOLUME, ""),
+    # The leader commits what it alone has stored, so it still acknowledges writes while it is isolated.
+    "broken_rule": ("internal/raft/replication.go", "majority := n.size/2 + 1", "majority := 1"),
 }
 
 

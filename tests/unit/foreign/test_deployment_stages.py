@@ -17,11 +17,13 @@ from raftlab.experiments.commands.experiment import run_named
 from raftlab.experiments.judging.recovery import Recovery, of_processes
 from raftlab.experiments.judging.situations import Limits, Seen
 from raftlab.experiments.other_servers.server_platform import ServerPlatform
+from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.own_deployment import run, starting, their_client
 from raftlab.experiments.own_deployment.pods import DeployedPods, about_volumes
 from raftlab.experiments.own_deployment.stages import ALL_DELETED, THROUGH_SERVICE, stages
 from raftlab.experiments.own_deployment.summary import write_summary
 from raftlab.experiments.plan.experiment_format import schedule
+from raftlab.experiments.run import run as run_experiment
 from raftlab.experiments.show import NOT_RUN, Row
 from raftlab.foreign.smoke_test.first_operations import ServerFailedError
 from raftlab.remote.kubernetes.diagnosis.finding import Finding
@@ -206,6 +208,17 @@ def test_deleted_follower_is_needed_for_the_write_that_proves_its_return(count):
     assert {steps[number].target for number in active} == {"other_follower"}
     assert count - len(active) == count // 2 + 1
     assert moments[begin + 1] == (False, awaited)
+
+
+def test_isolation_lasts_until_another_leader_acknowledges_a_write(tmp_path):
+    """Only then do the clients see two histories, if the old leader commits without a quorum."""
+    stage = stages(3, in_memory=False)[STAGES.index("leader-isolated")]
+
+    with Simulator() as simulator:
+        results = run_experiment(stage, simulator, 1, tmp_path, print)
+
+    passed = {result.expectation for result in results if result.status == "passed"}
+    assert passed >= {"reach: failover", "lost_writes: 0", "linearizable: true"}
 
 
 READ = operation("c1", 1, "get", 0, 1)
