@@ -6,6 +6,7 @@ import itertools
 import os
 import subprocess
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 from types import TracebackType
 from typing import Any
@@ -17,7 +18,7 @@ from tests.waiting import wait_until
 
 OPTIONS = ("--headless", "--disable-gpu", "--disable-dev-shm-usage", "--remote-debugging-pipe")
 OF_ROOT = ("--no-sandbox",) if os.geteuid() == 0 else ()  # the sandbox needs another user
-KEY_CODES = {"ArrowLeft": 37, "ArrowRight": 39, "Enter": 13}
+KEY_CODES = {"ArrowLeft": 37, "ArrowRight": 39, "ArrowDown": 40, "Enter": 13}
 
 
 class Browser:
@@ -44,14 +45,10 @@ class Browser:
         os.close(responses)
         self._buffer = b""
         self._session = ""
-        wait_until(self._pages, "the first page of the browser")
-        page = self._pages()[0]
-        self._session = self._call("Target.attachToTarget", targetId=page["targetId"], flatten=True)["sessionId"]
-        for domain in ("Runtime", "Log", "Network", "Page"):
-            self._call(f"{domain}.enable")
         scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
-        motion = {"name": "prefers-reduced-motion", "value": "reduce" if still else ""}
-        self._call("Emulation.setEmulatedMedia", features=[scheme, motion])
+        self._media = [scheme, {"name": "prefers-reduced-motion", "value": "reduce" if still else ""}]
+        wait_until(self._pages, "the first page of the browser")
+        self.first_tab = self._attach(self._pages()[0]["targetId"])
 
     def __enter__(self) -> "Browser":
         return self
@@ -66,6 +63,26 @@ class Browser:
         os.close(self._commands)
         os.close(self._responses)
         self._profile.cleanup()
+
+    def open_tab(self, **profile: str) -> str:
+        """Open an empty tab, and use it from now on."""
+        return self._attach(self._call_browser("Target.createTarget", url="about:blank", **profile)["targetId"])
+
+    def use_tab(self, tab: str) -> None:
+        self._session = tab
+        self._call("Page.bringToFront")
+
+    @contextlib.contextmanager
+    def fresh_profile(self) -> Iterator[None]:
+        """Meanwhile, use a tab that shares neither storage nor caches with any other."""
+        before = self._session
+        profile = self._call_browser("Target.createBrowserContext")
+        self.open_tab(**profile)
+        try:
+            yield
+        finally:
+            self._call_browser("Target.disposeBrowserContext", **profile)
+            self.use_tab(before)
 
     def open(self, path: Path, fragment: str = "") -> None:
         """Load the page and wait until its script has run."""
@@ -112,10 +129,10 @@ class Browser:
         self._call("Input.dispatchKeyEvent", type="keyDown", key=key, windowsVirtualKeyCode=code, **text)
         self._call("Input.dispatchKeyEvent", type="keyUp", key=key, windowsVirtualKeyCode=code)
 
-    def click(self, x: float, y: float) -> None:
-        """Click at a point of the window."""
+    def click(self, x: float, y: float, count: int = 1) -> None:
+        """Click at a point of the window. The second half of a double click has the count 2."""
         for kind in ("mousePressed", "mouseReleased"):
-            self._call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+            self._call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=count)
 
     def picture(self) -> bytes:
         """The window as PNG."""
@@ -123,8 +140,18 @@ class Browser:
 
     def processor_s(self) -> float:
         """The processor time of the browser so far, with all its processes."""
-        processes = self._response(self._send("", "SystemInfo.getProcessInfo"))["processInfo"]
+        processes = self._call_browser("SystemInfo.getProcessInfo")["processInfo"]
         return float(sum(process["cpuTime"] for process in processes))
+
+    def _attach(self, target: str) -> str:
+        self._session = self._call_browser("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
+        for domain in ("Runtime", "Log", "Network", "Page"):
+            self._call(f"{domain}.enable")
+        self._call("Emulation.setEmulatedMedia", features=self._media)
+        return self._session
+
+    def _call_browser(self, method: str, **parameters: Any) -> dict[str, Any]:
+        return self._response(self._send("", method, **parameters))
 
     def _pages(self) -> list[dict[str, Any]]:
         return [target for target in self._call("Target.getTargets")["targetInfos"] if target["type"] == "page"]

@@ -28,6 +28,12 @@ def health(statuses: Sequence[NodeStatus], misconfigured: Collection[str] = ()) 
     return [*_health(current, misconfigured), *problems]
 
 
+def current_leader(statuses: Sequence[NodeStatus]) -> NodeStatus | None:
+    """The leader of the latest term that has one among these nodes."""
+    leaders = [status for status in statuses if status.role == "leader"]
+    return max(leaders, key=lambda status: (status.term, status.last_log_index), default=None)
+
+
 def upgrade_state(statuses: Sequence[NodeStatus]) -> Iterator[str]:
     """Say how far the cluster can be rolled back."""
     newest = max(statuses, key=lambda status: (status.data_format, status.data_format_max), default=None)
@@ -50,10 +56,8 @@ def _as_stored(status: NodeStatus) -> NodeStatus:
 
 def _health(statuses: Sequence[NodeStatus], misconfigured: Collection[str]) -> list[str]:
     """Describe the nodes that take part in the cluster."""
-    # Use the status of the leader of the latest term, or of the node with the longest log.
-    newest = max(
-        statuses, key=lambda status: (status.role == "leader", status.term, status.last_log_index), default=None
-    )
+    furthest = max(statuses, key=lambda status: (status.term, status.last_log_index), default=None)
+    newest = current_leader(statuses) or furthest
     if newest is None:
         return []
     without_data = [status.node_id for status in statuses if not status.voters]

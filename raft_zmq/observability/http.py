@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 from prometheus_client import CONTENT_TYPE_PLAIN_0_0_4
 
-from raft_zmq.observability.health import health
+from raft_zmq.observability.health import current_leader, health
 from raft_zmq.observability.probe import ReadinessProbe
 from raft_zmq.page_server import JSON, Page, PageServer, Response, text_response
 from raft_zmq.wire.client_messages import NodeStatus
@@ -73,6 +73,20 @@ def _alive(_: NodeStatus) -> Response:
 def cluster_data(members: Sequence[MemberReport]) -> bytes:
     """Return the data of the cluster page as JSON."""
     responding = [member.status for member in members if member.status and member.responds]
+    leader = current_leader(responding)
     return msgspec.json.encode(
-        {"health": health(responding), "responding": [status.node_id for status in responding], "members": members}
+        {
+            "title": _title(leader, responding),
+            "leader": leader and leader.node_id,
+            "health": health(responding),
+            "responding": [status.node_id for status in responding],
+            "members": members,
+        }
     )
+
+
+def _title(leader: NodeStatus | None, responding: Sequence[NodeStatus]) -> str:
+    if leader is None:
+        name = next((f"Raft cluster {status.cluster_id}" for status in responding), "The Raft cluster")
+        return f"{name} has no leader"
+    return f"{leader.node_id} is the leader of Raft cluster {leader.cluster_id} in term {leader.term}"

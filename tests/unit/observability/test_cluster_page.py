@@ -55,6 +55,15 @@ def test_first_request_shows_all_nodes() -> None:
     assert [member["events"][0][2] for member in shown["members"]] == [f"{name} started" for name in NODES]
 
 
+def test_title_names_the_leader_of_the_latest_term() -> None:
+    terms = {"n1": 2, "n2": 3, "n3": 4}
+    statuses = [msgspec.structs.replace(STATUS, node_id=name, role="leader", term=terms[name]) for name in NODES]
+    members = [http.MemberReport(each.node_id, each, (), each.node_id != "n3", 0.0) for each in statuses]
+    shown = json.loads(http.cluster_data(members))
+    assert shown["leader"] == "n2"
+    assert shown["title"] == f"n2 is the leader of Raft cluster {STATUS.cluster_id} in term 3"
+
+
 def test_node_that_fell_silent_since_the_last_request_does_not_count() -> None:
     network = Network()
     network.view(0.0)
