@@ -171,6 +171,19 @@ def test_button_jumps_to_first_violation(browser: Browser, pages: dict[str, Path
     assert shown.startswith(f"{float(browser.evaluate('location.hash').removeprefix('#t=')):.3f} s")
 
 
+def test_back_button_returns_to_the_last_situation_or_view(browser: Browser, pages: dict[str, Path]) -> None:
+    shown = "document.querySelector('#run-view').hidden ? document.querySelector('.stories > :checked').id : 'timeline'"
+    browser.open(pages["failed"])
+    visited = []
+    for selector in (*[".stories > input:not(:checked)"] * 2, "[data-view=run]", "[data-view=stories]"):
+        visited.append(browser.evaluate(shown))
+        browser.evaluate(f"document.querySelector('{selector}').click()")
+        browser.press("ArrowLeft")  # a step on the timeline adds no entry
+    for expected in reversed(visited):
+        browser.evaluate("new Promise(done => { addEventListener('hashchange', () => done(true)); history.back() })")
+        assert browser.evaluate(shown) == expected
+
+
 def test_link_zooms_to_the_violation(browser: Browser, pages: dict[str, Path]) -> None:
     open_timeline(browser, pages["simulated"])
     browser.evaluate("document.querySelector('[data-action=violation]').click()")

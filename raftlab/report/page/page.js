@@ -23,6 +23,7 @@ const canvas = document.getElementById("timeline");
 const tooltip = document.getElementById("tooltip");
 const runView = document.getElementById("run-view");
 const more = document.getElementById("more");
+const choices = [...document.querySelectorAll(".stories > input")];
 const view = new View();
 let colors = readPalette();
 let moment = 0;
@@ -79,8 +80,17 @@ function showView(name) {
     button.setAttribute("aria-pressed", isChosen);
     document.getElementById(`${button.dataset.view}-view`).hidden = !isChosen;
   }
-  if (name === "stories") history.replaceState(null, "", "#");
   drawNow();
+}
+
+const momentAddress = () => `#t=${+moment.toFixed(6)}`;
+const storyAddress = () => `#story=${choices.findIndex((choice) => choice.checked) + 1}`;
+
+/** Show a view, and add it to the browser history. */
+function chooseView(name) {
+  const isNew = document.getElementById(`${name}-view`).hidden;
+  if (isNew) history.pushState(null, "", name === "run" ? momentAddress() : storyAddress());
+  showView(name);
 }
 
 // -- the selected moment ----------------------------------------------------------------------------------------------
@@ -90,7 +100,7 @@ function select(at, found = null, span = view.span) {
   moment = Math.min(Math.max(at, 0), end);
   selected = found?.event ?? null;
   view.reveal(moment, span);
-  history.replaceState(null, "", `#t=${+moment.toFixed(6)}`);
+  history.replaceState(null, "", momentAddress());
   showHeadings(moment);
   showDetails(moment, found);
   showAround(moment, selected, filter, selectEvent);
@@ -122,24 +132,26 @@ function describeViolation({ at, rule, section, what, why }) {
 const showViolation = (violation) => select(violation.at, describeViolation(violation), spanAround(violation));
 
 function jumpTo(violation) {
-  showView("run");
+  chooseView("run");
   showViolation(violation);
   scrollTo(0, 0);
 }
 
 function jumpToPeriod(begin, until) {
-  showView("run");
+  chooseView("run");
   view.show(begin - AROUND_FAULT_S, until + AROUND_FAULT_S);
   select(begin);
   scrollTo(0, 0);
 }
 
 function followAddress() {
-  const at = Number.parseFloat(new URLSearchParams(location.hash.slice(1)).get("t"));
+  const address = new URLSearchParams(location.hash.slice(1));
+  const at = Number.parseFloat(address.get("t"));
   const violation = violations.find((one) => one.at !== null && Math.abs(one.at - at) < 0.001); // links have milliseconds
-  if (Number.isFinite(at)) showView("run");
+  showView(Number.isFinite(at) ? "run" : "stories");
   if (violation) showViolation(violation);
   else if (Number.isFinite(at)) select(at, null, JUMP_SPAN_S);
+  else if (choices.length) (choices[address.get("story") - 1] ?? choices.find((choice) => choice.defaultChecked)).checked = true;
 }
 
 // -- controls ---------------------------------------------------------------------------------------------------------
@@ -186,11 +198,13 @@ for (const button of document.querySelectorAll("button[data-begin]")) {
   button.addEventListener("click", () => jumpToPeriod(Number(button.dataset.begin), Number(button.dataset.end)));
 }
 for (const button of document.querySelectorAll("button[data-view]")) {
-  button.addEventListener("click", () => showView(button.dataset.view));
+  button.addEventListener("click", () => chooseView(button.dataset.view));
 }
-for (const choice of document.querySelectorAll(".stories > input")) {
-  // On a phone, the story that closes moves the list.
-  choice.addEventListener("change", () => choice.labels[0].scrollIntoView({ block: "nearest" }));
+for (const choice of choices) {
+  choice.addEventListener("change", () => {
+    history.pushState(null, "", storyAddress());
+    choice.labels[0].scrollIntoView({ block: "nearest" }); // on a phone, the story that closes moves the list
+  });
 }
 more.addEventListener("change", layOut);
 connectViolations(jumpTo);
