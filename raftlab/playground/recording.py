@@ -23,7 +23,7 @@ from raft_zmq.wire.client_messages import Done, Response
 from raft_zmq.wire.commands import Get, describe
 from raftlab.checker.facts import Expectation
 from raftlab.checker.verdict import Violation
-from raftlab.experiments.judging.expectations import Observed
+from raftlab.experiments.judging.expectations import Observed, Status
 from raftlab.experiments.judging.judge import check, verdict
 from raftlab.experiments.our_nodes.simulated_faults import SimulatedFaults, evidence_of
 from raftlab.experiments.plan.experiment_format import Experiment, Step
@@ -33,7 +33,7 @@ from raftlab.playground import own_raft
 from raftlab.playground.happened import done
 from raftlab.playground.harm import FirstViolation, Harm, HarmError
 from raftlab.playground.plan import Action, ActionName, Plan, find_bug
-from raftlab.playground.story import Story, tell
+from raftlab.playground.story import Story, is_stale, tell
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.failure import explain, sentence
 from raftlab.simulator.network import Conditions, isolate
@@ -55,7 +55,8 @@ OPTIONS: dict[str, Any] = {
     "inflight_messages_max": 1,
     "think_s": 0.4,
 }
-WARM_UP_S = 0.5  # between the first leader and the first step of an experiment
+AGREEMENT_S_MAX = 5.0  # under a heavy load, the followers are always an entry behind
+WARM_UP_S = 0.5  # between the servers' agreement and the first step of an experiment
 COOL_DOWN_S = 1.0  # between the last step and the verdict, which can be delayed …
 PROOF_S = 8.0  # … by up to this long, because only a later read verifies a write
 TIME_FACTOR = 2.0  # this cluster's messages are slow
@@ -87,6 +88,7 @@ class ServerState(msgspec.Struct, frozen=True, omit_defaults=True):
     role: str
     term: int
     voted_for: str = ""
+    stale: bool = False  # whether it leads although a later term has had a leader
     paused: bool = False
     slow: bool = False
     timer: tuple[float, float] | None = None
@@ -94,6 +96,14 @@ class ServerState(msgspec.Struct, frozen=True, omit_defaults=True):
     first_index: int = 1  # of `log`
     log: tuple[DisplayedEntry, ...] = ()
     followers: tuple[tuple[str, int, int], ...] = ()  # leaders only: name, next index, match index
+
+
+class Verdict(msgspec.Struct, frozen=True):
+    """How an experiment has turned out. After a violation, nothing else is checked, so there are no results."""
+
+    at_s: float
+    status: Status
+    results: Sequence[Expectation] = ()
 
 
 class Records(msgspec.Struct):
@@ -107,7 +117,7 @@ class Records(msgspec.Struct):
     cuts: list[tuple[float, list[tuple[str, str]]]] = []  # all links that are cut from then on
     violation: Violation | None = None  # the violation that ended the run
     cause: tuple[float, Violation] | None = None  # an injected bug's first violation; the run continues
-    verdict: tuple[float, list[Expectation]] | None = None  # at the end of an experiment
+    verdicts: list[Verdict] = []  # at the end of an experiment, and at its first violation, even after the end
 
 
 def _options(plan: Plan) -> Options:
@@ -134,8 +144,10 @@ class Playground:
         self.raised: BaseException | None = None  # an exception from the visitor's class
         self._records = Records()
         self._shown: dict[str, ServerState] = {}
+        self._commit_indexes: dict[str, int] = {}  # after each server's last round
         self._timers: dict[str, tuple[float, float]] = {}
         self._links: list[Link] = []  # currently cut
+        self._leader_term = 0  # the highest term that has had a leader
         self._story: Story | None = None
         self._traced = 0
         self._acted: Action | None = None  # in progress
@@ -148,7 +160,7 @@ class Playground:
             raise SettingsError(self.violation.what) from self.raised  # the class cannot even start
         if plan.experiment is not None:
             self.world.play(self._run(plan.experiment))
-        self.world.watchers.append(self._server_changed)
+        self.world.watchers += [self._server_changed, self._note_commits]
         if plan.bug:
             self.world.watchers += [self._note_cause, self._harm.check]
         self.world.on_crash = self._server_changed
@@ -166,7 +178,13 @@ class Playground:
     def advance(self, until_s: float) -> None:
         """Run until this time or the first violation. With an injected bug, continue until its impact is visible."""
         if self.violation is None and until_s > self.now_s:
-            self._guard(lambda: self.world.run(until_s=until_s))
+            self._guard(partial(self._run_until, until_s))
+
+    def _run_until(self, until_s: float) -> None:
+        """A graceful shutdown takes its time in one piece. The run then stops where a link to that time would."""
+        self.world.run(until_s=until_s)
+        if self.now_s > until_s:
+            self._run_until(self.now_s)
 
     def copy(self) -> "Playground":
         """A replica of this run so far, for trying out what would happen next."""
@@ -185,6 +203,12 @@ class Playground:
             if self.make_raft is Raft and self.cause is None:  # after a violation, the core may fail in any way
                 raise
             self.violation, self.raised = Violation(what=own_raft.describe(error)), error
+        if self.violation is not None and self.cause is None:
+            self._fail_experiment()
+
+    def _fail_experiment(self) -> None:
+        if self.plan.experiment is not None:
+            self._records.verdicts.append(Verdict(self.now_s, "failed"))
 
     # -- actions -------------------------------------------------------------------------------------------------------
 
@@ -192,7 +216,7 @@ class Playground:
         """Perform an action on the cluster now, and record it in the plan."""
         if self.violation is not None:
             return
-        action = Action(round(self.now_s, 6), name, servers)
+        action = Action(self.now_s, name, servers)
         self.plan = msgspec.structs.replace(self.plan, actions=(*self.plan.actions, action))
         leader = self.world.leader()
         self.leaders.append(leader.node_id if leader else "")
@@ -344,8 +368,8 @@ class Playground:
         self._tell()
 
     def _run(self, experiment: Experiment) -> Iterator[float]:
-        """Run the steps once the servers have a leader. Yields how many seconds to wait."""
-        while not self.world.agreed():
+        """Run the steps once the servers agree. Yields how many seconds to wait."""
+        while not self.world.agreed() and self.now_s < AGREEMENT_S_MAX:
             yield POLL_S
         rng = random.Random(f"{self.world.seed}/experiment")
         began_s = self.now_s + WARM_UP_S
@@ -368,7 +392,9 @@ class Playground:
             results = check(experiment, Observed(evidence_of(self.world), faults, began_s, self.now_s), TIME_FACTOR)
             if verdict(results) == "passed" or self.now_s > until_s:
                 break
-        self._records.verdict = self.now_s, [result.recorded() for result in results]
+        if self.cause is None:
+            recorded = [result.recorded() for result in results]
+            self._records.verdicts.append(Verdict(self.now_s, verdict(results), recorded))
 
     def _note(self, server: str, event: str, sentence: Text) -> None:
         """Record an event that the servers do not log."""
@@ -382,12 +408,12 @@ class Playground:
         state = self._state(server)
         if self._shown.get(server.node_id) == state:
             return
-        before = self._shown.get(server.node_id)
         self._shown[server.node_id] = state
         self._records.states.append((self.now_s, server.node_id, state))
         self._take_events()
-        if before and state.role == Role.LEADER.value:
-            self._note_commits(server, before.commit_index, state.commit_index)
+        if state.role == Role.LEADER.value and state.term > self._leader_term:
+            self._leader_term = state.term
+            self._changed()  # earlier leaders have become stale
         self._tell()
 
     def _note_cause(self, _server: Server) -> None:
@@ -395,19 +421,26 @@ class Playground:
             self.cause = explain(self._first.violation, self.world)
             self._records.cause = self.now_s, self.cause
             self._note("", "rule_broken", Text("A Raft rule was violated: {what}", what=self.cause.what))
+            self._fail_experiment()
 
     def _tell(self) -> None:
-        story = tell(self.world, self._faults.links())
+        story = tell(self.world, self._faults.links(), self._leader_term)
         if story != self._story:
             self._story = story
             self._records.stories.append((self.now_s, story))
+            self._changed()  # the sentence may name a server that is in the middle of a round
 
-    def _note_commits(self, leader: Server, before: int, last: int) -> None:
-        """Record which of the visitor's commands have just been committed."""
-        for entry in leader.core.log.entries(max(before + 1, leader.core.log.first_index), last):
+    def _note_commits(self, server: Server) -> None:
+        """Record which of the visitor's commands a leader has committed in this round."""
+        status, log = server.core.status(), server.core.log
+        before = self._commit_indexes.get(server.node_id, 0)
+        self._commit_indexes[server.node_id] = status.commit_index
+        if status.role is not Role.LEADER:
+            return
+        for entry in log.entries(max(before + 1, log.first_index), status.commit_index):
             if text := self._texts.get(entry.data):
-                self._note(leader.node_id, "committed", Text("committed {0}: a majority has it", text))
-                self._harm.acknowledged(text, entry.index, leader)
+                self._note(server.node_id, "committed", Text("committed {0}: a majority has it", text))
+                self._harm.acknowledged(text, entry.index, server)
 
     def _take_events(self) -> None:
         for at_s, place, what, details in self.world.trace[self._traced :]:
@@ -427,6 +460,7 @@ class Playground:
             role=status.role.value,
             term=status.term,
             voted_for=status.voted_for,
+            stale=is_stale(status, self._leader_term),
             paused=server.paused_until_s > self.now_s,
             slow=server.sync_s[1] > 0,
             timer=self._timer(server) if server.up and status.role is not Role.LEADER else None,

@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from raft_zmq.core.interface import Role
+from raft_zmq.core.interface import Role, Status
 from raftlab.simulator.server import Server
 from raftlab.simulator.world import World
 
@@ -66,41 +66,51 @@ def _end_of_log(server: Server) -> tuple[int, int]:
     return server.core.log.last_term, server.core.log.last_index
 
 
-def tell(world: World, cut: Links) -> Story:
+def is_stale(status: Status, leader_term: int) -> bool:
+    """Whether this server leads an earlier term than `leader_term`, the highest one that has had a leader."""
+    return status.role is Role.LEADER and status.term < leader_term
+
+
+def tell(world: World, cut: Links, leader_term: int) -> Story:
     """Describe the most important fact about the current state."""
     servers, count = running(world), len(voters(world))
     if not count:
         return Story("all_disks_lost")
     if 2 * len(without_disk(world)) >= count:
         return Story("majority_lost")
-    leaders = sorted(
-        (server for server in servers if server.core.status().role is Role.LEADER),
-        key=lambda server: server.core.status().term,
-    )
-    weak = [leader for leader in leaders if 2 * len(reached_by(world, cut, leader)) <= count]
-    strong = [leader for leader in leaders if leader not in weak]
-    if weak:
-        return _without_majority(world, cut, weak[0], strong[-1] if strong else None)
-    if not strong:
+    leaders = [server for server in servers if server.core.status().role is Role.LEADER]
+    if not leaders:
         return _without_leader(world, cut, servers)
-    return _with_leader(world, strong[-1], count)
+
+    leaders.sort(key=lambda server: server.core.status().term)
+    oldest, newest = leaders[0], leaders[-1]
+    has_current = not is_stale(newest.core.status(), leader_term)
+    if has_current and not _reaches_majority(world, cut, newest):
+        return Story("leader_alone", _reach(world, cut, newest))
+    if not is_stale(oldest.core.status(), leader_term):
+        return _with_leader(world, newest, count)
+
+    parts = _reach(world, cut, oldest)
+    if not has_current or _reaches_majority(world, cut, oldest):
+        return Story("stale_leader", {**parts, "new_term": leader_term})
+    if lost := _conflicting(oldest, newest):
+        return Story("old_leader_loses", {**parts, "new": newest.node_id, "index": lost})
+    return Story("old_leader", {**parts, "new": newest.node_id})
 
 
-def _without_majority(world: World, cut: Links, old: Server, leader: Server | None) -> Story:
-    """Describe the leader `old`, which cannot reach a majority and so cannot commit anything."""
-    parts: dict[str, Any] = {
-        "leader": old.node_id,
-        "term": old.core.status().term,
-        "reached": len(reached_by(world, cut, old)),
+def _reaches_majority(world: World, cut: Links, server: Server) -> bool:
+    return 2 * len(reached_by(world, cut, server)) > len(voters(world))
+
+
+def _reach(world: World, cut: Links, leader: Server) -> dict[str, Any]:
+    """The placeholders of a sentence about how many servers a leader reaches."""
+    return {
+        "leader": leader.node_id,
+        "term": leader.core.status().term,
+        "reached": len(reached_by(world, cut, leader)),
         "count": len(voters(world)),
         "majority": len(voters(world)) // 2 + 1,
     }
-    if leader is None:
-        return Story("leader_alone", parts)
-    lost = _conflicting(old, leader)
-    if not lost:
-        return Story("old_leader", {**parts, "new": leader.node_id})
-    return Story("old_leader_loses", {**parts, "new": leader.node_id, "index": lost})
 
 
 def _conflicting(old: Server, leader: Server) -> int:
@@ -108,7 +118,7 @@ def _conflicting(old: Server, leader: Server) -> int:
     ours, theirs = old.core.log, leader.core.log
     for index in range(max(old.core.status().commit_index, ours.first_index - 1) + 1, ours.last_index + 1):
         if theirs.term_at(index) != ours.term_at(index):
-            return index if leader.core.status().term > old.core.status().term else 0
+            return index
     return 0
 
 

@@ -61,7 +61,7 @@ class Bridge:
         decoded = msgspec.json.decode(plan, type=Plan)
         if decoded.bug:
             self._make_raft = Raft  # the bug is in the built-in Raft
-        self._use(Playground(decoded, self._make_raft))
+        self._playground = Playground(decoded, self._make_raft)
         self._playground.advance(until_s)
         return self._update(restarted=True)
 
@@ -75,7 +75,7 @@ class Bridge:
         earlier = at_s < playground.now_s
         if earlier:
             before = tuple(action for action in playground.plan.actions if action.at_s <= at_s)
-            self._use(Playground(msgspec.structs.replace(playground.plan, actions=before), self._make_raft))
+            self._playground = Playground(msgspec.structs.replace(playground.plan, actions=before), self._make_raft)
         self._playground.advance(at_s)
         self._playground.act(name, *servers)
         return self._update(restarted=earlier)
@@ -84,7 +84,7 @@ class Bridge:
         """Start a new run with the visitor's Raft ("" for the built-in one), or return why it cannot start."""
         try:
             make_raft = own_raft.factory(source, everywhere) if source else Raft
-            self._use(Playground(Plan(), make_raft))
+            self._playground = Playground(Plan(), make_raft)
         except SettingsError as error:
             return _encode(own_raft.problem_of(error)).decode()
         self._make_raft = make_raft
@@ -95,7 +95,7 @@ class Bridge:
         self._make_raft = Raft
         number = min(number, len(COURSE) - 1)
         task = self._task = COURSE[number].for_course()
-        self._use(task.run.cluster)
+        self._playground = task.run.cluster
         choices = tuple(map(str, task.choices()))
         know, ask = Text(task.know, **task.parts), Text(task.ask, **task.parts)
         return self._update(restarted=True, task=Question(number, len(COURSE), know, ask, choices, task.many))
@@ -116,9 +116,6 @@ class Bridge:
     def digest(self) -> str:
         """A hash of every event and message so far, which identifies the run."""
         return self._playground.digest()
-
-    def _use(self, playground: Playground) -> None:
-        self._playground = playground
 
     def _update(self, restarted: bool = False, **fields: Any) -> str:
         records = self._playground.take_records()

@@ -4,6 +4,7 @@ import base64
 import itertools
 import re
 from pathlib import Path
+from random import Random
 
 import msgspec
 import pytest
@@ -14,7 +15,7 @@ from raftlab.learning import template
 from raftlab.playground import own_raft, story
 from raftlab.playground.experiment_file import experiment_file
 from raftlab.playground.plan import Action, Plan
-from raftlab.playground.recording import Playground
+from raftlab.playground.recording import Playground, Records, ServerState, Verdict
 from raftlab.playground.run import Run
 from raftlab.playground.situations import (
     COURSE,
@@ -32,10 +33,10 @@ from raftlab.playground.situations import (
     WhoCanWin,
 )
 from raftlab.site.bridge import Bridge
-from raftlab.site.choices import choices
+from raftlab.site.choices import TITLES, choices
 from raftlab.site.grading import Grader
 from raftlab.texts import Text, from_json
-from tests.sampling import sample
+from tests.sampling import sample, sweep
 from tests.simulation.mistakes import SOLUTION
 
 pytestmark = pytest.mark.site
@@ -173,6 +174,90 @@ def test_leader_shows_its_next_and_match_indexes():
     assert {name: match for name, _, match in states[leader].followers} == {connected: 2, isolated: 1}
     assert (connected, 3, 2) in states[leader].followers
     assert (states[connected].followers, states[connected].voted_for) == ((), leader)
+
+
+def test_isolated_leader_is_current_although_the_stale_one_reaches_a_majority():
+    run = Run(Playground(Plan()))
+    old = run.elect()
+    run.cluster.act("cut", old)
+    new = run.leader(other_than=old)
+    run.cluster.act("heal", old)
+    run.cluster.act("cut", new)
+    records = run.cluster.take_records()
+    states = {server: state for _, server, state in records.states}
+    _, told = records.stories[-1]
+    assert (told.name, told.parts["leader"]) == ("leader_alone", new)
+    assert (states[old].stale, states[new].stale) == (True, False)
+
+
+def drawn_role(state: ServerState) -> str:
+    return "stopped" if state.paused or not state.up else "stale" if state.stale else state.role
+
+
+def roles_in(told: story.Story) -> dict[str, str]:
+    """The role that a sentence gives to each server that it names."""
+    is_about_stale = told.name in ("stale_leader", "old_leader", "old_leader_loses")
+    roles = {"leader": "stale" if is_about_stale else "leader", "new": "leader", "candidate": "candidate"}
+    return {told.parts[part]: role for part, role in roles.items() if part in told.parts}
+
+
+@pytest.mark.parametrize("seed", sweep(range(40), 0, 1, 2))
+def test_sentence_and_picture_agree_at_every_moment(seed):
+    random, playground = Random(seed), Playground(Plan(seed=seed))
+    for _ in range(40):
+        playground.advance(playground.now_s + random.choice((0.01, 0.2, 0.6)))
+        leader, anyone = playground.world.leader(), random.choice(list(playground.world.servers))
+        name = random.choice(("cut", "kill", "pause", "slow_disk", "heal", "heal", "start", "start", "resume"))
+        playground.act(name, leader.node_id if leader and name in ("cut", "kill", "pause") else anyone)
+    records = playground.take_records()
+    for now_s in {at_s for at_s, *_ in (*records.states, *records.stories)}:
+        drawn = {server: drawn_role(state) for at_s, server, state in records.states if at_s <= now_s}
+        told = [told for at_s, told in records.stories if at_s <= now_s][-1]
+        assert roles_in(told).items() <= drawn.items(), now_s
+        assert "leader" in told.parts or not {"leader", "stale"} & set(drawn.values()), now_s
+
+
+def until_verdict(plan: Plan) -> list[Records]:
+    playground = Playground(plan)
+    taken = [playground.take_records()]
+    while not taken[-1].verdicts:
+        assert playground.now_s < 60, "the experiment never ends"
+        playground.advance(playground.now_s + 1.0)
+        taken.append(playground.take_records())
+    return taken
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", TITLES)
+def test_experiment_ends_with_the_verdict_of_the_command(name):
+    """test_experiments.py shows that the command passes each of them."""
+    experiment = read(find(name))
+    taken = until_verdict(Plan(experiment=experiment))
+    (shown,) = taken[-1].verdicts
+    begun = [event for records in taken for event in records.events if event[2] == "step_begins"]
+    assert len(begun) == len(experiment.steps)
+    assert shown.status == "passed"
+    english = (PAGE / "english.js").read_text(encoding="utf-8")
+    assert all(f"expect_{result.kind}:" in english for result in shown.results)
+
+
+def test_violation_fails_an_experiment_for_good():
+    playground = Playground(Plan(bug="replies_before_the_sync", experiment=read(find("leader-isolated"))))
+    playground.advance(20.0)
+    records = playground.take_records()
+    assert records.verdicts == [Verdict(records.cause[0], "failed")]
+
+
+def test_violation_after_the_end_replaces_the_verdict():
+    playground = Playground(Plan(seed=5, bug="votes_twice", experiment=read(find("first-leader"))))
+    playground.advance(8.0)
+    for name in playground.world.servers:
+        playground.act("kill", name)
+        playground.act("start", name)
+    for name in ("n1", "n2"):
+        playground.act("time_out", name)
+    playground.advance(10.0)
+    assert [each.status for each in playground.take_records().verdicts] == ["passed", "failed"]
 
 
 def test_visitor_repairs_what_an_experiment_cuts():

@@ -20,6 +20,11 @@ IN_VIEW = """((element) => {
   const found = [top + 3, bottom - 3].map((y) => document.elementFromPoint(left + width / 2, y));
   return width > 0 && found.every((each) => element.contains(each));
 })(document.querySelector('%s'))"""
+CENTER = """((element) => {
+  element.scrollIntoView({ block: 'center' });
+  const { left, top, width, height } = element.getBoundingClientRect();
+  return [left + width / 2, top + height / 2];
+})(document.querySelector('%s'))"""
 # After two frames of the page, which pauses between them.
 DRAWN = """(async () => {
   for (const pause of [100, 0]) await new Promise((done) => setTimeout(() => requestAnimationFrame(done), pause));
@@ -70,6 +75,14 @@ class Page:
         """Click on an element as soon as the page offers it."""
         event = "new MouseEvent('click', {bubbles: true})"
         self.wait(f"document.querySelector('{selector}:not(:disabled)')?.dispatchEvent({event})")
+
+    def double_click(self, selector: str) -> None:
+        """Click twice with the mouse at the element's place, whatever is there after the first click."""
+        self.wait(f"!!document.querySelector('{selector}:not(:disabled)')")
+        x, y = self.evaluate(CENTER % selector)
+        for count in (1, 2):
+            self.browser.click(x, y, count)
+            self.settle()
 
     def press(self, selector: str) -> None:
         """Press a button with the keyboard as soon as the page offers it."""

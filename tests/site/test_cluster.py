@@ -4,7 +4,7 @@ import pytest
 
 from raftlab.playground.plan import Action, Plan
 from tests.sampling import sweep
-from tests.site.page import Page, native
+from tests.site.page import MAIN, Page, native
 
 pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  # a busy machine builds for minutes
 
@@ -106,6 +106,16 @@ def test_injected_bug_is_explained(page: Page) -> None:
     page.remove_bug()
 
 
+def test_violation_card_says_what_happened_and_fails_the_experiment(page: Page) -> None:
+    page.open(Plan(), 0.9)
+    page.inject("replies_before_the_sync")
+    page.shows("#violation", "n2 acknowledged entry 1, but its synced log ends at entry 0")
+    page.choose("#experiment", "leader-isolated")
+    page.settle()
+    page.go_to(9.0)
+    assert page.text("#verdict") == "The experiment failed"
+
+
 def test_selected_leader_shows_its_vote_and_indexes(page: Page) -> None:
     page.open(Plan(), 0.95)
     page.click(".server.leader")
@@ -122,3 +132,25 @@ def test_own_actions_stay_in_the_list_of_events(page: Page) -> None:
     names = page.evaluate("[...document.querySelectorAll('#events li')].map((line) => line.className)")
     assert "did" not in names[:7]
     assert names[7:] == ["did"] * 3
+
+
+def test_double_click_counts_once_except_on_buttons_that_step(page: Page) -> None:
+    page.open(Plan(), 0.95)
+    page.double_click(".server.leader")
+    for action in ("cut", "slow_disk", "kill"):
+        page.double_click(f"[data-action={action}]")
+    actions = page.evaluate(f"{MAIN}.then(({{simulation}}) => simulation.plan.actions)")
+    assert [name for _, name, _ in actions] == ["cut", "slow_disk", "kill"]
+    page.double_click("#clients")
+    assert page.evaluate("document.querySelector('#clients').checked")
+    page.double_click("[data-bug]")
+    assert page.text("[data-bug][aria-pressed=true]")
+
+    page.open(Plan(), 0.95)
+    page.double_click("#back")
+    clock = page.text("#clock")
+    page.go_to(0.95)
+    page.click("#back")
+    page.click("#back")
+    page.settle()
+    assert page.text("#clock") == clock

@@ -107,3 +107,30 @@ def test_course_keeps_the_keyboard_focus(page: Page) -> None:
     page.shows("#notice", "Press “Play”")  # this page shows no movement of its own
     page.press("#course .next")
     page.wait("document.activeElement.matches('.know')")
+
+
+def test_arrow_keys_move_through_the_list_of_tasks(page: Page) -> None:
+    page.follow("task=1")
+    page.evaluate("document.querySelector('#course select').focus()")
+    for waits in (True, False, True):
+        page.browser.press("ArrowDown")
+        if waits:
+            page.settle()
+    assert page.evaluate("[location.hash, document.activeElement.selectedIndex]") == ["#task=4", 3]
+
+
+def test_answer_is_played_once(page: Page) -> None:
+    """Also if a second press arrives while Python is busy with the first."""
+    page.follow("task=9")
+    page.follow("task=10")
+    page.evaluate("[1, 2].forEach(() => document.querySelector('[data-choice]').click())")
+    page.settle()
+    page.go_to(float(page.text("#clock").split()[0]) + 0.5)
+    page.shows("#story", "n5 is the leader of term 4")
+
+
+def test_task_that_arrives_after_the_visitor_has_left_is_not_asked(page: Page) -> None:
+    page.open(Plan(), 0.9)
+    page.evaluate("['course', 'cluster'].forEach((tab) => document.querySelector(`[data-tab=${tab}]`).click())")
+    page.settle()
+    assert page.text("#course") == ""

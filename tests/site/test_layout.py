@@ -13,6 +13,10 @@ pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  
 
 LAPTOPS = ((1366, 640), (1280, 600))
 TOGETHER = ("#story", "#drawing", "#actions button:last-child", "#logs tbody tr:last-child th", "#play")
+PLACES = """((row) => [...row.querySelectorAll('button, select, input')].map((control) => {
+  const [first, own] = [row.querySelector('button'), control].map((each) => each.getBoundingClientRect());
+  return [own.left, own.top - first.top, own.width].map(Math.round);
+}))(document.querySelector('%s'))"""
 
 
 @pytest.fixture(params=sweep(["en", "es"], "es"))  # Spanish texts are longer
@@ -61,12 +65,33 @@ def test_phone_shows_the_selected_log_below_the_drawing(reader: Page) -> None:
     reader.open(Plan(), 0.95)
     reader.click(".server.follower")
     assert hidden(reader, ((390, 844),), "#drawing", "#logs tr.selected th") == []
+    assert reader.evaluate("document.querySelector('#drawing').offsetWidth") >= 360
+
+
+@pytest.mark.parametrize("size", [(390, 844), (WIDTH, HEIGHT)], ids=["phone", "laptop"])
+def test_controls_stay_in_place_when_their_labels_change(reader: Page, size: tuple[int, int]) -> None:
+    def stay_in_place(row: str, *clicked: str) -> None:
+        reader.settle()
+        before = reader.evaluate(PLACES % row)
+        for selector in clicked:
+            reader.click(selector)
+            reader.settle()
+            assert reader.evaluate(PLACES % row)[: len(before)] == before, selector
+
+    reader.browser.resize(*size)
+    reader.open(Plan(), 0.95)
+    stay_in_place("#controls", "#play", "#play")
+    stay_in_place("#actions", "[data-action=lose_messages]")
+    reader.click(".server.leader")
+    stay_in_place("#actions", *(f"[data-action={name}]" for name in ("cut", "slow_disk", "pause", "kill")))
+    stay_in_place("#bugs", "[data-bug]")
+    reader.follow("task=10")
+    stay_in_place(".choices", "[data-choice]")
 
 
 def test_phone_plays_a_bug_in_view(reader: Page) -> None:
     reader.open(Plan(), 0.95)
     assert hidden(reader, ((390, 844),), "#drawing") == []
-    assert reader.evaluate("document.querySelector('#runs').offsetTop") < 844
     reader.evaluate("document.querySelector('#bugs').scrollIntoView()")
     assert not reader.is_in_view("#drawing")
     reader.inject("votes_twice")

@@ -1,6 +1,6 @@
 // The course: asks what will happen next, and compares the answer with what the cluster does.
 
-import { refill } from "./panels.js";
+import { refill, setLabel } from "./panels.js";
 import { showLinked } from "./paper.js";
 import { putTaskIntoAddress } from "./sharing.js";
 import { onOtherTab, store, stored, storedJson } from "./storage.js";
@@ -13,6 +13,7 @@ const onPhone = matchMedia("(max-width: 820px)"); // as in style.css: the cluste
 
 export class Course {
   #solved = new Set();
+  #requests = 0; // only the response to the latest one is shown
 
   /** @param {{call: Function, play: Function, share: Function, write: Function}} page `write` opens the editor */
   constructor(element, page) {
@@ -43,14 +44,33 @@ export class Course {
   close() {
     this.task = null;
     this.result = null;
+    this.#requests += 1;
+    this.element.removeAttribute("aria-busy");
     this.element.replaceChildren();
+  }
+
+  /** Call Python. The update `isOutdated` if the visitor has chosen another task or left the course meanwhile. */
+  async #call(method, value) {
+    const request = ++this.#requests;
+    this.element.setAttribute("aria-busy", "true");
+    try {
+      return { ...(await this.page.call(method, value)), isOutdated: request !== this.#requests };
+    } finally {
+      if (request === this.#requests) this.element.removeAttribute("aria-busy");
+    }
+  }
+
+  /** A button that does nothing while Python is busy, because it belongs to the previous state. */
+  #button(className, text, onClick) {
+    const button = make("button", className, text);
+    button.addEventListener("click", () => this.element.hasAttribute("aria-busy") || onClick());
+    return button;
   }
 
   /** Put the cluster into the situation of a task. */
   async open(number = this.number) {
-    this.element.setAttribute("aria-busy", "true");
-    const update = await this.page.call("task", number);
-    this.element.removeAttribute("aria-busy");
+    const update = await this.#call("task", number);
+    if (update.isOutdated) return;
     this.task = update.task;
     this.number = this.task.number;
     this.element.classList.toggle("first", this.number === 0);
@@ -59,19 +79,19 @@ export class Course {
     store(STORED, String(this.number));
     if (!this.element.closest("[hidden]")) putTaskIntoAddress(this.number + 1); // unless the visitor has left this tab
     this.page.play(false);
-    const wasInside = this.element.contains(document.activeElement);
+    const wasOnButton = document.activeElement?.matches("#course :not(select)"); // the arrow keys stay in the list
     this.show();
-    if (wasInside) this.element.querySelector(".know").focus();
+    if (wasOnButton) this.element.querySelector(".know").focus();
     if (onPhone.matches && this.number === 0) document.querySelector("#drawing").scrollIntoView({ block: "nearest" });
   }
 
   async answer() {
-    this.element.setAttribute("aria-busy", "true");
-    const update = await this.page.call("answer", JSON.stringify([...this.chosen]));
-    this.element.removeAttribute("aria-busy");
-    this.result = update.answer;
-    if (this.result.right) this.solved.add(this.number);
+    const { number } = this;
+    const update = await this.#call("answer", JSON.stringify([...this.chosen]));
+    if (update.answer.right) this.solved.add(number);
     store(SOLVED, JSON.stringify([...this.solved]));
+    if (update.isOutdated) return;
+    this.result = update.answer;
     this.page.play(true);
     this.show();
     const result = this.element.querySelector(".result");
@@ -106,8 +126,7 @@ export class Course {
     list.value = this.number;
     list.setAttribute("aria-label", say("tab_course"));
     list.addEventListener("change", () => this.open(Number(list.value)));
-    const share = make("button", "share", say("share"));
-    share.addEventListener("click", () => this.page.share());
+    const share = this.#button("share", say("share"), () => this.page.share());
     const progress = Object.assign(make("progress", ""), { max: count, value: this.solved.size });
     progress.setAttribute("aria-label", say("solved", { solved: this.solved.size, count }));
     progress.title = say("solved", { solved: this.solved.size, count });
@@ -121,18 +140,14 @@ export class Course {
       const isRight = this.result?.answer.includes(choice);
       const isChosen = this.chosen.has(choice);
       const mark = !this.result ? "" : isRight ? "✓ " : isChosen ? "✗ " : "";
-      const button = make("button", isRight ? "right" : mark && "wrong", mark + say(choice));
+      const button = this.#button(isRight ? "right" : mark && "wrong", "", () => this.#choose(choice));
+      setLabel(button, mark + say(choice), `✓ ${say(choice)}`);
       button.dataset.choice = choice;
       button.disabled = Boolean(this.result);
       button.setAttribute("aria-pressed", String(isChosen));
-      button.addEventListener("click", () => this.#choose(choice));
       row.append(button);
     }
-    if (this.task.many && !this.result) {
-      const check = make("button", "primary", say("check"));
-      check.addEventListener("click", () => this.answer());
-      row.append(check);
-    }
+    if (this.task.many && !this.result) row.append(this.#button("primary", say("check"), () => this.answer()));
     return row;
   }
 
@@ -147,18 +162,9 @@ export class Course {
 
   #navigation() {
     const row = make("div", "buttons");
-    const again = make("button", "again", say("again"));
-    again.addEventListener("click", () => this.open());
-    row.append(again);
-    if (this.number + 1 < this.task.count) {
-      const next = make("button", "primary next", say("next_task"));
-      next.addEventListener("click", () => this.open(this.number + 1));
-      row.append(next);
-    } else {
-      const write = make("button", "primary write", say("tab_own"));
-      write.addEventListener("click", () => this.page.write());
-      row.append(write, say("course_done"));
-    }
+    row.append(this.#button("again", say("again"), () => this.open()));
+    if (this.number + 1 < this.task.count) row.append(this.#button("primary next", say("next_task"), () => this.open(this.number + 1)));
+    else row.append(this.#button("primary write", say("tab_own"), () => this.page.write()), say("course_done"));
     return row;
   }
 }

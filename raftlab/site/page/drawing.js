@@ -33,10 +33,10 @@ function onPress(element, call) {
   });
 }
 
-function shownRole({ up, paused, role, term }, leaderTerm) {
+function shownRole({ up, paused, stale, role }) {
   if (!up) return "down";
   if (paused) return "paused";
-  return role === "leader" && term < leaderTerm ? "stale_leader" : role;
+  return stale ? "stale_leader" : role;
 }
 
 export class Drawing {
@@ -57,8 +57,7 @@ export class Drawing {
   show(recording, time, selected) {
     const states = recording.serversAt(time);
     if (states.size !== this.servers.size) this.#place([...states.keys()].sort());
-    const leaderTerm = recording.leaderTermAt(time);
-    for (const [name, state] of states) this.#server(name, state, shownRole(state, leaderTerm), name === selected);
+    for (const [name, state] of states) this.#server(name, state, shownRole(state), name === selected);
     const cut = new Set(recording.cutAt(time).map((link) => link.join()));
     for (const [ends, line] of this.lines) {
       const isCut = cut.has(ends);

@@ -101,6 +101,8 @@ export const ENGLISH = {
     "{leader} still believes it is the leader of term {term}, but it reaches only {reached} of {count} servers and cannot commit anything. {new} is the leader now (§5.3).",
   old_leader_loses:
     "{leader} still believes it is the leader of term {term}, but it reaches only {reached} of {count} servers. Its entry {index} was never committed and will be lost, because the new leader {new} has a different log (§5.3).",
+  stale_leader:
+    "{leader} still believes it is the leader of term {term}, but term {new_term} has elected another one. {leader} must step down as soon as it hears of that term (§5.1).",
   all_disks_lost: "All servers have lost their disks. No entries are left and no server knows the others, so no election starts.",
   majority_lost:
     "Too many servers have lost their disks, and with them their votes and entries. They no longer count, and the rest are not a majority, so this cluster cannot continue.",
@@ -118,6 +120,9 @@ export const ENGLISH = {
   verdict_passed: "The experiment passed",
   verdict_failed: "The experiment failed",
   verdict_inconclusive: "The experiment is inconclusive",
+  result_passed: "✓ {expectation}",
+  result_failed: "✗ Not true: {expectation}",
+  result_inconclusive: "? Not proven: {expectation}",
   expect_raft_rules: "No Raft rule was violated.",
   expect_reach: "The run reached the situation it was meant to test.",
   expect_faults: "Every fault took effect.",

@@ -6,7 +6,7 @@ import { Drawing } from "./drawing.js";
 import { proposal } from "./guide.js";
 import { loaded } from "./interpreter.js";
 import { Own } from "./own.js";
-import { changes, seconds, showEvents, showLogs, showServer, showVerdict, showViolation } from "./panels.js";
+import { changes, seconds, setLabel, showEvents, showLogs, showServer, showVerdict, showViolation } from "./panels.js";
 import { Player } from "./player.js";
 import { EndedError } from "./python.js";
 import { Runs } from "./runs.js";
@@ -82,45 +82,47 @@ async function call(method, ...values) {
 async function explainEnd({ message, line }) {
   own.explain(message, line);
   notice = message;
+  course.close();
   await simulation.call("start", "{}", FIRST_S);
   player.time = player.end;
+  runs.show(simulation.plan);
 }
 
 /** Make a call that may replace the run, and show its end. */
 async function callNew(method, ...values) {
   const update = await call(method, ...values);
-  player.time = player.end;
+  if (!update.isOutdated) showRun(player.end);
+  return update;
+}
+
+/** Show the run that Python has now, at this time. */
+function showRun(time) {
+  player.time = time;
   selected = notice = waiting = "";
   runs.show(simulation.plan);
-  return update;
 }
 
 /** Simulate a new run up to `until`, and play it from `from` (default: shortly before a violation). */
 async function restart(plan, until = 0, from = 0) {
   notice = say("simulating");
-  await call("start", JSON.stringify(plan), until);
-  if (plan.experiment && !until) from = await firstFault();
-  player.time = recording.violation && !from ? Math.max(0, player.end - BEFORE_VIOLATION_S) : from;
-  if (!moves) player.time = player.end;
-  selected = notice = waiting = "";
+  let update = await call("start", JSON.stringify(plan), until);
+  const skipsToFault = plan.experiment?.steps?.length && !until;
+  const firstFault = () => recording.events.find(({ name }) => name === "step_begins");
+  while (skipsToFault && !update.isOutdated && !firstFault() && !recording.violation && player.end < FAULT_S_MAX) {
+    update = await call("advance", player.end + LEAD_S);
+  }
+  if (update.isOutdated) return;
+  if (skipsToFault) from = Math.max(0, (firstFault()?.at ?? 0) - LEAD_S);
+  if (recording.violation && !from) from = Math.max(0, player.end - BEFORE_VIOLATION_S);
+  showRun(moves ? Math.min(from, player.end) : player.end);
   player.isPlaying = moves;
-  runs.show(simulation.plan);
-}
-
-/** Simulate an experiment until something happens to the cluster, and return a time shortly before. */
-async function firstFault() {
-  const find = () => recording.events.find(({ name }) => name === "step_begins");
-  while (!find() && player.end < FAULT_S_MAX && !recording.violation) await call("advance", player.end + LEAD_S);
-  return Math.max(0, (find()?.at ?? 0) - LEAD_S);
 }
 
 /** Start a new run with the visitor's class on one server, or on all; "" is the built-in Raft. */
 async function runRaft(source, everywhere = false) {
   clearAddress();
   await simulation.useRaft(source, everywhere);
-  player.time = player.end;
-  selected = notice = "";
-  runs.show(simulation.plan);
+  showRun(player.end);
   player.isPlaying = moves;
 }
 
@@ -239,10 +241,10 @@ function show() {
   showLogs(find("logs"), states, selected);
   showServer(find("server"), selected, states.get(selected));
   showEvents(find("events"), recording, time, (at) => player.goTo(at));
-  const { cause, verdict } = recording;
+  const { cause } = recording;
   const isCaused = cause && time >= cause.at;
   showViolation(find("violation"), isCaused ? cause.violation : broken);
-  showVerdict(find("verdict"), verdict && time >= verdict.at ? verdict : null);
+  showVerdict(find("verdict"), recording.verdictAt(time));
   const message = waiting || (asks() ? say("answer_first") : "");
   showActions(find("actions"), { selected, states, cut, actions, message }, broken ? null : act);
   const sentence = story(broken);
@@ -255,7 +257,8 @@ function show() {
   setText("notice", notice || hint(states, cut, actions, broken));
   find("loading").hidden = simulation.isLive;
   find("loading").value = loaded();
-  setText("play", say(player.isPlaying ? "stop" : "play"));
+  const [label, other] = player.isPlaying ? ["stop", "play"] : ["play", "stop"];
+  if (changes(find("play"), label)) setLabel(find("play"), say(label), say(other));
   showTime();
 }
 
@@ -283,7 +286,7 @@ function hint(states, cut, actions, broken) {
   if (!simulation.isLive) return say("loading");
   if (broken) return say("after_violation");
   if (player.time >= recording.cause?.at) return say("after_cause");
-  if (recording.verdict?.at === player.time) return say("after_verdict");
+  if (recording.experimentEnd === player.time) return say("after_verdict");
   if (player.isInPast && !player.isPlaying) return say("earlier");
   if (tabs.open === "course") return player.isPlaying || asks() ? "" : say("press_play");
   if (simulation.ownRaft) return say(simulation.ownRaft.everywhere ? "own_raft_everywhere" : "own_raft");
@@ -320,8 +323,18 @@ document.addEventListener("keydown", (event) => {
   };
   keys[event.key]?.();
 });
+document.addEventListener("click", ignoreSecondClick, { capture: true });
 addEventListener("hashchange", followAddress);
-addEventListener("pagehide", () => storeForThisTab(RUN, { plan: simulation.plan, until: player.end, time: player.time }));
+addEventListener("pagehide", () => {
+  if (simulation.isLive) storeForThisTab(RUN, { plan: simulation.plan, until: player.end, time: player.time });
+});
+
+/** A double click counts once. Its second half would undo the first, or press whatever has taken the button's place. */
+function ignoreSecondClick(event) {
+  if (event.detail < 2 || !event.target.closest("button:not(.repeats), [role=button], label")) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
 
 function translateAll() {
   notice = "";
@@ -337,8 +350,8 @@ function notLoaded(error) {
 
 /** Continue the run that this browser tab had before a reload, or the recorded one. */
 async function continueRun() {
-  const { plan, until, time } = ofThisTab(RUN) ?? {};
-  if (!plan?.actions?.length && !plan?.experiment) {
+  const { plan = {}, until, time } = ofThisTab(RUN) ?? {};
+  if (!Object.keys(plan).length) {
     if (!(await simulation.loadRecorded())) return;
     player.time = FIRST_S;
     player.isPlaying = moves;

@@ -19,15 +19,23 @@ export function changes(element, ...things) {
   return things.length !== before.length || things.some((thing, number) => thing !== before[number]);
 }
 
-/** Replace an element's contents. Keyboard focus stays on the same button, or else moves to the first one. */
+/** Replace an element's contents. Keyboard focus stays on the same control, or else at the same position. */
 export function refill(element, ...children) {
   const { activeElement: focused } = document;
+  const controls = () => [...element.querySelectorAll("button, select")];
+  const position = controls().indexOf(focused);
   const wasInside = element.contains(focused);
   element.replaceChildren(...children);
   if (!wasInside) return;
-  const buttons = [...element.querySelectorAll("button:enabled")];
-  const same = buttons.find((button) => button.textContent === focused.textContent);
-  (same ?? buttons[0])?.focus({ preventScroll: true });
+  const same = controls().find((control) => control.textContent === focused.textContent);
+  [same, controls()[position], ...controls()].find((control) => control && !control.disabled)?.focus({ preventScroll: true });
+}
+
+/** Label a button, and keep room for its other label, so that nothing moves when the two swap. */
+export function setLabel(button, label, other) {
+  button.textContent = label;
+  button.dataset.other = other;
+  return button;
 }
 
 /** @param {Map<string, import("./recording.js").ServerState>} states */
@@ -112,7 +120,7 @@ export function showEvents(element, recording, time, goTo) {
   );
 }
 
-/** Explain a violation. @param {{rule_id: string, rule: string, section: string, claim: string, why: string[]} | null} violation */
+/** Explain a violation. @param {{rule_id: string, rule: string, section: string, claim: string, what: string, why: string[]} | null} violation */
 export function showViolation(element, violation) {
   element.hidden = !violation?.rule_id;
   if (element.hidden || !changes(element, violation)) return;
@@ -121,20 +129,19 @@ export function showViolation(element, violation) {
   const inSeconds = (clock) => clock.replace(CLOCK, (_, minutes, rest) => seconds(60 * minutes + Number(rest)));
   const line = ({ text, parts }) => translated({ text, parts: { ...parts, time: inSeconds(parts.time) } });
   why.append(...violation.why.map((each) => make("li", line(each))));
+  const what = Object.assign(make("p", translated(violation.what)), { className: "what" });
   const title = `${translated(violation.rule)} (${translated(violation.section)})`;
-  element.replaceChildren(make("h2", title), make("p", translated(violation.claim)), why);
+  element.replaceChildren(make("h2", title), make("p", translated(violation.claim)), what, why);
 }
 
-const MARKS = { passed: "✓", failed: "✗", inconclusive: "?" };
-
-/** Show how an experiment ended. @param {{results: {kind: string, value: string, status: string}[]} | null} verdict */
+/** Show how an experiment has turned out. @param {import("./recording.js").Verdict | null} verdict */
 export function showVerdict(element, verdict) {
   element.hidden = !verdict;
   if (!verdict || !changes(element, verdict)) return;
-  const { results } = verdict;
-  const status = ["failed", "inconclusive"].find((name) => results.some((each) => each.status === name)) ?? "passed";
+  const { status, results } = verdict;
   const lines = results.map(({ kind, value, status: found }) => {
-    return Object.assign(document.createElement("li"), { className: found, textContent: `${MARKS[found]} ${say(`expect_${kind}`, { value })}` });
+    const textContent = say(`result_${found}`, { expectation: say(`expect_${kind}`, { value }) });
+    return Object.assign(document.createElement("li"), { className: found, textContent });
   });
   const list = document.createElement("ul");
   list.append(...lines);

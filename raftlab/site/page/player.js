@@ -46,7 +46,7 @@ export class Player {
       const done = () => (this.#asked = 0); // also after an infinite loop, which has already been reported
       this.simulation.call("advance", this.#asked).then(done, done);
     }
-    const stop = this.simulation.recording.verdict?.at; // the end of an experiment
+    const stop = this.simulation.recording.experimentEnd;
     if (this.time < stop && next >= stop) this.goTo(stop);
     else this.time = Math.min(next, this.end);
     if (this.time >= this.end && this.simulation.isLive && !this.mayContinue()) this.isPlaying = false;
@@ -63,7 +63,8 @@ export class Player {
     let found = recording.neighbor(this.time, direction);
     const limit = this.end + SEARCH_S;
     while (found === null && direction > 0 && this.mayContinue() && this.end < limit) {
-      await this.simulation.call("advance", this.end + STEP_S);
+      const { isOutdated } = await this.simulation.call("advance", this.end + STEP_S);
+      if (isOutdated) return;
       found = recording.neighbor(this.time, 1);
     }
     this.time = found ?? (direction < 0 ? 0 : this.end);

@@ -1,11 +1,12 @@
 // What has happened in the cluster, and its state at any time. raftlab/playground/recording.py describes the records.
 
 /**
- * @typedef {{up: boolean, role: string, term: number, voted_for?: string, paused?: boolean, slow?: boolean,
+ * @typedef {{up: boolean, role: string, term: number, voted_for?: string, stale?: boolean, paused?: boolean, slow?: boolean,
  *   timer?: [number, number], commit_index?: number, first_index?: number, log?: [number, string][],
  *   followers?: [string, number, number][]}} ServerState
  * @typedef {{sent: number, received: number | null, from: string, to: string, kind: string, entries: number}} Message
  * @typedef {{at: number, server: string, name: string, text: object}} Event `text` is a sentence after the name of the server
+ * @typedef {{at_s: number, status: string, results: {kind: string, value: string, status: string}[]}} Verdict
  */
 
 const FLIGHT_S = 0.05; // maximum time in flight
@@ -27,13 +28,11 @@ export class Recording {
     this.events = [];
     this.stories = [];
     this.cuts = [];
-    /** Each election win with a higher term than all before it. @type {{at: number, term: number}[]} */
-    this.wins = [];
     this.violation = null;
     /** An injected bug's first violation. @type {{at: number, violation: object} | null} */
     this.cause = null;
-    /** How an experiment ended. @type {{at: number, results: {kind: string, value: string, status: string}[]} | null} */
-    this.verdict = null;
+    /** How an experiment has turned out. @type {Verdict[]} */
+    this.verdicts = [];
   }
 
   /** Show freshly started servers, with no leader and empty logs. */
@@ -48,7 +47,6 @@ export class Recording {
     for (const [at, server, state] of records.states) {
       if (!this.states.has(server)) this.states.set(server, []);
       this.states.get(server).push({ at, state });
-      if (state.role === "leader" && state.term > this.leaderTermAt(at)) this.wins.push({ at, term: state.term });
     }
     for (const [sent, received, from, to, kind, entries] of records.messages) {
       this.messages.push({ sent, received, from, to, kind, entries });
@@ -61,7 +59,7 @@ export class Recording {
     this.end = records.now_s;
     this.violation = records.violation;
     if (records.cause) this.cause = { at: records.cause[0], violation: records.cause[1] };
-    if (records.verdict) this.verdict = { at: records.verdict[0], results: records.verdict[1] };
+    this.verdicts.push(...records.verdicts);
   }
 
   /** The servers and their states at this time. @returns {Map<string, ServerState>} */
@@ -74,9 +72,14 @@ export class Recording {
     return found;
   }
 
-  /** The highest term that has had a leader by this time. A leader of a lower term is stale. */
-  leaderTermAt(time) {
-    return this.wins[countUntil(this.wins, time) - 1]?.term ?? 0;
+  /** @returns {Verdict | null} */
+  verdictAt(time) {
+    return this.verdicts[countUntil(this.verdicts, time, "at_s") - 1] ?? null;
+  }
+
+  /** The time at which an experiment has run to its end, if it has. */
+  get experimentEnd() {
+    return this.verdicts.find(({ results }) => results.length)?.at_s;
   }
 
   /** Messages in flight. @returns {Message[]} */

@@ -13,6 +13,7 @@ export class Runs {
     this.start = start;
     this.choices = { first: 0, experiments: [], bugs: [] };
     this.bug = ""; // injected now
+    this.experiment = ""; // the name of the one that runs now, which the list may not have yet
     experiment.addEventListener("change", () => this.#startChosen(1));
     clients.addEventListener("change", () => this.#startChosen(1));
     restart.addEventListener("click", () => this.#startChosen(Math.floor(Math.random() * 1e6)));
@@ -26,7 +27,6 @@ export class Runs {
   /** Fill the lists in the current language. */
   translate() {
     const { bugs, experiment } = this.elements;
-    const { value } = experiment;
     const options = this.choices.experiments.map(({ title, experiment: { name } }) => new Option(say(title), name));
     const group = (label, items) => {
       const element = Object.assign(document.createElement("optgroup"), { label: say(label) });
@@ -36,7 +36,7 @@ export class Runs {
     const { first } = this.choices;
     const none = new Option(say("no_experiment"), "");
     experiment.replaceChildren(none, group("first_experiments", options.slice(0, first)), group("more_experiments", options.slice(first)));
-    experiment.value = value;
+    experiment.value = this.experiment;
     bugs.replaceChildren(...this.choices.bugs.map((bug) => this.#button(bug)));
   }
 
@@ -67,7 +67,7 @@ export class Runs {
     for (const button of this.elements.bugs.querySelectorAll("button")) {
       button.setAttribute("aria-pressed", String(button.dataset.bug === this.bug));
     }
-    this.elements.experiment.value = experiment?.name ?? "";
+    this.elements.experiment.value = this.experiment = experiment?.name ?? "";
     this.elements.clients.checked = Boolean(clients || experiment);
     this.elements.clients.disabled = Boolean(experiment); // an experiment has its own clients
     this.elements.save.hidden = Boolean(experiment);

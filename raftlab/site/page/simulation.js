@@ -3,7 +3,10 @@
 import { Python } from "./python.js";
 import { Recording } from "./recording.js";
 
+const STARTS_RUN = ["start", "task", "use_raft"];
+
 export class Simulation {
+  #runs = 0; // how many have been requested
   #last = Promise.resolve();
   #start = null; // the records that exist when Python becomes ready
   #isTrying = false; // whether a visitor's class, which may never return, is being loaded
@@ -42,10 +45,16 @@ export class Simulation {
     return true;
   }
 
-  /** Call Python after the calls in progress, and add what has happened. It may still be loading. */
+  /**
+   * Call Python after the calls in progress, and add what has happened. It may still be loading.
+   * The update `isOutdated` if another run has been requested meanwhile.
+   */
   call(method, ...values) {
     this.calls += 1;
-    const update = this.#last.then(() => this.python.call(method, ...values)).then((text) => this.#add(JSON.parse(text)));
+    if (STARTS_RUN.includes(method)) this.#runs += 1;
+    const run = this.#runs;
+    const response = this.#last.then(() => this.python.call(method, ...values));
+    const update = response.then((text) => this.#add({ ...JSON.parse(text), isOutdated: run !== this.#runs }));
     this.#last = update.catch(() => {}).then(() => (this.calls -= 1));
     return update.catch((error) => {
       if (this.python.hasEnded && this.isLive) this.#startPython(); // otherwise, Python cannot run here at all
