@@ -19,6 +19,7 @@ from raftlab.simulator.faults import Faults
 from raftlab.simulator.options import Options
 from raftlab.simulator.plan import Plan, draw
 from raftlab.simulator.run import CLIENTS_S, check_linearizable
+from raftlab.simulator.server import no_bug
 from raftlab.simulator.world import World
 
 NOT_TESTED = "Most combinations of faults, because only a few seeds ran. `raftlab simulate` runs hundreds."
@@ -79,7 +80,7 @@ def _unguarded() -> Iterator[Scenario]:
     for script in (*figure_2.SCRIPTS, figure_2.snapshot_from_the_leader, figure_2.late_replies_and_leases):
         yield Scenario(name_of(script), partial(_play, script))
     for function in (scripts.read_during_a_transfer, scripts.entries_of_the_next_leader):
-        yield Scenario(name_of(function), partial(function, 1))
+        yield Scenario(name_of(function), partial(function, 1, no_bug))
     for size in (3, 4):
         options = Options(servers=size, **TIMEOUTS)
         yield Scenario(f"HealthyMajority{size}", partial(progress.healthy_majority, Raft, options, NOT_SAFETY))
