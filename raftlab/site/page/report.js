@@ -58,7 +58,7 @@ function lesson({ lesson: number, title, points, possible, remark }) {
 }
 
 function explain({ scenario, problem, rule, line, code, events, hint, page, attempted }, openRun) {
-  const parts = [make("p", attempted ? "problem" : "next", `${scenario}: ${translated(problem)}`), showLinked(make("p", ""), translated(rule))];
+  const parts = [make("p", attempted ? "problem" : "", `${scenario}: ${translated(problem)}`), showLinked(make("p", ""), translated(rule))];
   if (line) parts.push(make("p", "code", say("line", { line, code })));
   if (events.length) parts.push(make("p", "events", events.map(translated).join("\n")));
   if (hint) {
