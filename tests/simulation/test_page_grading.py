@@ -17,7 +17,7 @@ from tests.sampling import nightly
 from tests.simulation import designs, generated_designs
 from tests.simulation.mistakes import EXAMPLE, MISTAKES, ROOT
 
-pytestmark = [pytest.mark.grader, pytest.mark.site]
+pytestmark = [pytest.mark.grader, pytest.mark.site, pytest.mark.timeout(900)]  # a slow design is graded twice
 
 CONSTRUCTOR = "    def __init__("
 FIRST_LINE = "        self.role = "
@@ -97,7 +97,9 @@ def test_page_gives_the_points_of_the_command(source, lessons):
     assert grading.Grader().grade(source, reports.append) == "null"
     page = json.loads(reports[-1])
 
-    command = json.loads(CliRunner().invoke(grade, ["my_raft.py", "--course", "course.json", "--json"]).stdout)
+    result = CliRunner().invoke(grade, ["my_raft.py", "--course", "course.json", "--json"], catch_exceptions=False)
+    assert result.stdout, result.stderr
+    command = json.loads(result.stdout)
     assert page["total"] == {"points": command["mark"], "possible": 10}
     assert [each["failed"] for each in page["marks"]] == [each["failed"] for each in command["lessons"]]
 
