@@ -4,22 +4,23 @@ import zlib
 from collections.abc import Iterator
 from pathlib import Path
 from random import Random
+from typing import Any
 
 import click
 
 from raft_zmq.errors import SettingsError
 from raftlab.learning.runtime.bootstrap import factory
-from raftlab.learning.runtime.kinds import as_program
-from raftlab.learning.runtime.load import describe, load
+from raftlab.learning.runtime.in_process import InProcessHost
+from raftlab.learning.runtime.load import describe, extend_import_path, load
+from raftlab.learning.runtime.program import ProgramError
 from raftlab.playground.code_line import CodeLine
 from raftlab.playground.run import NoLeaderError, Run
 from raftlab.playground.sheet import sheet
 from raftlab.playground.situations import SHEET, QuizQuestion
-from raftlab.texts import LANGUAGES, Text, for_terminal, language_of_terminal
+from raftlab.texts import LANGUAGES, Text, for_terminal, language_of_terminal, said
 
 QUESTIONS = 5
 _CHECKSUM = b"\n<!-- checksum "  # invisible in rendered Markdown
-_TEST = "Fix the bug first: raftlab grade {file}"
 
 
 @click.command()
@@ -39,13 +40,8 @@ def questions(file: Path, seed: int, language: str) -> None:
     """
     try:
         drawn = [(question, question.answer()) for question in draw(file, seed)]
-    except SettingsError:
-        raise
-    except NoLeaderError as error:
-        reason = str(error).rstrip(".") or "the servers do not agree on a command"
-        raise SettingsError(f"{file}: {reason}. {_TEST.format(file=file)}") from None
-    except Exception as error:  # in the class
-        raise SettingsError(f"{describe(error, file)}. {_TEST.format(file=file)}") from error
+    except Exception as error:
+        raise SettingsError(_explain(error, file)) from error
     paths = {False: file.with_name(f"{file.stem}-questions.md"), True: file.with_name(f"{file.stem}-answers.md")}
     for answers, path in paths.items():
         starts = tuple(sheet([], file.name, each, answers=answers).encode() for each in LANGUAGES)
@@ -54,6 +50,19 @@ def questions(file: Path, seed: int, language: str) -> None:
     for answers, path in paths.items():
         path.write_bytes(_with_checksum(sheet(drawn, file.name, language, answers=answers).encode()))
         click.echo(for_terminal(Text("Wrote {0}", path)))
+
+
+def _explain(error: Exception, file: Path) -> str:
+    """Why there are no questions for this file."""
+    if isinstance(error.__cause__, ProgramError):  # the cluster's own message names the file of the web page
+        problem = describe(error.__cause__, file)
+    elif isinstance(error, SettingsError):
+        return said(error)
+    elif isinstance(error, NoLeaderError):
+        problem = f"{file}: {str(error) or 'the servers do not agree on a command'}"
+    else:
+        problem = describe(error, file)
+    return f"{problem.rstrip('.')}. Fix the bug first: raftlab grade {file}"
 
 
 def _with_checksum(content: bytes) -> bytes:
@@ -72,11 +81,18 @@ def _check_unchanged(path: Path, starts: tuple[bytes, ...]) -> None:
 
 def draw(file: Path, seed: int = 0) -> Iterator[QuizQuestion]:
     """Generate the questions. The same file and seed always produce the same questions."""
-    new_raft = load(file)
+    has_lines = file.suffix.lower() == ".py"
+    new_raft: Any = _load_class(file) if has_lines else load(file)
     make_raft = factory(new_raft)
     random = Random(f"{seed} {zlib.crc32(file.read_bytes())}")
-    has_lines = file.suffix.lower() == ".py"
     for question in random.sample(SHEET, QUESTIONS - has_lines):
         yield question(Run.start(random, make_raft))
     if has_lines:
-        yield CodeLine(Run.start(random, factory(as_program(new_raft).with_record(watched=True))), file)
+        yield CodeLine(Run.start(random, factory(new_raft.with_record(watched=True))), file)
+
+
+def _load_class(file: Path) -> Any:
+    """Load a Python class whose servers share no variables. A process for each would be slow: answers replay runs."""
+    if file.is_file():  # otherwise, the host reports the problem
+        extend_import_path(file)
+    return InProcessHost(file).program

@@ -48,7 +48,7 @@ class Run:
         """Run for this long. Raises NoLeaderError on a violation."""
         self.cluster.advance(round(self.cluster.now_s + seconds, 3))
         if self.cluster.violation is not None:
-            raise NoLeaderError(self.cluster.violation.what)
+            raise NoLeaderError(self.cluster.violation.what) from self.cluster.raised
 
     def wait_for(self, condition: Callable[[], object]) -> None:
         """Continue until the condition is true. Raises NoLeaderError if this takes too long."""

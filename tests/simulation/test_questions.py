@@ -88,13 +88,25 @@ def test_two_sheets(language, tmp_path):
     assert answer not in student
 
 
-def test_a_raft_that_does_not_work_gets_no_questions(tmp_path):
+@pytest.mark.parametrize("role", ["follower", "leader"])  # at the start, and during the run
+def test_a_raft_that_does_not_work_gets_no_questions(tmp_path, role):
     file = tmp_path / "broken.py"
-    file.write_text(SOLUTION.read_text().replace('self.role = "leader"', "self.role = self.nothing"))
+    file.write_text(SOLUTION.read_text().replace(f'self.role = "{role}"', "self.role = self.nothing"))
     done = CliRunner().invoke(raftlab, ["questions", str(file)])
     assert done.exit_code == 1
+    assert str(done.exception).startswith(f"{file}, line ")
     assert "AttributeError" in str(done.exception)
     assert "raftlab grade" in str(done.exception)
+
+
+def test_each_server_has_its_own_class_attributes(tmp_path):
+    """As in a grading. The file also imports a module from its folder."""
+    (tmp_path / "first_role.py").write_text('ROLE = "follower"')
+    file = tmp_path / "my_raft.py"
+    check = "self.started.append(me)\n        assert self.started == [me]\n        self.role = first_role.ROLE"
+    source = SOLUTION.read_text().replace('self.role = "follower"', check, 1)
+    file.write_text(f"{source}\nimport first_role\nMyRaft.started = []\n")
+    assert next(draw(file)).answer()
 
 
 def test_own_answers_of_a_student_stay(tmp_path, monkeypatch):

@@ -79,8 +79,13 @@ def is_program(file: Path) -> bool:
 def import_class(file: Path, method: str) -> type:
     """Return the only class in the file that has this method. Raises SettingsError."""
     code = compile_file(file)
-    sys.path += [str(folder) for folder in import_roots(file.resolve()) if str(folder) not in sys.path]
+    extend_import_path(file)
     return class_in(code, file, method)
+
+
+def extend_import_path(file: Path) -> None:
+    """Let the file import the student's other modules."""
+    sys.path += [str(folder) for folder in import_roots(file.resolve()) if str(folder) not in sys.path]
 
 
 def compile_file(file: Path) -> CodeType:
