@@ -155,7 +155,7 @@ def _with_leader(world: World, leader: Server, count: int) -> Story:
     if index > log.last_index:
         return Story("steady", parts)
     entry_term = log.term_at(index)
-    holders = [server for server in world.servers.values() if server.core.log.term_at(index) == entry_term]
+    holders = [name for name in voters(world) if world.servers[name].core.log.term_at(index) == entry_term]
     parts |= {"index": index, "holders": len(holders), "majority": count // 2 + 1, "count": count}
     if entry_term != status.term and 2 * len(holders) > count:
         return Story("earlier_term", {**parts, "entry_term": entry_term})

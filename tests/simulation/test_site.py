@@ -361,6 +361,14 @@ def test_story_of_lost_disks(lost, expected):
     assert playground.take_records().stories[-1][1].name == expected
 
 
+def test_story_counts_only_the_replicas_of_voters():
+    """A leader that removes itself has the entry, but is no longer one of the servers that decide."""
+    playground = Playground(Plan(experiment=read(find("leader-removed"))))
+    playground.advance(2.0)
+    counted = [told.parts for _, told in playground.take_records().stories if "holders" in told.parts]
+    assert max(parts["holders"] for parts in counted if parts["count"] == 4) == 4
+
+
 def test_clicks_become_an_experiment(tmp_path):
     bridge = Bridge()
     bridge.start(msgspec.json.encode(CHAOS).decode(), 3.0)
