@@ -145,6 +145,34 @@ def test_endless_loop_is_ended(page: Page, code: str, message: str) -> None:
     assert code in found, "the line"
 
 
+def test_failure_during_playback_marks_its_line_until_the_code_changes(page: Page) -> None:
+    page.write(SOLUTION.read_text().replace("self.votes = {self.me}", "unknown()"))
+    page.click("#run-own")
+    page.click("#everywhere:not([hidden])")
+    page.shows("#notice", "All servers run your Raft")
+    page.click("#forward")  # to the first election timeout
+    page.shows("#story", "name 'unknown' is not defined")
+    page.click("[data-tab=own]")
+    page.shows(".cm-line.mistake", "unknown()")
+
+    page.write(SOLUTION.read_text())
+    page.click("[data-tab=cluster]")
+    page.shows("#notice", "earlier version of your code")
+
+
+def test_reload_does_not_replay_a_run_of_the_class_without_it(page: Page) -> None:
+    page.write(SOLUTION.read_text())
+    page.click("#run-own")
+    page.shows("#notice", "n1 runs your Raft")
+    page.click(".server")
+    page.click("[data-action=kill]")
+    page.wait("!!document.querySelector('.server.down')")
+    page.reload()
+    page.wait_for_python()
+    page.settle()
+    assert not page.text(".server.down")
+
+
 def test_shared_run_has_the_built_in_raft(page: Page) -> None:
     page.write(SOLUTION.read_text())
     page.click("#run-own")

@@ -188,6 +188,7 @@ export const ENGLISH = {
   endless: "A method of your class did not return. Is there an infinite loop?",
   own_raft: "n1 runs your Raft. Select it and press “Time out” to make it request votes.",
   own_raft_everywhere: "All servers run your Raft.",
+  own_raft_outdated: "This run uses an earlier version of your code. To try the new one, press “Run it in the cluster” in the editor.",
   everywhere: "Your Raft on all servers",
   class_failed: "Your class failed: {what}",
   built_in: "Use the built-in Raft",

@@ -35,7 +35,7 @@ const elements = (names) => Object.fromEntries(Object.entries(names).map(([name,
 export const simulation = new Simulation();
 const { recording } = simulation;
 const drawing = new Drawing(find("drawing"), select, toggleLink);
-const player = new Player(simulation, () => !asks());
+const player = new Player(simulation, (until) => call("advance", until), () => !asks());
 const course = new Course(find("course"), { call: callNew, play: (play) => (player.isPlaying = play && moves), share: copyAddress, write: () => chooseTab("own") });
 export const own = new Own(
   elements({
@@ -284,6 +284,7 @@ function story(broken) {
 /** What the visitor should know or try now. */
 function hint(states, cut, actions, broken) {
   if (!simulation.isLive) return say("loading");
+  if (simulation.ownRaft && simulation.ownRaft.source !== own.editor.text()) return say("own_raft_outdated");
   if (broken) return say("after_violation");
   if (player.time >= recording.cause?.at) return say("after_cause");
   if (recording.experimentEnd === player.time) return say("after_verdict");
@@ -326,7 +327,8 @@ document.addEventListener("keydown", (event) => {
 document.addEventListener("click", ignoreSecondClick, { capture: true });
 addEventListener("hashchange", followAddress);
 addEventListener("pagehide", () => {
-  if (simulation.isLive) storeForThisTab(RUN, { plan: simulation.plan, until: player.end, time: player.time });
+  if (simulation.ownRaft) storeForThisTab(RUN, null); // without the class, its plan would give another run
+  else if (simulation.isLive) storeForThisTab(RUN, { plan: simulation.plan, until: player.end, time: player.time });
 });
 
 /** A double click counts once. Its second half would undo the first, or press whatever has taken the button's place. */

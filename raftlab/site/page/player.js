@@ -9,9 +9,14 @@ export class Player {
   #asked = 0; // the time up to which Python is simulating
   #ahead = 0; // how far the simulation runs ahead of live playback
 
-  /** @param {import("./simulation.js").Simulation} simulation @param {() => boolean} mayContinue Whether time may advance */
-  constructor(simulation, mayContinue) {
+  /**
+   * @param {import("./simulation.js").Simulation} simulation
+   * @param {(until: number) => Promise} advance Simulates up to a time, and reports a failure of the visitor's class
+   * @param {() => boolean} mayContinue Whether time may advance
+   */
+  constructor(simulation, advance, mayContinue) {
     this.simulation = simulation;
+    this.advance = advance;
     this.mayContinue = () => simulation.isLive && !simulation.recording.violation && mayContinue();
     this.time = 0;
     this.isPlaying = false;
@@ -44,7 +49,7 @@ export class Player {
       this.#asked = next + seconds;
       this.#ahead = 2 * seconds;
       const done = () => (this.#asked = 0); // also after an infinite loop, which has already been reported
-      this.simulation.call("advance", this.#asked).then(done, done);
+      this.advance(this.#asked).then(done, done);
     }
     const stop = this.simulation.recording.experimentEnd;
     if (this.time < stop && next >= stop) this.goTo(stop);
@@ -63,7 +68,7 @@ export class Player {
     let found = recording.neighbor(this.time, direction);
     const limit = this.end + SEARCH_S;
     while (found === null && direction > 0 && this.mayContinue() && this.end < limit) {
-      const { isOutdated } = await this.simulation.call("advance", this.end + STEP_S);
+      const { isOutdated } = await this.advance(this.end + STEP_S);
       if (isOutdated) return;
       found = recording.neighbor(this.time, 1);
     }
