@@ -91,7 +91,7 @@ export const ENGLISH = {
 
   no_leader: "There is no leader. Each server waits for a random timeout, and the first to time out requests votes (§5.2).",
   election: "{candidate} starts an election for term {term}. It needs {majority} votes, including its own (§5.2).",
-  steady: "{leader} is the leader of term {term}. Its heartbeats keep the followers from starting an election (§5.2).",
+  steady: "{leader} is the leader of term {term}. Its heartbeats keep each follower that they reach from starting an election (§5.2).",
   replicating: "{leader} is replicating entry {index}, which is on {holders} of {count} servers. It is committed once {leader} knows that {majority} have it (§5.3).",
   earlier_term:
     "Entry {index} from term {entry_term} is on {holders} of {count} servers, but {leader} must not count these replicas: a leader commits entries from earlier terms only together with one from its own term (§5.4.2, Figure 8).",
