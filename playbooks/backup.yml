@@ -4,14 +4,9 @@
   hosts: localhost
   gather_facts: false
   strategy: linear
-  environment: "{{ lab_environment | default({}) }}"
+  environment: "{{ lab.environment | default({}) }}"
   tags: backup
-  vars: {lab_step: backup}
-  tasks:
-    - name: Select the target
-      ansible.builtin.import_tasks: tasks/target.yml
-
-    - name: Back up the data
-      ansible.builtin.import_role:
-        name: ../../roles/operations
-        tasks_from: backup
+  roles:
+    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+      decide_step: backup
+    - role: ../../roles/backup

@@ -1,22 +1,12 @@
 ---
+# `-e drill=NAME` sets up a problem, and shows what an operator sees.
 - name: Start the drill
   hosts: localhost
   gather_facts: false
   strategy: linear
-  environment: "{{ lab_environment | default({}) }}"
+  environment: "{{ lab.environment | default({}) }}"
   tags: drill
-  vars: {lab_step: drill}
-  tasks:
-    - name: Select the target
-      ansible.builtin.import_tasks: tasks/target.yml
-
-    - name: Set up the problem, and show what an operator sees
-      ansible.builtin.import_role:
-        name: ../../roles/drill
-      when: not ansible_check_mode
-
-    - name: Describe the change
-      ansible.builtin.debug:
-        msg: "Would start the drill {{ drill_name }}."
-      changed_when: true
-      when: ansible_check_mode
+  roles:
+    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+      decide_step: drill
+    - role: ../../roles/drill

@@ -5,30 +5,14 @@
   hosts: localhost
   gather_facts: false
   strategy: linear
-  environment: "{{ lab_environment | default({}) }}"
+  environment: "{{ lab.environment | default({}) }}"
   tags: restore
-  vars: {lab_step: restore}
-  tasks:
-    - name: Select the target
-      ansible.builtin.import_tasks: tasks/target.yml
-
-    - name: Restore a backup
-      ansible.builtin.import_role:
-        name: ../../roles/operations
-        tasks_from: restore
-      when: operations_context != ""
-
-    - name: Restore a backup into local nodes
-      when: operations_context == ""
-      block:
-        - name: Check the backup
-          ansible.builtin.import_role:
-            name: ../../roles/operations
-            tasks_from: check_backup
-
-        - name: Start local nodes
-          ansible.builtin.include_role:
-            name: ../../roles/local_cluster
-          vars:
-            local_cluster_backup: "{{ operations_restored_file }}"
-            local_cluster_converge: false
+  roles:
+    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+      decide_step: restore
+    - role: ../../roles/restore  # makes a backup from a copy of volumes, and restores it into a release
+    - role: ../../roles/teardown  # saves the old nodes' data, and deletes them
+      when: lab.platform == "local"
+    - role: ../../roles/local_cluster  # starts new ones from the backup
+      local_cluster_backup: "{{ lab.backup }}"
+      when: lab.platform == "local"

@@ -4,17 +4,12 @@
   hosts: localhost
   gather_facts: false
   strategy: linear
-  environment: "{{ lab_environment | default({}) }}"
+  environment: "{{ lab.environment | default({}) }}"
   tags: scale
   vars:
-    lab_step: scale
     # Only `-e` and import_playbook override this, because with a standing value, a forgotten option deletes nodes.
-    lab_nodes: "{{ undef('Choose the number of nodes with -e lab_nodes=5') }}"
-  tasks:
-    - name: Select the target
-      ansible.builtin.import_tasks: tasks/target.yml
-
-    - name: Change the number of nodes
-      ansible.builtin.import_role:
-        name: ../../roles/operations
-        tasks_from: scale
+    lab_nodes: null
+  roles:
+    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+      decide_step: scale
+    - role: ../../roles/scale

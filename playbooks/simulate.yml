@@ -1,16 +1,12 @@
 ---
+# Runs the code that the lab deploys on a simulated clock.
 - name: Run the safety tests
   hosts: localhost
   gather_facts: false
   strategy: linear
-  environment: "{{ lab_environment | default({}) }}"
+  environment: "{{ lab.environment | default({}) }}"
   tags: simulate
-  vars: {lab_step: simulate, lab_description: the simulators}
-  tasks:
-    - name: Select the target
-      ansible.builtin.import_tasks: tasks/target.yml
-
-    - name: Run the safety tests
-      ansible.builtin.import_role:
-        name: ../../roles/simulate
-      when: not ansible_check_mode
+  roles:
+    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+      decide_step: simulate
+    - role: ../../roles/simulate

@@ -38,8 +38,8 @@ jobs:
           python-version: "3.13"
           cache: pip
           cache-dependency-path: requirements.txt
-      - name: Remove the runner's tools  # with Go or conda, the lab would work around a broken download
-        run: type -aP kind kubectl helm go conda mamba micromamba | xargs sudo rm -f
+      - name: Remove the runner's tools
+        run: type -aP kind kubectl helm | xargs sudo rm -f
       - run: make lab LAB_PLATFORM=kind
       - run: ls .venv/bin/kind .venv/bin/kubectl .venv/bin/helm
       - uses: actions/upload-artifact@v7

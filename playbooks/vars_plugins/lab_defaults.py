@@ -1,7 +1,7 @@
 """Makes the files in inventory/group_vars/lab defaults, which apply with any inventory and rank below it.
 
-Ansible has no such rank. As group variables, they would outrank the user's `all`. As role defaults, the wiring would
-lose to each role's own defaults. So this plugin gives the lab's host the variables that no inventory defines.
+Ansible has no such rank. As group variables, they would outrank the user's `all`. So this plugin gives the lab's host
+the variables that no inventory defines.
 """
 
 from __future__ import annotations  # an old Ansible may run on Python 3.9, and must reach the check of its version
@@ -36,10 +36,8 @@ _OLDEST_ANSIBLE = (2, 19)
 _PLAYBOOKS = Path(__file__).resolve().parents[1]
 _ROOT = _PLAYBOOKS.parent
 _FOLDER = _ROOT / "inventory" / "group_vars" / "lab"
-_DEFAULT_FILES = [_FOLDER / name for name in ("lab.yml", "target.yml", "tools.yml", "wiring.yml")]
+_DEFAULT_FILES = [_FOLDER / name for name in ("lab.yml", "tools.yml")]
 _CONNECTION_FILE = _FOLDER / "connection.yml"
-# In a copy of wiring.yml, this line would move the lab to the parent of the copy.
-_COPIED_ROOT = ("lab_root", "{{ inventory_dir | dirname }}")
 # YAML reads 07070 as 3640. Only a file mode in the chart's values is meant to be octal.
 _OCTAL = re.compile(r"[^#]*\w(?<![mM]ode):\s+(0+[1-7][0-7]+)(\s*[,}]|\s+#|\s*$)")
 
@@ -93,7 +91,7 @@ class VarsModule(BaseVarsPlugin):
         finally:
             self._is_searching = False
 
-        return {name for variables in found for name, value in variables.items() if (name, value) != _COPIED_ROOT}
+        return {name for variables in found for name in variables}
 
 
 def _check_ansible_version() -> None:
@@ -132,9 +130,6 @@ def _defaults(loader: DataLoader) -> dict[str, Any]:
     defaults: dict[str, Any] = {}
     for file in (*_DEFAULT_FILES, *added_files):
         defaults |= _read(loader, file)
-
-    if _COPIED_ROOT in defaults.items():
-        defaults["lab_root"] = str(_ROOT)
     return defaults
 
 

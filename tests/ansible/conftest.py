@@ -12,10 +12,10 @@ from typing import NamedTuple
 import pytest
 import yaml
 
+from tests.ansible.deciding import Deciding
+
 ROOT = Path(__file__).parents[2]
 PLAYBOOK_COMMAND = str(Path(sys.executable).with_name("ansible-playbook"))
-# What each tool prints for a version that the lab accepts
-FITTING = {"kind": "kind v0.30.0 go1.24 linux/amd64", "helm": "v3.19.5+g1", "kubectl": "Client Version: v1.34.4"}
 
 
 class Play(NamedTuple):
@@ -69,7 +69,7 @@ def run_playbook(
             "ANSIBLE_STDOUT_CALLBACK": "default",
             "ANSIBLE_NOCOLOR": "1",
             "COLUMNS": "400",
-            "PYTHONUNBUFFERED": "",  # as in lab_environment, which the tests' own playbooks lack
+            "PYTHONUNBUFFERED": "",  # as in the lab's environment, which the tests' own playbooks lack
             **(environment or {}),
         },
         stdin=subprocess.DEVNULL,
@@ -83,3 +83,8 @@ def run_playbook(
 @pytest.fixture
 def play() -> Callable[..., Play]:
     return run_playbook
+
+
+@pytest.fixture
+def decide(tmp_path: Path) -> Deciding:
+    return Deciding(tmp_path)

@@ -1,63 +1,29 @@
-"""The templates that connect the decisions with the tasks. test_target.py has the decisions themselves."""
+"""What a step deletes, skips and leaves for later steps. test_target.py has where it acts."""
 
 import json
-import subprocess
 import sys
 
 import pytest
 from ansible import release
 from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
-from ansible.plugins.loader import filter_loader
-from ansible.template import Templar
 
-from playbooks.lookup_plugins.lab_ignored_settings import LookupModule
 from playbooks.vars_plugins.lab_defaults import VarsModule
-from roles.lab_platform.filter_plugins.lab_platform_settings import errors
-from roles.operations.filter_plugins.operations_restore import restored_values
-from tests.ansible.conftest import ROOT
+from roles.decide.decisions import site
+from roles.decide.decisions.decide import STEPS
+from roles.restore.filter_plugins.restore_filters import restored_values
+from tests.ansible.deciding import DEFAULTS, NO_CLUSTER, NO_DOCKER, RELEASE, responding
 
 pytestmark = pytest.mark.smoke
 
-filter_loader.add_directory(str(ROOT / "playbooks" / "filter_plugins"))
+ON_KUBERNETES = {"lab_platform": "kubernetes", "lab_kube_context": "shared", "lab_registry": "hub"}
+LOCAL = {"lab_platform": "local"}
+WHOLE = {"standing": {"lab_is_whole": True}}
+PARTS = ("kind_cluster", "release", "namespace", "local_nodes")
 
 
-def load(file):
-    return DataLoader().load_from_file(str(ROOT / file), trusted_as_template=True)
-
-
-LAB_ON_KIND = {
-    **load("inventory/group_vars/lab/wiring.yml"),
-    **load("inventory/group_vars/lab/target.yml"),
-    "ansible_check_mode": False,
-    "lab_platform": "auto",
-    "lab_platform_used": "kind",
-    "lab_platform_has_cluster": True,
-    "lab_platform_context": "kind-lab",
-    "lab_kind_context": "kind-lab",
-    "lab_kube_context": "",
-    "lab_has_local_nodes": True,
-    "lab_given_settings": [],
-    "lab_named_contexts": {},
-    "raft_release_values": {},
-}
-
-
-def task(file, name):
-    (found,) = (each for each in load(file) if each["name"].startswith(name))
-    return found
-
-
-def evaluated(template, **variables):
-    return Templar(variables=LAB_ON_KIND | variables).template(template)
-
-
-def holds(condition, **variables):
-    return Templar(variables=LAB_ON_KIND | variables).evaluate_conditional(condition)
-
-
-def context_of(step, **variables):
-    return evaluated(LAB_ON_KIND["lab_target"], lab_step=step, lab_namespace="a", lab_release="b", **variables)[0]
+def deleted(lab):
+    return [part for part in PARTS if lab["teardown"][part]]
 
 
 def test_oldest_accepted_ansible(monkeypatch):
@@ -69,117 +35,311 @@ def test_oldest_accepted_ansible(monkeypatch):
         VarsModule().get_vars(DataLoader(), "", [])
 
 
-@pytest.mark.parametrize("step", ["backup", "restore", "scale", "upgrade"])
-def test_operation_follows_kube_context(step):
-    assert context_of(step, kube_context="mine") == "mine"
+def test_only_the_documented_steps_work_without_the_labs_packages(decide, monkeypatch):
+    monkeypatch.setitem(sys.modules, "msgspec", None)
 
-
-@pytest.mark.parametrize("step", ["deploy", "destroy", "scenario", "experiment", "drill"])
-def test_step_that_destroys_data_never_follows_kube_context(step):
-    assert context_of(step, kube_context="mine") == "kind-lab"
-
-
-@pytest.mark.parametrize("setting", ["kube_context", "lab_kube_context"])
-def test_either_name_of_a_cluster_is_checked(setting):
-    conditions = task("playbooks/tasks/target.yml", "Check that a cluster which the run names")["when"]
-
-    assert all(holds(each, lab_step="destroy", **{setting: "mine"}) for each in conditions)
-
-
-def test_empty_standing_context_does_not_select_the_lab():
-    condition = task("playbooks/tasks/named_cluster.yml", "Reject an empty context")["when"]
-
-    assert holds(condition, lab_step="restore", kube_context="")
-
-
-@pytest.mark.parametrize(("standing", "named"), [("mine", []), ("other", [("kube_context", "mine")])])
-def test_import_names_a_cluster_if_it_differs_from_the_standing_one(standing, named):
-    host = {"inventory_hostname": "localhost", "hostvars": {"localhost": {"kube_context": standing}}}
-    variables = {"kube_context": "mine", "lab_given_settings": [], **host}
-
-    assert LookupModule(templar=Templar()).run(["contexts"], variables) == named
-
-
-@pytest.mark.parametrize(("kept", "upgrades"), [({}, False), ({"registry": "example.org"}, True)])
-def test_upgrade_does_not_fall_back_to_the_labs_registry(kept, upgrades):
-    check = task("roles/operations/tasks/check_registry.yml", "Check that the registry")
-    variables = {
-        "operations_image": "example.org/server:1",
-        "operations_unreachable_registry": "localhost:5001",
-        "operations_kept_image": {"stdout": json.dumps(kept)},
-    }
-
-    assert holds(check["ansible.builtin.assert"]["that"], **variables) == upgrades
-
-
-def test_upgrade_prints_no_installed_value_but_the_image():
-    read = task("roles/operations/tasks/check_registry.yml", "Read the image")
-    helm = ["sh", "-c", """echo '{"image": {"tag": "1"}, "extraEnv": "confidential"}'"""]
-    variables = {"operations_helm": helm, "lab_release": "raft", "ansible_playbook_python": sys.executable}
-
-    printed = subprocess.check_output(["bash", "-c", evaluated(read["ansible.builtin.shell"]["cmd"], **variables)])
-
-    assert json.loads(printed) == {"tag": "1"}
+    assert [step for step in STEPS if not decide.attempt(step)["refusal"]] == ["tools", "scale", "upgrade"]
 
 
 @pytest.mark.parametrize(
-    ("given", "schedule"),
-    [({"backup": {"schedule": ""}}, ""), (load("chart/values.yaml"), "@daily")],
-    ids=["in a short file", "in a copy of values.yaml"],
+    ("name", "value"),
+    [
+        ("lab_platform", "moon"),
+        ("lab_nodes", "0"),
+        ("lab_nodes", "three"),
+        ("lab_nodes", 3.5),
+        ("lab_cluster_workers", -1),
+        ("lab_cluster_workers", 10),
+        ("lab_registry_port", "http"),
+        ("lab_converge", "ture"),
+        ("lab_run_id", "latest"),
+        ("lab_run_id", "../other"),
+        ("lab_run_id", "a/b"),
+        ("lab_namespace", "kube-system"),
+        ("lab_chart_values", "missing.yaml"),
+        ("lab_chart_values", '{"replicas":'),  # what Ansible makes of a text with a blank in it
+    ],
 )
-def test_default_undoes_a_saved_value_only_if_it_was_written_on_purpose(given, schedule):
-    request = task("roles/operations/tasks/install_empty.yml", "Install the release")["vars"]["operations_request"]
-    values = {"lab_given_values": given, "lab_default_values": load("chart/values.yaml")}
-    release = {"operations_saved_values": {"backup": {"schedule": "@daily"}}, "operations_registry": "", "lab_nodes": 3}
+def test_invalid_setting_is_named_with_its_value(decide, name, value):
+    refusal = decide.refusal("cluster", **{name: value})
 
-    restored = restored_values(evaluated(request, lab_step="restore", **values, **release))
-
-    assert restored["backup"]["schedule"] == schedule
+    assert refusal.startswith(f"{name}: expected ")
+    assert f"found '{value}'" in refusal
 
 
 @pytest.mark.parametrize(
     ("settings", "name"),
     [
         ({"lab_platform": "kubernetes", "lab_kube_context": "mine"}, "lab_platform kubernetes"),
-        ({"lab_platform": "kubernetes", "lab_registry": "example.test"}, "lab_platform kubernetes"),
+        ({"lab_platform": "kubernetes", "lab_registry": "hub"}, "lab_platform kubernetes"),
+        ({"lab_chart_values": {"client": {"name": "watcher"}}}, "lab_chart_values"),
         ({"lab_raft": "missing.py"}, "RAFT"),
-        ({"lab_server": "missing.yaml"}, "SERVER"),
+        ({"lab_server": "/"}, "SERVER"),
     ],
 )
-def test_setting_reaches_its_rule(settings, name):
-    """test_platform.py runs the role with the other settings."""
-    inputs = task("roles/lab_platform/tasks/main.yml", "Check the settings")["vars"]["lab_platform_settings"]
-    usual = {"lab_nodes": 3, "lab_cluster_workers": 0, "lab_converge": False, "lab_run_id": "run"}
-    usual |= {"lab_given_values": {}, "lab_registry": "", "lab_raft": "", "lab_server": ""}
-
-    (error,) = errors(evaluated(inputs, **usual | settings))
-
-    assert error.startswith(f"{name}: expected ")
+def test_setting_that_only_the_lab_needs_does_not_stop_an_operation(decide, settings, name):
+    assert decide.refusal("destroy", standing=settings).startswith(f"{name}: expected ")
+    assert decide("scale", standing=settings, kube_context="mine")
 
 
-@pytest.mark.parametrize(("collected_from", "is_rejected"), [("mine", False), ("other", True), (None, False)])
-def test_only_logs_from_another_cluster_are_rejected(tmp_path, collected_from, is_rejected):
-    if collected_from:
-        (tmp_path / "evidence.json").write_text(json.dumps({"context": collected_from}))
-    reject = task("playbooks/tasks/named_cluster.yml", "Reject a name")
-    logs = {"validate_dir": str(tmp_path)}
-    variables = {"lab_step": "validate", "lab_named_contexts": {"kube_context": "mine"}, **logs, **reject["vars"]}
-
-    assert all(holds(each, **variables) for each in reject["when"]) == is_rejected
+@pytest.mark.parametrize("value", [True, "yes", "True", 1])
+def test_every_way_to_say_yes_keeps_the_cluster(decide, value):
+    assert deleted(decide("cluster", lab_converge=value)) == []
 
 
-def test_packages_of_later_steps_are_checked_at_the_start(monkeypatch):
-    condition = task("playbooks/tasks/target.yml", "Check whether the run needs a package")["when"]
-    assert not holds(condition, lab_later_steps=["scale", "deploy"])
+def test_deleted_line_is_reported_with_its_file(decide, monkeypatch):
+    monkeypatch.delitem(DEFAULTS, "lab_cluster_name")
 
-    monkeypatch.setitem(sys.modules, "msgspec", None)
-
-    assert not holds(condition, lab_later_steps=["scale"])
-    assert holds(condition, lab_later_steps=["scale", "deploy"])
+    assert decide.refusal("cluster").startswith("lab_cluster_name has no value. Put its line back into inventory/")
 
 
-@pytest.mark.parametrize(("version", "options"), [("v3.19.4", ""), ("v4.0.1", "--server-side=true --force-conflicts")])
-def test_only_helm_4_is_told_to_override_kubectl(version, options):
-    script = task("roles/tools/tasks/helm_options.yml", "Select the options")["ansible.builtin.shell"]["cmd"]
+@pytest.mark.parametrize("step", ["preflight", "cluster", "deploy", "scale", "destroy"])
+@pytest.mark.parametrize(
+    "file",
+    [
+        pytest.param("echo node-labels: tier=web", id="another label"),
+        pytest.param("echo node-labels: managed-by=raft-zmq-lab-2", id="a longer value"),
+        pytest.param("echo node-labels: example.org/managed-by=raft-zmq-lab", id="a longer name"),
+        pytest.param("echo Could not find the file >&2; exit 1", id="no labels yet"),
+        pytest.param("exit 1", id="unreadable"),
+    ],
+)
+def test_cluster_without_the_labs_label_is_left_alone(decide, step, file):
+    decide.has(f'"docker cp"*) {file} ;;')
 
-    assert subprocess.getoutput(f"helm() {{ echo {version}; }}; {script}") == options
+    assert "does not belong to the lab" in decide.refusal(step, **WHOLE if step == "preflight" else {})
+
+
+@pytest.mark.parametrize(
+    ("step", "settings", "parts"),
+    [
+        ("cluster", {}, ["kind_cluster"]),
+        ("cluster", {"lab_converge": True}, []),
+        ("deploy", {}, ["release", "namespace"]),
+        ("deploy", {"lab_converge": True}, []),
+        ("deploy", LOCAL, ["local_nodes"]),
+        ("deploy", LOCAL | {"lab_converge": True}, []),
+        ("destroy", {}, ["kind_cluster", "local_nodes"]),
+        ("destroy", LOCAL, ["local_nodes"]),
+        ("destroy", ON_KUBERNETES, ["release", "namespace"]),
+    ],
+)
+def test_step_saves_all_that_it_deletes(decide, tmp_path, step, settings, parts):
+    (tmp_path / "local").mkdir()
+    scopes = {
+        "kind_cluster": {"--kind=raft-lab", "--context=kind-raft-lab", "--namespace="},
+        "release": {f"--context={settings.get('lab_kube_context', 'kind-raft-lab')}", "--namespace=raft"},
+        "local_nodes": {f"--dir={tmp_path}/local"},
+    }
+
+    lab = decide(step, **settings)
+
+    assert deleted(lab) == parts
+    saves = lab["teardown"]["saves"]
+    assert all(any(scopes[part] <= set(save) for save in saves) for part in set(parts) - {"namespace"})
+    assert not any("--release=raft" in save for save in saves), "the other releases of the namespace go too"
+    assert decide(step, skipped_tags=["backup"], **settings)["teardown"]["saves"] == []
+
+
+def test_namespace_of_the_user_is_kept_and_claimed(decide):
+    decide.has(responding(" get namespace ", {"metadata": {"labels": {"used-by": "raft-zmq-lab"}}}))
+
+    lab = decide("deploy")
+
+    assert (deleted(lab), lab["namespace_needs"]) == (["release"], "claim")
+    assert "--release=raft" in lab["teardown"]["saves"][0]
+
+
+def test_only_the_first_deployment_finds_a_new_cluster_empty(decide):
+    decide("cluster")
+
+    assert deleted(decide("deploy")) == []
+    assert deleted(decide("deploy")) == ["release", "namespace"]
+
+
+def test_kept_cluster_is_resumed_but_not_resized(decide):
+    decide.has('"docker ps"*--filter*) echo a paused; echo b exited; echo c running ;;')
+
+    kept = decide("cluster", lab_converge=True, lab_cluster_workers=2)["cluster"]
+
+    assert kept["idle_nodes"] == {"a": "unpause", "b": "start"}
+    assert "cannot resize" in decide.refusal("cluster", lab_converge=True)
+
+
+def test_lab_on_kind_is_not_removed_without_docker(decide, tmp_path):
+    decide.has(NO_DOCKER)
+    (tmp_path / "kind.yaml").touch()
+
+    assert "cannot be removed without Docker" in decide.refusal("destroy")
+
+
+def test_removal_takes_only_this_checkouts_registry_and_names_those_of_moved_ones(decide):
+    assert decide("destroy")["registries"] == ["raft-lab-registry"]
+
+    decide.has('"docker ps"*--filter*) ;;', '"docker ps"*) echo "raft-lab-registry||5001|/moved" ;;')
+    lab = decide("destroy")
+
+    assert lab["registries"] == []
+    assert "you cannot see: raft-lab (/moved)" in " ".join(lab["notes"])
+
+
+def run_site(decide, results=None, **options):
+    """The decision of each step that has work. Like Ansible, it begins only the selected ones, and always the first."""
+    tags, skipped = options.get("tags", site.STEPS), options.get("skipped_tags", ())
+    labs = {"preflight": decide("preflight", **WHOLE, **options)}
+    for step in site.STEPS[1:]:
+        if step in tags and step not in skipped:
+            if step == "validate":  # the role `logs` has run
+                (decide.folder / "now").mkdir(exist_ok=True)
+            labs[step] = decide(step, standing=results, **options)
+    return {step: lab for step, lab in labs.items() if not lab.get("skipped")}
+
+
+@pytest.mark.parametrize(
+    ("options", "steps"),
+    [
+        ({}, "preflight build simulate cluster deploy scenario collect_logs validate"),
+        (ON_KUBERNETES, "preflight build simulate deploy scenario collect_logs validate"),
+        (LOCAL | {"lab_server": __file__}, "preflight experiment"),
+        ({"tags": ["deploy", "scenario"]}, "deploy scenario"),
+    ],
+)
+def test_steps_of_a_run(decide, options, steps):
+    assert list(run_site(decide, **options)) == steps.split()
+
+
+def test_run_that_omits_the_cluster_needs_a_running_one(decide):
+    decide.has(NO_CLUSTER)
+
+    assert "is not running (not found)" in decide.refusal("preflight", skipped_tags=["cluster"], **WHOLE)
+
+
+def test_inputs_are_checked_by_the_next_step_if_a_tool_is_missing(decide):
+    conflict = {"lab_nodes": 5, "lab_chart_values": {"replicas": 7}}
+    decide.has('"kind version") exit 127 ;;')
+
+    assert [tool["name"] for tool in decide("preflight", **WHOLE, **conflict)["tools"]] == ["kind"]
+    assert "Remove one of them" in decide.refusal("build", **conflict)
+
+
+@pytest.mark.parametrize(("skipped", "defers"), [([], True), (["validate"], False), (["collect_logs"], False)])
+def test_failure_is_deferred_only_to_a_verdict_on_this_runs_logs(decide, skipped, defers):
+    decide.has_local_nodes()
+    (decide.folder / "latest").symlink_to(".")
+
+    labs = run_site(decide, skipped_tags=skipped, **LOCAL)
+
+    assert labs["simulate"]["defers_failure"] == labs["scenario"]["defers_failure"] == defers
+    assert [step for step, lab in labs.items() if lab.get("stops_nodes")] == ["collect_logs" if defers else "scenario"]
+
+
+@pytest.mark.parametrize(
+    ("deployment", "are_new"),
+    [({}, True), ({"lab_converge": True}, False), ({"lab_namespace": "other"}, False), (None, False)],
+)
+def test_only_nodes_that_the_run_has_just_created_may_lose_their_data(decide, deployment, are_new):
+    if deployment is not None:
+        decide("deploy", **deployment)
+
+    assert decide("scenario")["has_new_nodes"] == are_new
+
+
+def test_converging_run_repeats_the_tests_only_after_a_change(decide, tmp_path):
+    def converge(run_id, results=None, **settings):
+        decide.memory = {}
+        results = {"scenario_failure": ""} | (results or {})
+        return run_site(decide, results, lab_converge=True, lab_run_id=run_id, **settings)
+
+    first = converge("now")
+    ((file, record),) = first["validate"]["records"].items()
+    (tmp_path / ".passed").write_text(record)
+    tested = first["deploy"]["deployment"]["chart_values"]
+    tested["client"]["enabled"] = True
+    decide.has(responding(" status ", RELEASE | {"config": tested}))
+
+    unchanged = converge("second")
+    assert (unchanged["deploy"]["deployment"]["passed_run"], "scenario" in unchanged) == ("now", False)
+
+    tags = {"tags": ["deploy", "scenario"]}
+    assert "scenario" in converge("third", {"simulate_result": {"violations": ["any"]}}, **tags)
+    assert file in converge("fourth", lab_nodes=5, **tags)["deploy"]["outdated_files"]
+
+
+def test_failed_release_is_never_up_to_date(decide):
+    values = decide("deploy", lab_converge=True)["deployment"]["chart_values"]
+    decide.has(responding(" status ", RELEASE | {"config": values, "info": {"status": "failed"}}))
+
+    assert not decide("deploy", lab_converge=True)["deployment"]["is_up_to_date"]
+
+
+def test_verdict_gets_the_results_of_this_run(decide, tmp_path):
+    results = {"simulate_result": {"violations": ["any"]}, "scenario_failure": "The client failed."}
+
+    labs = run_site(decide, results, lab_nodes=5)
+
+    records = labs["collect_logs"]["records"]
+    assert json.loads(records[f"{tmp_path}/now/safety-tests.json"]) == results["simulate_result"]
+    assert json.loads(records[f"{tmp_path}/now/request.json"]).items() >= {"raft": "built-in", "nodes": 5}.items()
+    assert labs["validate"]["earlier_failure"] == "The client failed."
+
+
+@pytest.mark.parametrize(
+    ("tags", "settings", "is_outdated"),
+    [
+        (["collect_logs"], {}, False),
+        (["simulate", "collect_logs"], {}, True),
+        (["simulate", "deploy"], {"lab_nodes": "three"}, True),
+        (["simulate", "deploy"], {"kube_context": "mine"}, False),
+    ],
+)
+def test_last_result_is_removed_only_by_a_run_that_will_replace_it(decide, tmp_path, tags, settings, is_outdated):
+    (tmp_path / "latest").symlink_to("earlier")
+    decide("preflight", tags=tags, **WHOLE)
+
+    assert bool(decide.attempt(tags[0], tags=tags, **settings)["outdated_files"]) == is_outdated
+
+
+@pytest.mark.chart
+def test_users_values_override_the_labs_but_not_its_client(decide):
+    given = {"replicas": 5, "image": {"pullPolicy": "Never"}, "client": {"enabled": True, "port": 8082}}
+
+    values = decide("deploy", lab_chart_values=json.dumps(given))["deployment"]["chart_values"]
+
+    assert (values["replicas"], values["image"]["pullPolicy"]) == (5, "Never")
+    assert values["raft"] == {"fault_injection": True, "log_level": "debug"}
+    assert values["client"].items() >= {"enabled": False, "name": "client", "port": 8082}.items()
+
+
+@pytest.mark.chart
+def test_copy_of_the_charts_values_changes_nothing(decide):
+    with_copy = decide("deploy", lab_chart_values="chart/values.yaml", lab_nodes="5")
+
+    assert with_copy["deployment"] == decide("deploy", lab_nodes="5")["deployment"]
+
+
+@pytest.mark.parametrize(
+    ("given", "schedule"),
+    [({"backup": {"schedule": ""}}, ""), ("chart/values.yaml", "@daily")],
+    ids=["in a short file", "in a copy of values.yaml"],
+)
+def test_default_undoes_a_saved_value_only_if_it_was_written_on_purpose(decide, given, schedule):
+    request = decide("restore", backup="a.volumes.tar.gz", lab_chart_values=given, kube_context="mine")["restore"]
+
+    assert restored_values(request, {"backup": {"schedule": "@daily"}})["backup"]["schedule"] == schedule
+
+
+@pytest.mark.parametrize(("version", "overrides"), [("v3.19.4", False), ("v4.0.1", True)])
+def test_only_helm_4_is_told_to_override_kubectl(decide, version, overrides):
+    decide.has(f'"helm version"*) echo {version} ;;')
+
+    assert ("--force-conflicts" in decide("deploy", lab_converge=True)["deployment"]["helm_options"]) == overrides
+
+
+@pytest.mark.parametrize(
+    ("version", "is_missing"),
+    [("v3.9.4", True), ("v3.14.0+g1", False), ("v4.2.0", False), ("v5.0.1", True), ("", True)],
+)
+def test_tool_is_installed_unless_its_version_fits(decide, version, is_missing):
+    decide.has(f'"helm version"*) echo {version} ;;')
+
+    assert [tool["name"] for tool in decide("tools")["tools"]] == ["helm"] * is_missing

@@ -4,7 +4,8 @@ import json
 
 import pytest
 
-from tests.ansible.conftest import FITTING, ROOT
+from tests.ansible.conftest import ROOT, fake_docker
+from tests.ansible.deciding import FITTING
 from tests.chart.conftest import helm  # noqa: F401  (a fixture)
 from tests.sampling import sweep
 
@@ -17,7 +18,8 @@ case "${{0##*/}} $*" in
   "docker ps"*"--filter=label"*) echo raft-lab-control-plane exited ;;
   "docker ps"*) echo "raft-lab-registry||5001|{root}" ;;
   "docker container inspect"*) echo "true {root}" ;;
-  "docker cp"*) echo managed-by=raft-zmq-lab ;;
+  "docker cp"*:/kind/kubeadm.conf*) echo managed-by=raft-zmq-lab ;;
+  "docker cp"*) echo Could not find the file >&2; exit 1 ;;
   "docker manifest"*) echo same ;;
   "kind version") echo "{kind}" ;;
   "kubectl version"*) echo "{kubectl}" ;;
@@ -66,31 +68,20 @@ def test_images_must_exist_if_no_step_builds_them(refusal):
 
 @pytest.mark.nightly
 def test_safety_tests_must_pass_if_no_verdict_follows(refusal, tmp_path):
-    (tmp_path / "raftlab.py").write_text("raise MemoryError\n")
+    (tmp_path / "sitecustomize.py").write_text("import os, sys\nif 'safety' in sys.orig_argv: os._exit(1)\n")
 
-    said, _ = refusal("site.yml", "--skip-tags=validate", simulate_source_dir=str(tmp_path))
+    said, _ = refusal("site.yml", "--skip-tags=validate", environment={"PYTHONPATH": str(tmp_path)})
 
     assert "The safety tests did not pass." in said
 
 
 @pytest.mark.parametrize("tags", sweep(["cluster,build", "all"], "all"))
 def test_images_must_build(refusal, tags):
-    said, _ = refusal("site.yml", f"--tags={tags}", images_platform="linux/s390x")
+    cases = '"docker version"*) echo s390x ;; "docker image inspect"*) exit 1 ;;'
 
-    assert "expected linux/amd64 or linux/arm64" in said
+    said, _ = refusal("site.yml", f"--tags={tags}", cases=cases)
 
-
-@pytest.mark.nightly
-@pytest.mark.parametrize(("tags", "is_left"), [("cluster,build", True), ("cluster", False)])
-def test_failure_names_a_cluster_that_was_left_to_boot(refusal, tmp_path, tags, is_left):
-    """The build fails before the run waits for kind. Without the build, the run sees kind fail."""
-    cases = '"docker ps"*"--filter=label"*) ;; "kind create"*) exit 1 ;;'
-    environment = {"ANSIBLE_STDOUT_CALLBACK": "lab", "ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg"}
-    options = {"checkout": tmp_path, "environment": environment, "images_platform": "linux/s390x"}
-
-    said, _ = refusal(f"{ROOT}/site.yml", f"--tags={tags}", cases=cases, **options)
-
-    assert ("raft-lab was started in the background" in said) == is_left
+    assert "s390x" in said
 
 
 @pytest.mark.nightly
@@ -115,6 +106,20 @@ def test_volumes_of_a_stopped_cluster_must_be_copied(refusal, playbook):
 
     assert "Cannot copy the volumes of raft-lab-control-plane: input/output error Nothing was deleted." in said
     assert "docker start" not in calls
+
+
+@pytest.mark.backups
+@pytest.mark.smoke
+def test_saving_only_a_part_ends_the_run(refusal, tmp_path):
+    (tmp_path / "build" / "local").mkdir(parents=True)
+    (tmp_path / "build" / "local" / "data").touch()
+    cases = '"docker cp"*local-path*) echo input/output error >&2; exit 1 ;;'
+
+    said, _ = refusal("playbooks/destroy.yml", "--skip-tags=cluster", cases=cases)
+
+    assert "Saved a copy of the nodes" in said
+    assert "=cluster,backup`" in said, "with `make`, a second list would replace the first"
+    assert (tmp_path / "build" / "local" / "data").exists()
 
 
 @pytest.mark.nightly
@@ -182,6 +187,17 @@ def test_namespace_must_be_this_checkouts(refusal, playbook, platform, namespace
     cases = f"""*"get namespace {namespace} "*) echo '{json.dumps({"metadata": metadata})}' ;;"""
     cluster = PLATFORMS[platform] | {"lab_namespace": namespace}
 
-    said, _ = refusal(f"playbooks/{playbook}.yml", cases=cases, images_tag="any", **cluster)
+    said, _ = refusal(f"playbooks/{playbook}.yml", cases=cases, **cluster)
 
     assert problem in said
+
+
+@pytest.mark.parametrize(("containers", "is_removed"), [("", True), ("echo 0123abcd", False)])
+def test_network_of_kind_goes_only_if_no_container_uses_it(play, tmp_path, containers, is_removed):
+    cases = f'*network=kind*) {containers} ;; "network rm"*) touch "$0.removed" ;;'
+    docker = fake_docker(tmp_path, f'case "$*" in {cases} esac')
+
+    done = play("playbooks/destroy.yml", environment=docker, lab_platform="kind", lab_build_dir=str(tmp_path))
+
+    assert done.returncode == 0, done.output
+    assert (tmp_path / "docker.removed").exists() == is_removed

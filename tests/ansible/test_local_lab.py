@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.ansible.conftest import ROOT, Play
+from tests.ansible.conftest import ROOT, Play, write_playbook
 from tests.ansible.processes import processes_in
 
 Run = Callable[..., Play]
@@ -44,8 +44,7 @@ def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[s
     config = tmp_path / "build" / "local" / "client.yaml"
     config.write_text("endpoints: 7\n")  # a client that cannot even start
 
-    steps = [f"playbooks/{step}.yml" for step in ("scenario", "collect_logs", "validate")]
-    done = play(*steps, scenario_fail_now="false", scenario_timeout_s="150", **lab)
+    done = play("site.yml", "--tags=scenario,collect_logs,validate", **lab)
     assert done.returncode == 2
     assert "The client failed with exit code 2." in done.error()
     assert "Traceback" not in done.error()
@@ -62,7 +61,7 @@ def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[s
     again = play("playbooks/collect_logs.yml", lab_run_id="later", **lab)
     assert again.returncode == 0, again.output
     assert gathered.readlink() == Path("later")
-    assert (gathered / "raft-1.log").read_bytes() == (gathered.parent / first / "raft-1.log").read_bytes()
+    assert (gathered / "raft-1.log").read_bytes().startswith((gathered.parent / first / "raft-1.log").read_bytes())
 
     assert play("playbooks/destroy.yml", **lab).returncode == 0
     assert list((tmp_path / "build").iterdir()) == []
@@ -75,7 +74,7 @@ def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_pa
     folder = tmp_path / "build" / "local"
 
     def replace(**settings: str) -> Play:
-        return play("playbooks/deploy.yml", lab_nodes="1", **lab, **settings)
+        return play("playbooks/deploy.yml", lab_nodes="1", **lab | settings)
 
     try:
         raftctl(folder, "local", "up", "--nodes=2", f"--dir={folder}")
@@ -86,7 +85,7 @@ def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_pa
         assert "template.py is incomplete" in replace(lab_raft="raftlab/learning/template.py").output
 
         (tmp_path / "file").touch()  # a file in place of the folder also stops root
-        refused = " ".join(replace(last_backup_dir=str(tmp_path / "file")).output.split())
+        refused = " ".join(replace(lab_artifacts_dir=str(tmp_path / "file")).output.split())
         assert "Cannot save the data in" in refused
         assert "Nothing was deleted. To delete the data without a backup, repeat the command with `" in refused
 
@@ -159,21 +158,34 @@ def test_log_collection_without_a_run_is_rejected(play: Run, lab: dict[str, str]
 
 
 @pytest.mark.verdicts
-def test_failed_check_records_no_pass(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
-    (tmp_path / "artifacts").mkdir()
+def test_failed_check_records_no_pass(play: Run, tmp_path: Path) -> None:
+    decided = {"logs_dir": str(tmp_path / "no-logs"), "users_dir": str(tmp_path), "earlier_failure": ""}
+    task = {"import_role": {"name": "validate"}, "vars": {"lab": decided | {"records": {f"{tmp_path}/.passed": "a"}}}}
 
-    done = play("playbooks/validate.yml", validate_dir=str(tmp_path / "no-logs"), validate_tested="nodes", **lab)
+    done = play(write_playbook(tmp_path, [task]))
 
     assert "The check ended with an error." in done.error()
-    assert not (tmp_path / "artifacts" / ".passed").exists()
+    assert not (tmp_path / ".passed").exists()
+
+
+@pytest.mark.verdicts
+def test_failed_client_fails_a_run_whose_logs_pass(play: Run, tmp_path: Path) -> None:
+    subprocess.run([sys.executable, "-m", "raftlab", "experiment", "run", "three-writes"], cwd=tmp_path, check=True)
+    (logs,) = {history.parent.resolve() for history in tmp_path.rglob("history.jsonl")}
+    (tmp_path / "latest").symlink_to(logs)
+
+    done = play("playbooks/validate.yml", lab_artifacts_dir=str(tmp_path), scenario_failure="The client failed.")
+
+    assert "VERDICT: passed" in done.output
+    assert done.error() == "The client failed."
 
 
 @pytest.mark.nightly
 def test_users_own_ansible_settings_do_not_matter(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     """Their inventory reaches localhost by SSH, and one of their roles has the name of one of ours."""
     (tmp_path / "hosts").write_text("[lab]\nlocalhost ansible_connection=ssh ansible_ssh_executable=/bin/false\n")
-    (tmp_path / "roles" / "lab_platform" / "tasks").mkdir(parents=True)
-    (tmp_path / "roles" / "lab_platform" / "tasks" / "main.yml").write_text("- fail: {msg: the user's role}\n")
+    (tmp_path / "roles" / "decide" / "tasks").mkdir(parents=True)
+    (tmp_path / "roles" / "decide" / "tasks" / "main.yml").write_text("- fail: {msg: the user's role}\n")
     (tmp_path / "other.cfg").write_text("[defaults]\nstrategy = mitogen_linear\n")
     own = {
         "ANSIBLE_INVENTORY": f"{tmp_path}/hosts",

@@ -11,15 +11,16 @@ from typing import NamedTuple
 
 import pytest
 
-from playbooks.filter_plugins.lab_commands import corrected_command
-from tests.ansible.conftest import FITTING, ROOT
+from roles.decide.decisions import commands
+from tests.ansible.conftest import ROOT
+from tests.ansible.deciding import FITTING
 from tests.sampling import nightly, sweep
 
-WITHOUT_CLUSTER = {"simulate", "publish"}
+WITHOUT_CLUSTER = {"simulate", "publish", "tools"}
 PLAYBOOKS = {"site": "site.yml"} | {file.stem: f"playbooks/{file.name}" for file in ROOT.glob("playbooks/*.yml")}
 # Any other playbook must refuse, until it is added here.
 TAKE_KUBE_CONTEXT = {"backup", "check", "collect_logs", "restore", "scale", "upgrade"}
-ONLY_FOR_THE_LAB = {"cluster", "start_cluster", "replace_cluster", "drill"}
+ONLY_FOR_THE_LAB = {"cluster", "drill"}
 WAYS = {
     "kube_context": "{} -e kube_context=mine",
     "lab_kube_context": "{} -e lab_kube_context=mine",
@@ -32,7 +33,10 @@ cd "${0%/*}"
 case "${0##*/} $*" in
   "docker version"*) echo amd64 ;;
   "docker ps --all --format"*) cat containers ;;
+  "docker ps --all --filter"*) grep -q control-plane containers && echo raft-lab-control-plane running; exit 0 ;;
+  "docker cp"*kubeadm.conf*) echo managed-by=raft-zmq-lab ;;
   "docker image "*) ;;
+  "docker container inspect"* | "docker manifest"*) echo true ;;
   "kubectl config view"*) ;;
   "kubectl --context=mine "*"get namespace"*) echo "$*" >>calls ;;
   *) echo "${0##*/} $*" >>calls; exit 1 ;;
@@ -184,7 +188,6 @@ def test_printed_command_overrides_a_standing_name_for_the_whole_run(machine):
     [
         nightly("scenario", "-e kube_context=kind-raft-lab", "kind-raft-lab"),
         nightly("scale", "-e lab_kube_context=kind-raft-lab", "kind-raft-lab"),
-        nightly("scale", "-e operations_context=mine", "mine"),
         nightly("site", "--tags collect_logs,validate -e kube_context=mine", "mine"),
         ("scenario", "-i standing.yml", "kind-raft-lab"),
         nightly("scale", "-i standing.yml", "mine"),
@@ -214,7 +217,7 @@ def test_logs_that_name_no_cluster_are_validated(machine):
 @pytest.mark.parametrize(("named", "context"), [({}, "kind-raft-lab"), ({"kube_context": "third"}, "third")])
 def test_run_that_has_used_the_lab_reads_it_despite_a_standing_name(machine, named, context):
     (machine / "standing.yml").write_text("all: {vars: {kube_context: mine}}")
-    first, second = (str(ROOT / PLAYBOOKS[name]) for name in ("replace_cluster", "collect_logs"))
+    first, second = (str(ROOT / PLAYBOOKS[name]) for name in ("build", "collect_logs"))
     plays = [{"import_playbook": first}, {"import_playbook": second, "vars": named}]
     (machine / "mine.yml").write_text(json.dumps(plays))
 
@@ -257,7 +260,7 @@ def test_corrected_command_keeps_what_protects_the_data(monkeypatch):
     for name in ("MAKELEVEL", "LAB_PLATFORM"):
         monkeypatch.delenv(name, raising=False)
 
-    command = corrected_command({"lab_kube_context": "mine"}, {"lab_converge": "true", "lab_platform": "auto"})
+    command = commands.corrected({"lab_kube_context": "mine"}, {"lab_converge": "true", "lab_platform": "auto"})
 
     kept = "--check -e 'kube_context=a b=c' -e d=e -e lab_converge=true"
     assert command == f"ansible-playbook site.yml {kept} -e lab_kube_context=mine"
@@ -268,6 +271,6 @@ def test_corrected_command_keeps_what_protects_the_data(monkeypatch):
 def test_corrected_command_keeps_the_labs_context_only_on_its_platform(monkeypatch, platform, is_kept):
     monkeypatch.setattr(sys, "argv", shlex.split("ansible-playbook site.yml -e lab_kube_context=lab"))
 
-    command = corrected_command({"kube_context": "mine"}, {"lab_platform": platform})
+    command = commands.corrected({"kube_context": "mine"}, {"lab_platform": platform})
 
     assert ("lab_kube_context=lab" in command) == is_kept

@@ -5,16 +5,19 @@ import sys
 
 import pytest
 
-from roles.operations.filter_plugins.operations_filters import compare_images
+from roles.upgrade.filter_plugins.upgrade_filters import compare_images
 from tests.ansible.conftest import ROOT, fake_docker, write_playbook
 from tests.integration.conftest import RunningCluster
 from tests.sampling import nightly
 
 ELSEWHERE = {"kube_context": "none"}
-INSTALL_EMPTY = {"name": "operations", "tasks_from": "install_empty"}
+COPY = "a.volumes.tar.gz"  # unlike a backup, it is not read before the step begins
 NODES = {
     "metadata": {"name": "raft", "annotations": {"raft-zmq/replicas": "1"}},
-    "spec": {"replicas": 1, "template": {"spec": {"containers": [{"name": "raft", "image": "REGISTRY/server:1"}]}}},
+    "spec": {
+        "replicas": 1,
+        "template": {"spec": {"containers": [{"name": "raft", "image": "localhost:5001/server:1"}]}},
+    },
 }
 POD = {"status": {"containerStatuses": [{"name": "raft", "started": True}]}}
 KUBECTL = f"""#!/bin/sh
@@ -35,19 +38,29 @@ HELM = """#!/bin/sh
 case "$*" in
   version*) echo {version} ;;
   *" history "*) echo 'Error: release: not found' >&2; exit 1 ;;
-  *" status "*) echo '{{"info": {{"status": "deployed"}}, "manifest": ""}}' ;;
+  *" status "*) echo '{{"info": {{"status": "deployed"}}, "config": {own_values}, "manifest": ""}}' ;;
   *--dry-run*) cat >/dev/null; echo '{{"config": {changed_values}, "manifest": ""}}' ;;
-  *" get values "*) echo '{own_values}' ;;
+  *" get values "*) echo null ;;
   *) echo "$@" >{folder}/options; cat >{folder}/values ;;
 esac
 """
 
 
-def install_stubs(folder, version="v3.19.5", registry="localhost:5001", own_values=None, changed_values='{"a": 1}'):
+def install_stubs(folder, version="v3.19.5", own_values=None, changed_values='{"a": 1}'):
     helm = HELM.format(folder=folder, version=version, own_values=json.dumps(own_values), changed_values=changed_values)
-    for name, script in (("kubectl", KUBECTL.replace("REGISTRY", registry)), ("helm", helm)):
+    for name, script in (("kubectl", KUBECTL), ("helm", helm)):
         (folder / name).write_text(script)
         (folder / name).chmod(0o755)
+
+
+@pytest.fixture
+def install_empty(play, tmp_path):
+    """Run only the part of a restore that installs the release."""
+    install_stubs(tmp_path)
+    decide = {"import_role": {"name": "decide"}, "vars": {"decide_step": "restore"}}
+    playbook = write_playbook(tmp_path, [decide, {"import_role": {"name": "restore", "tasks_from": "install_empty"}}])
+    options = {"environment": fake_docker(tmp_path, "echo amd64"), "lab_tools_dir": str(tmp_path)}
+    return lambda **settings: play(playbook, backup=str(tmp_path / COPY), **options, **settings)
 
 
 @pytest.mark.nightly
@@ -91,7 +104,7 @@ def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, opti
     """Helm 4 accepts the first option only with the second one, if Helm 3 installed the release."""
     install_stubs(tmp_path, version)
     values = {"large": "x" * 100_000}  # more than a pipe holds, so a command that does not read them always fails
-    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), operations_values=values, **ELSEWHERE)
+    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), lab_chart_values=values, **ELSEWHERE)
     assert done.returncode == 0, done.output
     words = (tmp_path / "options").read_text().split()
     assert options == {word for word in words if word.startswith(("--force", "--server"))}
@@ -140,84 +153,6 @@ def test_upgrade_says_whether_the_images_changed(before, after, said):
 
 @pytest.mark.nightly
 @pytest.mark.upgrades
-@pytest.mark.parametrize(
-    ("registry", "values"),
-    [("localhost:5001", {}), ("mine", {"image": {"registry": "mine", "tag": "src-1"}})],
-    ids=["pushed to the lab", "pushed to lab_registry"],
-)
-def test_tag_of_a_build_is_used_only_where_it_was_pushed(play, tmp_path, registry, values):
-    install_stubs(tmp_path)
-    built = {"images_built_for": registry, "images_tag": "src-1", "lab_registry": "mine"}
-
-    play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), **built, **ELSEWHERE)
-
-    assert json.loads((tmp_path / "values").read_text()) == values
-
-
-@pytest.mark.upgrades
-@pytest.mark.parametrize(
-    ("own_values", "new_values", "upgrades"),
-    [
-        # The release would silently move to the lab's registry, which its cluster cannot reach.
-        pytest.param(None, {"image": {"tag": "new"}}, False, id="only a tag"),
-        nightly(None, "chart/values.yaml", False, id="a copy of the defaults"),
-        nightly({"image": {"registry": "example.org/team"}}, "chart/values.yaml", False, id="a copy replaces one"),
-        # The user has chosen a registry, now or when installing the release.
-        nightly(None, {"image": {"registry": ""}}, True, id="no registry on purpose"),
-        nightly(None, {"image": {"registry": "localhost:5001"}}, True, id="the lab's on purpose"),
-        nightly({"image": {"registry": "example.org/team"}}, {}, True, id="the release keeps its own"),
-    ],
-)
-def test_upgrade_changes_the_registry_only_on_request(play, tmp_path, own_values, new_values, upgrades):
-    """A packaged chart has its registry as a default, which our chart or a copy of its values would replace."""
-    install_stubs(tmp_path, registry="example.org/team", own_values=own_values)
-
-    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), lab_chart_values=new_values, **ELSEWHERE)
-
-    assert (tmp_path / "options").exists() == upgrades, done.output
-    assert ("packaged chart" in done.output) != upgrades
-
-
-@pytest.mark.nightly
-@pytest.mark.upgrades
-@pytest.mark.parametrize(
-    ("context", "upgrades"),
-    [
-        pytest.param("kind-raft-lab-2", True, id="this checkout's lab"),
-        pytest.param("kind-raft-lab", False, id="another checkout's lab"),
-    ],
-)
-def test_packaged_release_may_get_the_images_of_its_lab(play, tmp_path, context, upgrades):
-    """The upgrade resets the registry to the lab's, from which only this checkout's kind cluster can pull.
-
-    kind.yaml says that this cluster is raft-lab-2, so the context kind-raft-lab belongs to another checkout.
-    """
-    install_stubs(tmp_path, registry="example.org/team")
-    (tmp_path / "kind.yaml").write_text("name: raft-lab-2")
-
-    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), lab_build_dir=str(tmp_path), kube_context=context)
-
-    assert (tmp_path / "options").exists() == upgrades, done.output
-
-
-@pytest.mark.nightly
-@pytest.mark.upgrades
-def test_registry_may_be_requested_in_the_variable_of_the_role(play, tmp_path):
-    """An upgrade that names no registry is refused for this release, because it would reset a packaged chart's.
-
-    The role's own variable counts as such a request, just as lab_chart_values does. So Helm runs, and gets the mirror.
-    """
-    install_stubs(tmp_path, registry="example.org/team")
-    values = {"image": {"registry": "mirror"}}
-
-    done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), operations_values=values, **ELSEWHERE)
-
-    assert done.returncode == 0, done.output
-    assert json.loads((tmp_path / "values").read_text()) == values
-
-
-@pytest.mark.nightly
-@pytest.mark.upgrades
 def test_upgrade_does_not_log_the_installed_values(play, tmp_path):
     install_stubs(tmp_path, own_values={"extraEnv": [{"name": "TOKEN", "value": "confidential"}]})
     verbose = {"ANSIBLE_VERBOSITY": "1"}
@@ -247,18 +182,13 @@ def test_upgrade_says_why_helm_cannot_read_the_values(play, tmp_path):
     [
         pytest.param({}, {"registry": "example.org/team"}, id="by default"),
         pytest.param({"lab_chart_values": {"image": {"registry": "mirror"}}}, {"registry": "mirror"}, id="a mirror"),
-        pytest.param({"operations_chart": f"{ROOT}/chart/"}, {"registry": "example.org/team"}, id="our chart by path"),
-        pytest.param({"operations_chart": "raft.tgz"}, None, id="a packaged chart"),
         pytest.param(ELSEWHERE, None, id="another cluster"),
     ],
 )
-def test_restored_release_uses_the_registry_of_the_lab(play, tmp_path, settings, image):
-    install_stubs(tmp_path)
+def test_restored_release_uses_the_registry_of_the_lab(install_empty, tmp_path, settings, image):
     lab = {"lab_platform": "kubernetes", "lab_kube_context": "none", "lab_registry": "example.org/team"}
-    roles = [{"name": "lab_platform"}, INSTALL_EMPTY]
-    playbook = write_playbook(tmp_path, [{"ansible.builtin.include_role": role} for role in roles])
 
-    done = play(playbook, environment=fake_docker(tmp_path, "echo amd64"), backup="a.backup", **lab, **settings)
+    done = install_empty(**lab, **settings)
 
     assert done.returncode == 0, done.output
     assert json.loads((tmp_path / "values").read_text()).get("image") == image
@@ -278,27 +208,22 @@ def test_restored_release_uses_the_registry_of_the_lab(play, tmp_path, settings,
         nightly({"lab_namespace": "another"}, {"replicas": 3}, id="in another namespace"),
     ],
 )
-def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(play, tmp_path, settings, expected):
-    install_stubs(tmp_path)
+def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(install_empty, tmp_path, settings, expected):
     saved = json.dumps({"replicas": 5, "startCluster": True, "image": {"registry": "a", "tag": "{{ old }}"}})
-    (tmp_path / "a.values.yaml").write_text(f"# From the release raft in namespace raft\n{saved}")
-    task = {"ansible.builtin.include_role": INSTALL_EMPTY}
-    options = {"environment": fake_docker(tmp_path, "exit 1"), "backup": f"{tmp_path}/a", **ELSEWHERE}
+    (tmp_path / f"{COPY}.values.yaml").write_text(f"# From the release raft in namespace raft\n{saved}")
 
-    done = play(write_playbook(tmp_path, [task]), **options, **settings)
+    done = install_empty(**ELSEWHERE, **settings)
 
     assert done.returncode == 0, done.output
     assert json.loads((tmp_path / "values").read_text()) == {**expected, "startCluster": False}
 
 
 @pytest.mark.backups
-def test_restore_that_could_revive_keys_prints_both_commands(play, tmp_path):
-    install_stubs(tmp_path)
+def test_restore_that_could_revive_keys_prints_both_commands(install_empty, tmp_path):
     secret = {"metadata": {"name": "raft-secret"}, "data": {"cluster.secret": "eA=="}}
-    (tmp_path / "a.secret.yaml").write_text(f"# From the release raft in namespace raft\n{json.dumps(secret)}")
-    playbook = write_playbook(tmp_path, [{"ansible.builtin.include_role": INSTALL_EMPTY}])
+    (tmp_path / f"{COPY}.secret.yaml").write_text(f"# From the release raft in namespace raft\n{json.dumps(secret)}")
 
-    done = play(playbook, environment=fake_docker(tmp_path, "exit 1"), backup=f"{tmp_path}/a", **ELSEWHERE)
+    done = install_empty(**ELSEWHERE)
 
     assert done.returncode != 0
     assert "-e kube_context=none -e restore_keys=new" in done.output
@@ -319,21 +244,6 @@ def test_failed_backup_keeps_the_previous_one(play, tmp_path):
     assert done.returncode != 0
     assert "missing.yaml" in done.output
     assert [file.read_text() for file in tmp_path.glob("backup*")] == ["previous"]
-
-
-@pytest.mark.upgrades
-def test_own_play_with_its_own_configuration_can_use_the_role(play, tmp_path):
-    """Ansible then loads only the role's plugins, not those of the playbooks."""
-    install_stubs(tmp_path)
-    (tmp_path / "ansible.cfg").touch()
-    role = {"name": f"{ROOT}/roles/operations", "tasks_from": "upgrade"}
-    playbook = write_playbook(tmp_path, [{"ansible.builtin.import_role": role}])
-    options = {"checkout": tmp_path, "environment": fake_docker(tmp_path, "exit 1")}
-
-    done = play(playbook, f"--inventory={ROOT}/inventory", **options, **ELSEWHERE)
-
-    assert done.returncode == 0, done.output
-    assert "--kube-context=none" in (tmp_path / "options").read_text()
 
 
 @pytest.mark.backups

@@ -1,6 +1,5 @@
 """What a person sees of a playbook: steps, messages and errors. The rest goes to build/ansible.log."""
 
-import json
 import re
 import shlex
 import signal
@@ -10,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from playbooks.callback_plugins.lab import wrap
-from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT, write_playbook
+from playbooks.output.screen import wrap
+from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT, fake_docker, write_playbook
 from tests.waiting import wait_until
 
 LIVE = "build/output.log"  # the callback plugin `lab` shows it
@@ -37,7 +36,7 @@ def test_step_is_one_line_on_screen(tmp_path: Path) -> None:
         r"  Target: local nodes\n✓ Check this machine +[0-9.]+ s\nDone: ok=\d+ changed=0\n",
         run("-e", "lab_platform=local"),
     )
-    assert "lab_platform : Set the platform]" in (tmp_path / "build" / "ansible.log").read_text()
+    assert "decide : Say where the step acts]" in (tmp_path / "build" / "ansible.log").read_text()
 
 
 @pytest.mark.nightly
@@ -69,7 +68,7 @@ def test_list_of_tasks_shows_the_work_of_the_roles() -> None:
 def test_unknown_tag_is_rejected() -> None:
     shown = run("--tags=deploy,clutser", playbook=SITE)
     assert shown.startswith("✗")
-    assert "Unknown tag: clutser. The valid tags are preflight, cluster, build, simulate," in shown
+    assert "Unknown tag: clutser. The valid tags are preflight, build, simulate, cluster," in shown
 
 
 @pytest.mark.nightly
@@ -180,7 +179,8 @@ def test_advice_after_an_interrupt_keeps_the_data(tmp_path: Path) -> None:
 PRINT_DURING_A_MESSAGE = """
 import threading
 from ansible.utils.display import Display
-from playbooks.callback_plugins.lab import LOG, LogFile, Screen
+from playbooks.callback_plugins.lab import LogFile
+from playbooks.output.screen import LOG, Screen
 
 display = Display()
 LogFile(LOG)
@@ -221,24 +221,40 @@ def test_folder_that_cannot_be_written_is_one_line(tmp_path: Path, monkeypatch: 
     assert line.startswith(f"[ERROR]: Cannot write {tmp_path}/build/ansible.log: ")
 
 
-def next_steps(*settings: str) -> str:
-    """The output of validate.yml for the logs of a simulated run."""
+def next_steps(*settings: str, after: tuple[str, ...] = ()) -> str:
+    """The output of validate.yml for the logs of a simulated run, after other playbooks."""
     subprocess.run([sys.executable, "-m", "raftlab", "experiment", "run", "three-writes"], check=True)
-    (logs,) = {history.parent for history in Path.cwd().rglob("history.jsonl")}
-    options = [f"--extra-vars={setting}" for setting in (json.dumps({"validate_dir": str(logs)}), *settings)]
-    return run(*options, playbook=str(ROOT / "playbooks" / "validate.yml"))
+    (logs,) = {history.parent.resolve() for history in Path.cwd().rglob("history.jsonl")}
+    Path("latest").symlink_to(logs)
+
+    first, *others = [str(ROOT / "playbooks" / f"{name}.yml") for name in (*after, "validate")]
+    options = [f"--extra-vars={setting}" for setting in ("lab_artifacts_dir=.", *settings)]
+    return run(*others, *options, playbook=first)
 
 
 @pytest.mark.nightly
 @pytest.mark.verdicts
 def test_checking_only_the_logs_advises_nothing_about_the_nodes() -> None:
     """The logs may come from any platform."""
-    long_command = f"source /{'long-folder/' * 8}.venv/bin/activate"
-    shown = next_steps(f"validate_path_command='{long_command}'")
+    shown = next_steps()
     assert re.search(r"VERDICT: passed.*\n  Next steps\n", shown)
     assert "Election Safety" not in shown
     assert not re.search("raftctl|helm", shown)
-    assert f"Get the commands  {long_command}\n" in shown, "a command stays on one line"
+
+
+def test_next_step_stays_on_one_line() -> None:
+    row = f"    Get the commands  source /{'long-folder/' * 8}.venv/bin/activate"
+
+    assert wrap(row, 80) == row
+
+
+@pytest.mark.nightly
+@pytest.mark.verdicts
+def test_default_output_of_ansible_has_one_line_for_each_of_the_verdict(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("ANSIBLE_STDOUT_CALLBACK", "default")
+    monkeypatch.setenv("ANSIBLE_CALLBACK_RESULT_FORMAT", "json")
+
+    assert re.search(r'(?m)^ +"VERDICT: passed', next_steps())
 
 
 @pytest.mark.verdicts
@@ -248,7 +264,7 @@ def test_next_steps_work_in_another_project() -> None:
     Path("my runs").mkdir()
     Path("artifacts").symlink_to("my runs")
 
-    shown = next_steps("lab_platform_used=local", '{"lab_local_dir": "my nodes"}')
+    shown = next_steps("lab_platform=local", '{"lab_build_dir": "my lab"}', after=("preflight",))
 
     rows = re.findall(r"(?m)^    (\w.*?)  +(.*)$", shown.partition("Next steps")[2])
     steps = {label: shlex.split(command) for label, command in rows}
@@ -256,14 +272,18 @@ def test_next_steps_work_in_another_project() -> None:
     assert Path(*steps["Open the report"]).is_file()
     assert Path(steps["Read the logs"][2]).is_dir()
     assert Path(steps["Remove the lab"][1]).is_file()
-    assert steps["Start the nodes"][-1] == "my nodes"
+    assert steps["Start the nodes"][-1] == "my lab/local"
 
 
 @pytest.mark.verdicts
 @pytest.mark.nightly
-def test_next_steps_name_the_release_on_another_cluster() -> None:
+def test_next_steps_name_the_release_on_another_cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """tests/machines/test_readme.py runs the commands on kind."""
-    shown = next_steps("lab_platform_used=kubernetes lab_platform_context=prod lab_registry=hub.test lab_release=shop")
+    monkeypatch.setenv("PATH", fake_docker(tmp_path, "echo amd64")["PATH"])
+    place = "lab_platform=kubernetes lab_kube_context=prod lab_registry=hub.test lab_release=shop"
+
+    shown = next_steps(place, after=("cluster",))
+
     assert "Next steps (Helm release shop in namespace raft)" in shown
     assert "kubectl config use-context prod" in shown
     assert "kubectl exec shop-raft-0 " in shown
@@ -277,11 +297,12 @@ def test_modules_read_their_input_with_a_buffer(tmp_path: Path, monkeypatch: pyt
     record = {"ansible.builtin.shell": f'echo "[$PYTHONUNBUFFERED]" >{tmp_path}/found'}
     monkeypatch.setenv("PYTHONUNBUFFERED", "1")
 
-    run(playbook=write_playbook(tmp_path, [{**record, "environment": "{{ lab_environment }}"}]))
+    decide = {"import_role": {"name": "decide"}, "vars": {"decide_step": "simulate"}}
+    run(playbook=write_playbook(tmp_path, [decide, {**record, "environment": "{{ lab.environment }}"}]))
 
     assert (tmp_path / "found").read_text() == "[]\n"
 
 
 @pytest.mark.nightly
 def test_verbose_run_shows_all_tasks() -> None:
-    assert "lab_platform : Set the platform]" in run("-v", "-e", "lab_platform=local")
+    assert "decide : Say where the step acts]" in run("-v", "-e", "lab_platform=local")

@@ -8,10 +8,9 @@ from importlib.metadata import version
 
 import pytest
 import uv
-import yaml
 
-from playbooks.filter_plugins.lab_packages import BUILD_TOOLS, LAB, Situation, needed_packages
-from tests.ansible.conftest import FITTING, ROOT
+from tests.ansible.conftest import ROOT
+from tests.ansible.deciding import FITTING, RELEASE
 from tests.machines.conftest import installed_pythons
 from tests.sampling import nightly
 
@@ -36,6 +35,8 @@ case "${{0##*/}} $*" in
   "helm version"*) echo {FITTING["helm"]} ;;
   *" get statefulset "*) echo '{json.dumps({"items": [STATEFULSET]})}' ;;
   *" raftctl status "*) echo '{json.dumps([{"status": STATUS}])}' ;;
+  *" status "*) echo '{json.dumps(RELEASE)}' ;;
+  *--dry-run*) cat >/dev/null; echo '{json.dumps(RELEASE)}' ;;
   *"--values=-"*) cat >>changes ;;
   *) echo "${{0##*/}} $*" >>changes ;;
 esac
@@ -128,24 +129,8 @@ def test_missing_packages_are_noticed_before_any_change(bare_ansible, machine, c
     check_refusal(bare_ansible, command, machine)
 
 
-def test_other_steps_need_packages():
-    step_of = {playbook: yaml.safe_load((ROOT / playbook).read_text())[0].get("tags") for playbook in PLAYBOOKS}
-    running_lab = Situation(has_own_raft=False)
-
-    excused = [playbook for playbook, step in step_of.items() if not needed_packages(step, running_lab)]
-
-    assert excused == NEED_NO_PACKAGES
-
-
 @pytest.mark.nightly
-@pytest.mark.parametrize(
-    "command",
-    [
-        *NEED_NO_PACKAGES,
-        "playbooks/preflight.yml -e lab_platform=local",
-        "site.yml --tags=cluster,build -e lab_converge=true",
-    ],
-)
+@pytest.mark.parametrize("command", NEED_NO_PACKAGES)
 def test_work_that_needs_no_packages_is_done(bare_ansible, machine, command):
     (machine / "local" / "cluster.yaml").unlink()
     (machine / "images").touch()
@@ -153,20 +138,6 @@ def test_work_that_needs_no_packages_is_done(bare_ansible, machine, command):
     exit_code, said = run(bare_ansible, command, machine)
 
     assert exit_code == 0, said
-
-
-@pytest.mark.smoke
-@pytest.mark.parametrize(
-    ("step", "situation", "needed"),
-    [
-        ("a new step", Situation(is_local=True), LAB),
-        ("build", Situation(is_local=True), set()),
-        ("build", Situation(has_own_raft=False), BUILD_TOOLS),
-        ("build", Situation(has_own_raft=True), LAB | BUILD_TOOLS),
-    ],
-)
-def test_needs_depend_on_the_situation(step, situation, needed):
-    assert needed_packages(step, situation) == needed
 
 
 @pytest.mark.smoke

@@ -76,9 +76,9 @@ def test_namespace_is_the_contexts_unless_the_user_has_set_one(refusal, settings
 )
 def test_removal_is_offered_only_for_the_labs_logs(tmp_path, collected_from, labs_context, is_offered):
     (tmp_path / "evidence.json").write_text(json.dumps({"context": collected_from}))
-    lab = defaultdict(str, folder=tmp_path, context=labs_context, destroy_command="make destroy")
+    lab = defaultdict(str, logs_dir=tmp_path, local_dir=tmp_path, context=labs_context, destroy_command="make destroy")
 
-    assert ("make destroy" in next_steps(lab)) == is_offered
+    assert ("make destroy" in next_steps(lab)[-1]) == is_offered
 
 
 @pytest.mark.smoke
@@ -86,4 +86,6 @@ def test_removal_is_offered_only_for_the_labs_logs(tmp_path, collected_from, lab
 def test_suggested_pod_works(tmp_path, reasons, pod):
     (tmp_path / "verdict.json").write_text(json.dumps({"ending": {"leader": "raft-2", "reasons": reasons}}))
 
-    assert f"kubectl exec {pod} " in next_steps(defaultdict(str, folder=tmp_path, context="kind-lab", release="raft"))
+    lab = defaultdict(str, logs_dir=tmp_path, local_dir=tmp_path, context="kind-lab", release="raft")
+
+    assert f"kubectl exec {pod} " in " ".join(next_steps(lab))

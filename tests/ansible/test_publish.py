@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.ansible.conftest import FITTING, Play, fake_docker
+from tests.ansible.conftest import Play, fake_docker
+from tests.ansible.deciding import FITTING
 from tests.chart.conftest import helm  # noqa: F401  (a fixture)
 
 pytestmark = pytest.mark.packaging
@@ -15,7 +16,7 @@ pytestmark = pytest.mark.packaging
 
 @pytest.mark.nightly
 def test_a_registry_is_needed(play: Callable[..., Play]) -> None:
-    done = play("playbooks/publish.yml", lab_platform="local")
+    done = play("playbooks/publish.yml", lab_registry="")
     assert "publish: expected the address of a registry, found ''" in " ".join(done.output.split())
 
 

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from playbooks.callback_plugins.lab import describe_failure
+from playbooks.output.failures import describe_failure
 
 pytestmark = pytest.mark.smoke
 

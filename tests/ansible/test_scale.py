@@ -26,7 +26,7 @@ def scale(play, tmp_path):
         if file.exists():
             release = json.loads(file.read_text())
         file.write_text(json.dumps(release | state))
-        options = {"lab_tools_dir": str(tmp_path), "kube_context": "none", "operations_healthy_timeout_s": "2"}
+        options = {"lab_tools_dir": str(tmp_path), "kube_context": "none", "scale_healthy_timeout_s": "2"}
         environment = {"RELEASE": str(file), "ANSIBLE_STDOUT_CALLBACK": "lab", "ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg"}
         # In the checkout, this callback would replace the files in `build` of a lab that runs at the same time.
         playbook = f"{ROOT}/playbooks/scale.yml"

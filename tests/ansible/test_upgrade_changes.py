@@ -3,7 +3,9 @@
 import pytest
 import yaml
 
-from roles.operations.files.changes import describe_changes, describe_drift
+from roles.decide.decisions.changes import describe_changes, describe_drift
+from roles.decide.decisions.machine import Machine
+from roles.decide.decisions.request import Request
 
 pytestmark = [pytest.mark.smoke, pytest.mark.upgrades]
 
@@ -59,6 +61,6 @@ def test_changed_password_is_noticed_but_not_shown():
     ids=["finished Job is gone", "deleted Service", "error"],
 )
 def test_cluster_is_compared_with_the_manifest(kubectl, shown):
-    drift = describe_drift(["sh", "-c", kubectl], release()["manifest"])
+    drift = describe_drift(Machine(Request("upgrade", {})), ["sh", "-c", kubectl], release()["manifest"])
 
     assert [line.partition(": ")[2] for line in drift] == shown

@@ -2,10 +2,10 @@
 
 import pytest
 import yaml
-from ansible.errors import AnsibleError
 
-from playbooks.filter_plugins.lab_values import changed_values, conflicts, ignored_locally, local_log_level, requested
-from playbooks.lookup_plugins.lab_values import parse
+from roles.decide.decisions.request import RefusalError
+from roles.decide.decisions.values import changed_values, conflicts, ignored_locally, local_log_level, requested
+from roles.decide.decisions.values_file import parse
 from tests.ansible.conftest import ROOT
 
 pytestmark = pytest.mark.smoke
@@ -29,7 +29,7 @@ def test_files_that_helm_reads_are_read(content, values):
     ("content", "fix"), [(b"raft:\n\ta: 1", "line 2"), (b"# a\xf1o", "UTF-8"), (b"- 1", "mapping")]
 )
 def test_error_names_the_setting_and_the_file(content, fix):
-    with pytest.raises(AnsibleError, match=f"lab_chart_values: mine.yaml .*{fix}"):
+    with pytest.raises(RefusalError, match=f"lab_chart_values: mine.yaml .*{fix}"):
         parse(content, "mine.yaml")
 
 

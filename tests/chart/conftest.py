@@ -31,7 +31,7 @@ def helm() -> str:
     found = shutil.which("helm", path=f"{Path(sys.executable).parent}{os.pathsep}{os.environ.get('PATH', '')}")
     if found:
         return found
-    pytest.skip("needs Helm: put helm, micromamba or conda on PATH, or compile it with `make tools`")
+    pytest.skip("needs Helm: put helm, micromamba or conda on PATH, and run `make helm`")
 
 
 def template(

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import testinfra
+import yaml
 from testinfra.host import Host
 
 from tests.ansible.conftest import Play, run_playbook
@@ -24,6 +25,8 @@ CLUSTER = LAB_CONTEXT.removeprefix("kind-")
 NODES = ("raft-0", "raft-1", "raft-2")
 SMALL = "--set=resources.requests.cpu=10m,client.resources.requests.cpu=10m"  # beside the lab, on two CPUs
 WITHOUT_CLIENT = "--set=client.enabled=false"
+# The chart's default tag names the images that were built last, even if the sources have changed since.
+LAST_BUILD = {"image": {"tag": yaml.safe_load((ROOT / "chart" / "Chart.yaml").read_text())["version"]}}
 # With this quota, Kubernetes rejects a container that does not state what it requests.
 QUOTA = "--hard=requests.cpu=99,limits.cpu=99,requests.memory=99Gi,limits.memory=99Gi,requests.storage=1Ti"
 COMMAND_TIMEOUT_S = 330  # longer than Helm's own

@@ -7,7 +7,6 @@ import sys
 
 import pytest
 
-from tests.ansible.conftest import ROOT, write_playbook
 from tests.commands import run
 from tests.infra.manual import NEWEST_BACKUP, replaced, steps
 from tests.kind.release import CHART, SMALL, WITHOUT_CLIENT, wait_for
@@ -93,10 +92,9 @@ def test_subchart_with_an_alias_is_saved_before_the_lab_deletes_it(home, tmp_pat
     values = "--set=store.replicas=1,store.client.enabled=false,store.resources.requests.cpu=10m"
     home.install(values, "--wait", name="shop", chart=parent)
 
-    (tmp_path / "roles").symlink_to(ROOT / "roles")  # roles find each other relative to the playbook
-    (tmp_path / "playbooks").mkdir()
-    playbook = write_playbook(tmp_path / "playbooks", [{"ansible.builtin.include_role": {"name": "last_backup"}}])
-    place = {"last_backup_context": home.context, "last_backup_namespace": home.namespace}
-    home.play(playbook, last_backup_dir=str(tmp_path), **place)
+    home.kubectl("label", "namespace", home.namespace, "managed-by=raft-zmq-lab")
+    shared = {"lab_platform": "kubernetes", "lab_kube_context": home.context, "lab_registry": "registry.invalid"}
 
-    assert list(tmp_path.glob(f"*-{home.namespace}.shop.backup"))
+    assert home.play("playbooks/destroy.yml", lab_build_dir=str(tmp_path), **shared).returncode == 0
+
+    assert list(home.artifacts.glob(f"*-{home.namespace}.shop.backup"))

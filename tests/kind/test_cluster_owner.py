@@ -21,7 +21,7 @@ from tests.ports import free_port
 
 pytestmark = pytest.mark.playbooks
 
-THEIR_LABEL, LABS_LABEL = "tier=web", "managed-by=raft-zmq-lab"
+THEIR_LABEL, LABS_LABEL, NO_LABELS_YET = "tier=web", "managed-by=raft-zmq-lab", ""
 KIND_THAT_CREATES_NOTHING = """#!/bin/sh
 case " $* " in *" create "*) echo "the test refuses: kind $*" >&2; exit 1 ;; esac
 exec {kind} "$@"
@@ -36,9 +36,10 @@ class Lab:
     name: str
     port: int
 
-    def play(self, playbook: str) -> Play:
-        environment = {"PATH": f"{self.folder}:{os.environ['PATH']}", "KUBECONFIG": str(self.folder / "kubeconfig")}
-        settings = {"lab_platform": "kind", "lab_cluster_name": self.name, "lab_registry_port": self.port}
+    def play(self, playbook: str, path: str = "", **settings: object) -> Play:
+        path = path or f"{self.folder}:{os.environ['PATH']}"
+        environment = {"PATH": path, "KUBECONFIG": str(self.folder / "kubeconfig")}
+        settings |= {"lab_platform": "kind", "lab_cluster_name": self.name, "lab_registry_port": self.port}
         checkout = self.folder / "checkout"
         return run_playbook(playbook, "--skip-tags=backup", checkout=checkout, environment=environment, **settings)
 
@@ -50,8 +51,9 @@ class Lab:
     def create_cluster(self, node_label: str, state: str) -> None:
         node = f"{self.name}-control-plane"
         start_container(node, {"io.x-k8s.kind.cluster": self.name, "io.x-k8s.kind.role": "control-plane"})
-        files = f"echo 'node-labels: {node_label}' >/kind/kubeadm.conf; echo 'in use' >/etc/kubernetes/admin.conf"
-        run("docker", "exec", "--user=0", node, "sh", "-ec", f"mkdir /kind /etc/kubernetes; {files}")
+        if node_label:
+            write = f"mkdir /kind; echo 'node-labels: {node_label}' >/kind/kubeadm.conf"
+            run("docker", "exec", "--user=0", node, "sh", "-ec", write)
         if state == "stopped":
             run("docker", "stop", "--time=0", node)
 
@@ -89,10 +91,10 @@ def new_lab(folder):
         run("docker", "rm", "--force", "--volumes", container)
 
 
-@pytest.mark.parametrize("state", ["running", "stopped"])
-def test_playbooks_refuse_a_cluster_that_has_taken_the_labs_name(new_lab, state):
+@pytest.mark.parametrize(("label", "state"), [(THEIR_LABEL, "running"), (NO_LABELS_YET, "stopped")])
+def test_playbooks_refuse_a_cluster_that_has_taken_the_labs_name(new_lab, label, state):
     new_lab.leave_registry()
-    new_lab.create_cluster(THEIR_LABEL, state)
+    new_lab.create_cluster(label, state)
     before = new_lab.cluster()
 
     for playbook in ("playbooks/destroy.yml", "playbooks/cluster.yml", "site.yml"):
@@ -116,7 +118,6 @@ def test_new_lab_avoids_a_cluster_that_had_the_name_first(new_lab):
     assert destroyed.returncode == 0, destroyed.output
 
 
-@pytest.mark.nightly
 def test_same_cluster_with_the_labs_label_is_deleted(new_lab):
     """So only its owner protects the cluster in the other tests."""
     new_lab.leave_registry()
@@ -126,3 +127,16 @@ def test_same_cluster_with_the_labs_label_is_deleted(new_lab):
 
     assert done.returncode == 0, done.output
     assert new_lab.cluster() == []
+
+
+@pytest.mark.nightly
+def test_without_kind_the_cluster_and_its_registry_stay(new_lab, tmp_path):
+    new_lab.leave_registry()
+    new_lab.create_cluster(LABS_LABEL, "stopped")
+    (tmp_path / "docker").symlink_to(shutil.which("docker"))
+
+    done = new_lab.play("playbooks/destroy.yml", path=f"{tmp_path}:/usr/bin:/bin", lab_tools_dir=str(tmp_path))
+
+    assert done.returncode != 0
+    assert new_lab.cluster() != []
+    assert run("docker", "ps", "--quiet", f"--filter=name={new_lab.name}-registry"), "it says whose cluster that is"

@@ -10,7 +10,7 @@ import shutil
 import pytest
 
 from tests.commands import run
-from tests.kind.release import CHART
+from tests.kind.release import CHART, LAST_BUILD
 
 pytestmark = [pytest.mark.playbooks, pytest.mark.nightly, pytest.mark.timeout(600)]
 
@@ -20,7 +20,7 @@ LINES_MAX = 25  # one screen
 
 def deploy(home, values=None, **settings):
     """Install the images that were built last."""
-    return home.play("playbooks/deploy.yml", images_tag="", lab_chart_values=SMALL | (values or {}), **settings)
+    return home.play("playbooks/deploy.yml", lab_chart_values=SMALL | LAST_BUILD | (values or {}), **settings)
 
 
 def failure(done):
@@ -53,7 +53,7 @@ def test_mistake_in_a_template_is_named(new_home, tmp_path, template, correct, w
     assert correct in file.read_text()
     file.write_text(file.read_text().replace(correct, wrong))
 
-    assert cause in last_screen(deploy(new_home, raft_release_chart=str(chart)))
+    assert cause in last_screen(deploy(new_home, lab_chart_dir=str(chart)))
     assert list(new_home.artifacts.glob("*/cluster/describe.txt"))
 
 

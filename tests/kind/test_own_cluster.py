@@ -73,7 +73,7 @@ def check_restore(sources):
     run("kubectl", "exec", "raft-0", "-n", "raft", "--", "raftctl", "put", "color", "blue")
     enter(f"ansible-playbook playbooks/backup.yml {options}", sources).check_returncode()
 
-    failed = enter(f"{restore} -e operations_ready_timeout_s=40", sources)
+    failed = enter(f"{restore} -e restore_timeout_s=40", sources)
     said = " ".join((failed.stdout + failed.stderr).split())
     assert failed.returncode != 0
     assert "An image cannot be pulled." in said

@@ -6,6 +6,8 @@ import re
 import pytest
 import yaml
 
+from tests.kind.release import LAST_BUILD
+
 pytestmark = [pytest.mark.playbooks, pytest.mark.nightly]
 
 
@@ -37,8 +39,8 @@ def test_lab_keeps_a_namespace_it_did_not_create(new_home, tmp_path):
     assert "secret/theirs" in objects
 
     settings = {"lab_nodes": 1, "lab_build_dir": str(tmp_path)}
-    values = {"image": {"pullSecrets": ["theirs"]}}
-    assert new_home.play("playbooks/deploy.yml", images_tag="", lab_chart_values=values, **settings).returncode == 0
+    values = {"image": LAST_BUILD["image"] | {"pullSecrets": ["theirs"]}}
+    assert new_home.play("playbooks/deploy.yml", lab_chart_values=values, **settings).returncode == 0
     assert contents()[0] >= objects | {"secret/raft-secret", "persistentvolumeclaim/data-raft-0", "pod/raft-0"}
 
     shared = {"lab_platform": "kubernetes", "lab_kube_context": new_home.context, "lab_registry": "registry.invalid"}
@@ -105,7 +107,7 @@ def test_converging_runs_apply_only_changes_and_keep_the_data(new_home):
 
     saved = new_home.get("secret", "raft-secret")
     new_home.kubectl("delete", "secret", "raft-secret")
-    assert changes("--tags=deploy", "--check") == 1
+    assert "raft-secret" in new_home.play("playbooks/deploy.yml", "--check", lab_converge=True).text()
     new_home.create(saved | {"metadata": {field: saved["metadata"][field] for field in ("name", "annotations")}})
 
     values = {"raft": {"log_level": "warning"}}

@@ -110,7 +110,7 @@ TUTORIAL_STEPS = {
         r"\A\Z"
     ),
     "make lab LAB_CONVERGE=true": Step(
-        r"nodes are n1.*✗ Inject faults(?!.*Run the client).*FAILED +A write was acknowledged before a majority"
+        r"nodes are n1.*✗ Inject faults(?!.*steps passed).*FAILED +A write was acknowledged before a majority"
         r".*Repeat +make lab .*lab_converge=false.*Also in the simulator:.*VERDICT: failed",
         exit_code=2,
     ),

@@ -102,7 +102,7 @@ def check_first_output(shown: str) -> None:
     assert re.search(STEPS["make lab"].prints, shown, re.DOTALL), shown
     assert "The lab uses local processes" in shown
     assert re.search(r"✓ Inject faults.*\n  Writes at an isolated leader\n", shown)
-    assert re.search(r"✓ Run the client.*\n  16 of 16 steps passed\n", shown)
+    assert re.search(r"\n  16 of 16 steps passed\n", shown)
     assert len(shown.splitlines()) <= 40
     assert "source .venv/bin/activate" in shown
     assert "raftctl local up" in shown

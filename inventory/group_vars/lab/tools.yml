@@ -29,6 +29,3 @@ tools_wanted:
       linux-arm64: ff749f4b78d9c4f1ec87307df9b50119ed819e2094aa9810cb9acffc3286c8c7
       darwin-amd64: 6851381c486ff6edd691623e3d65c87cb9a5b02887ff8fbbb38d8a031b748387
       darwin-arm64: fd65982c97ddad3106754b69ffa196d0e543aa591930ae52aed1adfb92f8c77f
-
-# Local processes need no tools. `make tools` sets this to true.
-lab_tools_needed: "{{ lab_platform_used != 'local' }}"

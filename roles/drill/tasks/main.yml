@@ -1,12 +1,4 @@
 ---
-- name: Check the platform
-  ansible.builtin.assert:
-    that: drill_platform != "kubernetes"
-    fail_msg: >-
-      lab_platform kubernetes: drills delete volumes, so they run only in the lab's own cluster on kind, or as local
-      processes. Use LAB_PLATFORM=kind or LAB_PLATFORM=local.
-    quiet: true
-
 - name: Start the drill
   ansible.builtin.command:
     argv:
@@ -15,10 +7,10 @@
       - raftlab
       - drill
       - start
-      - "{{ drill_name }}"
-      - --on={{ 'local' if drill_platform == 'local' else 'kubernetes' }}
-      - --dir={{ (drill_source_dir ~ '/build/drill') | relpath }}
-    chdir: "{{ '.' | realpath }}"  # the user's directory, to which the printed paths are relative
+      - "{{ lab.drill }}"
+      - --on={{ 'local' if lab.platform == 'local' else 'kubernetes' }}
+      - --dir={{ (lab.build_dir ~ '/drill') | relpath }}
+    chdir: "{{ lab.users_dir }}"
   register: drill_start
   changed_when: true
   failed_when: false
@@ -31,4 +23,4 @@
 
 - name: Show what an operator sees
   ansible.builtin.debug:
-    msg: "{{ drill_start.stdout | trim }}"
+    msg: "{{ drill_start.stdout_lines }}"

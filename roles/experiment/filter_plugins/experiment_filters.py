@@ -2,47 +2,31 @@
 
 import os
 import shlex
-from typing import TypedDict
+from collections.abc import Mapping
+from typing import Any
+
+TIME_LIMIT = "20m"
 
 
-class Request(TypedDict):
-    """As in meta/argument_specs.yml."""
-
-    platform: str
-    context: str
-    namespace: str
-    release: str
-    server: str
-    registry: str
-    time_limit: str
-
-
-def options(request: Request) -> str:
+def options(lab: Mapping[str, Any]) -> str:
     """For the lab's own run."""
-    server = request["server"]
-    words = ["--on=local" if request["platform"] == "local" else "--on=kubernetes"]
-    if server:
-        words += ["--server", os.path.realpath(server)]
-        words += ["--registry", request["registry"], "--time-limit", request["time_limit"]]
-    if request["platform"] != "local":
-        release = "" if server else request["release"]
-        words += [f"--context={request['context']}", f"--namespace={request['namespace']}", f"--release={release}"]
-    return _quoted(words)
+    words = ["--on=local" if lab["platform"] == "local" else "--on=kubernetes"]
+    if lab["server"]:
+        words += ["--server", lab["server"], "--registry", lab["image_registry"], "--time-limit", TIME_LIMIT]
+    if lab["platform"] != "local":
+        release = "" if lab["server"] else lab["release"]
+        words += [f"--context={lab['context']}", f"--namespace={lab['namespace']}", f"--release={release}"]
+    return shlex.join(words)
 
 
-def selection(request: Request) -> str:
+def selection(lab: Mapping[str, Any]) -> str:
     """The fewest with which the user repeats an experiment on the same server and cluster."""
-    words = ["--server", request["server"]]
-    if request["platform"] != "local":
+    words = ["--server", os.path.relpath(lab["server"])]
+    if lab["platform"] != "local":
         words += ["--on", "kubernetes"]
-    if request["platform"] == "kubernetes":
-        words += ["--context", request["context"], "--namespace", request["namespace"]]
-        words += ["--registry", request["registry"]]
-    return _quoted(words)
-
-
-def _quoted(words: list[str]) -> str:
-    return shlex.join(map(str, words))  # YAML makes a number of a name such as 2027
+    if lab["platform"] == "kubernetes":
+        words += ["--context", lab["context"], "--namespace", lab["namespace"], "--registry", lab["image_registry"]]
+    return shlex.join(words)
 
 
 class FilterModule:

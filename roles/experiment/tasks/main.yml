@@ -2,9 +2,9 @@
 - name: Run the experiment
   ansible.builtin.shell:
     cmd: >-
-      exec {{ ansible_playbook_python | quote }} -m raftlab experiment run {{ experiment_name | quote }}
-      {{ experiment_request | experiment_options }} --link=artifacts/latest > {{ experiment_output | quote }}
-    chdir: "{{ experiment_source_dir }}"
+      exec {{ ansible_playbook_python | quote }} -m raftlab experiment run {{ lab.experiment | quote }}
+      {{ lab | experiment_options }} --link=artifacts/latest > {{ experiment_output | quote }}
+    chdir: "{{ lab.root }}"
   environment:
     COLUMNS: "78"  # the output is indented
     PYTHONUNBUFFERED: "1"  # your server and its client need not flush their output
@@ -26,9 +26,9 @@
     msg: |-
       Next steps
         Open the report   {{ experiment_report_file }}
-      {% if experiment_path_command %}
-        Get the commands  {{ experiment_path_command }}
+      {% if lab.activation_command %}
+        Get the commands  {{ lab.activation_command }}
       {% endif %}
-        Remove the lab    {{ experiment_destroy_command }}
-        Repeat one fault  raftlab experiment run leader-killed {{ experiment_request | experiment_selection }}
-  when: experiment_server != ""
+        Remove the lab    {{ lab.destroy_command }}
+        Repeat one fault  raftlab experiment run leader-killed {{ lab | experiment_selection }}
+  when: lab.server != ""

@@ -1,52 +1,65 @@
 ---
-- name: Check your own Raft  # included, because it sets images_raft_check
-  ansible.builtin.include_tasks: check_raft.yml
-  when: images_raft != "" and images_raft_check.rc is not defined
+- name: Download the libraries
+  ansible.builtin.import_tasks: wheelhouse.yml
+  when: lab.images.needs_libraries
 
-- name: Compute the tag, and look for images that have it
-  ansible.builtin.import_tasks: check.yml
+- name: Copy your own Raft
+  ansible.builtin.copy:
+    src: "{{ lab.images.raft_dir }}/{{ item }}"
+    dest: "{{ lab.root }}/build/raft/{{ (lab.images.tags | last ~ '/' ~ item) | dirname }}/"
+    mode: "0755"
+    directory_mode: "0755"
+  loop: "{{ lab.images.raft_files }}"
 
 - name: Build the missing images
-  when: images_found.rc != 0 and not ansible_check_mode
-  block:
-    - name: Prepare the wheelhouse
-      ansible.builtin.import_tasks: wheelhouse.yml
-
-    - name: Copy your own Raft
-      ansible.builtin.copy:
-        src: "{{ images_raft_sources.folder }}/{{ item }}"
-        dest: "{{ images_source_dir }}/build/raft/{{ (images_tag ~ '/' ~ item) | dirname }}/"
-        mode: "0755"
-        directory_mode: "0755"
-      loop: "{{ images_raft_sources.names }}"
-
-    - name: Build the images
-      ansible.builtin.command:
-        argv:
-          - env
-          - -uBUILDX_BUILDER  # another builder would not load the images into Docker
-          - BUILDX_NO_DEFAULT_ATTESTATIONS=1  # with the time of the build, the same sources would give another image
-          - DOCKER_DEFAULT_PLATFORM={{ images_platform }}
-          - docker
-          - build
-          - --tag={{ item.name }}:{{ item.tag }}
-          - --target={{ item.stage }}
-          - --build-arg=BASE_IMAGE={{ images_base }}
-          - --build-arg=VERSION={{ images_version }}
-          - --build-arg=REVISION={{ item.tag }}
-          - --build-arg=RAFT={{ images_raft_sources.names | first | default('') }}
-          - "{{ images_source_dir }}"
-      loop: "{{ images_targets | images_builds(images_names, images_tags, images_source_tag) }}"
-      loop_control:
-        label: "{{ item.target }} {{ item.tag }}"
-        index_var: images_build_index
-      register: images_last_build
-      changed_when: true
-      # The images share most stages, so a failure would only repeat. Ansible before 2.18 cannot parse `break_when`.
-      when: images_build_index == 0 or images_last_build.rc | default(1) == 0
-
-- name: Describe the change
-  ansible.builtin.debug:
-    msg: "Would build the {{ images_targets | join(' and ') }} images with the tag {{ images_tag }}."
+  ansible.builtin.command:
+    argv:
+      - env
+      - -uBUILDX_BUILDER  # another builder would not load the images into Docker
+      - BUILDX_NO_DEFAULT_ATTESTATIONS=1  # with the time of the build, the same sources would give another image
+      - DOCKER_DEFAULT_PLATFORM={{ lab.images.platform }}
+      - docker
+      - build
+      - --tag={{ item.name }}:{{ item.tag }}
+      - --target={{ item.stage }}
+      - --build-arg=BASE_IMAGE={{ lab.images.base }}
+      - --build-arg=VERSION={{ lab.images.version }}
+      - --build-arg=REVISION={{ item.tag }}
+      - --build-arg=RAFT={{ lab.images.raft_files | first | default('') }}
+      - "{{ lab.root }}"
+  loop: "{{ lab.images.builds }}"
+  loop_control:
+    label: "{{ item.stage }} {{ item.tag }}"
+    index_var: images_build_index
+  register: images_last_build
   changed_when: true
-  when: ansible_check_mode and images_found.rc != 0
+  # The images share most stages, so a failure would only repeat. Ansible before 2.18 cannot parse `break_when`.
+  when: images_build_index == 0 or images_last_build.rc | default(1) == 0
+
+- name: Push the images  # the version is the chart's default tag, so it never includes the user's own Raft
+  ansible.builtin.shell:
+    cmd: |
+      set -e
+      for image in {{ lab.images.names | map('quote') | join(' ') }}; do
+        docker tag "$image:{{ lab.images.tags | first }}" "$image:{{ lab.images.version }}"
+        for tag in {{ lab.images.tags | join(' ') }} {{ lab.images.version }}; do
+          docker push --quiet "$image:$tag"
+        done
+      done
+  register: images_pushed
+  until: images_pushed.rc == 0  # a registry that was just started may need a moment
+  retries: 5
+  delay: 1
+  changed_when: true
+  when: lab.images.needs_push
+
+- name: Check that your server's images build  # before the old cluster is deleted; the experiment reuses the layers
+  ansible.builtin.command:
+    argv:
+      - "{{ ansible_playbook_python }}"
+      - -m
+      - raftlab.experiments.commands.check_server
+      - "{{ lab.server }}"
+      - --build-for={{ lab.image_registry }}
+  changed_when: false
+  when: lab.server != "" and lab.platform == "kind"

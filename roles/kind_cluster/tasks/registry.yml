@@ -1,9 +1,9 @@
 ---
 # Follows https://kind.sigs.k8s.io/docs/user/local-registry/. The registry joins kind's network, and each node maps
-# localhost:PORT to the registry.
+# localhost:5001, the default of the chart, to the registry.
 - name: Connect the registry to kind's network
   ansible.builtin.command:
-    argv: [docker, network, connect, "{{ kind_cluster_network }}", "{{ kind_cluster_registry }}"]
+    argv: [docker, network, connect, kind, "{{ lab.registry.name }}"]
   register: kind_cluster_connected
   changed_when: kind_cluster_connected.rc == 0
   failed_when: kind_cluster_connected.rc != 0 and 'already' not in kind_cluster_connected.stderr
@@ -12,7 +12,7 @@
   ansible.builtin.shell:
     cmd: |
       set -e
-      nodes=$(kind get nodes --name {{ kind_cluster_name | quote }})
+      nodes=$(kind get nodes --name {{ lab.cluster.name | quote }})
       for node in $nodes; do
         docker exec "$node" sh -c {{ kind_cluster_script | quote }} sh {{ kind_cluster_hosts_toml | quote }}
       done
@@ -23,6 +23,6 @@
       mkdir -p {{ kind_cluster_certs_dir }} && cd {{ kind_cluster_certs_dir }} &&
       if [ "$1" != "$(cat hosts.toml)" ]; then echo "$1" | tee hosts.toml; fi
     kind_cluster_hosts_toml: |-
-      server = "http://{{ kind_cluster_registry }}:5000"
-      [host."http://{{ kind_cluster_registry }}:5000"]
-    kind_cluster_certs_dir: /etc/containerd/certs.d/localhost:{{ kind_cluster_registry_port }}
+      server = "http://{{ lab.registry.name }}:5000"
+      [host."http://{{ lab.registry.name }}:5000"]
+    kind_cluster_certs_dir: /etc/containerd/certs.d/localhost:5001

@@ -1,51 +1,51 @@
 ---
-- name: Set this run's directory  # once, because its name is the current time
-  ansible.builtin.set_fact:
-    logs_dir: "{{ logs_artifacts_dir }}/{{ logs_run_id }}"
+# evidence.json, in the new directory, describes the files.
+- name: Save each node's log and the cluster state  # on Kubernetes, with `kubectl logs`
+  ansible.builtin.command:
+    argv: "{{ [ansible_playbook_python, '-m'] + logs_program + [lab.logs_dir] }}"
+  register: logs_collected
+  changed_when: true
+  failed_when: false
+  vars:
+    logs_program: "{{ logs_of_processes if lab.platform == 'local' else logs_of_pods }}"
+    logs_of_processes: [raftlab.evidence.local, "{{ lab.local_dir }}"]
+    logs_of_pods:
+      - raftlab.evidence
+      - --context={{ lab.context }}
+      - --namespace={{ lab.namespace }}
+      - --release={{ lab.release }}
+      - --removed={{ lab.root }}/artifacts/experiments/removed-pods
+      - --run-client={{ logs_runs_client }}
 
-- name: Hide the previous run's result  # a mere collection tests nothing, so its failure does not outdate that result
-  ansible.builtin.import_tasks: hide_latest.yml
-  when: logs_run_client | bool
+- name: Stop the local nodes that this run has tested  # only now, because a slow shutdown looks like an outage
+  ansible.builtin.command:
+    argv: "{{ lab.raftctl + ['local', 'down', '--dir=' ~ lab.local_dir] }}"
+  changed_when: true
+  when: lab.stops_nodes
 
-- name: Check that the directory is unused
-  ansible.builtin.import_tasks: check.yml
+- name: Check that the nodes could be read
+  ansible.builtin.assert:
+    that: logs_collected.rc == 0
+    fail_msg: "{{ logs_collected.stderr | default(logs_collected.msg, true) | split | join(' ') }}"
+    quiet: true
 
-- name: Collect the logs of local nodes
-  ansible.builtin.include_tasks: local.yml
-  when: logs_platform == "local"
-
-- name: Collect the logs of the release
-  ansible.builtin.include_tasks: kubernetes.yml
-  when: logs_platform != "local"
-
-- name: Save the chart's values for repeating the run
-  ansible.builtin.copy:
-    content: "{{ logs_chart_values | to_json }}"
-    dest: "{{ logs_values_file }}"
-    mode: "0600"
-  when: logs_chart_values is mapping
-
-- name: Record the request, and the result of the safety tests
+- name: Record what the run was asked to do, and the result of the safety tests
   ansible.builtin.copy:
     content: "{{ item.value }}\n"
-    dest: "{{ logs_dir }}/{{ item.key }}"
-    mode: u+rw
-  loop: "{{ logs_records | dict2items | selectattr('value') }}"
-  loop_control: {label: "{{ item.key }}"}
-  vars:
-    logs_records:
-      repeat.txt: "{{ logs_repeat }}"
-      request.json: "{{ logs_request | to_json if logs_request else '' }}"
-      safety-tests.json: "{{ logs_safety_tests | to_json if logs_safety_tests else '' }}"
+    dest: "{{ item.key }}"
+    mode: "{{ '0600' if item.key.endswith('.values.json') else 'u+rw' }}"  # the chart's values may hold secrets
+  loop: "{{ lab.records | dict2items }}"
+  loop_control: {label: "{{ item.key | basename }}"}
+  no_log: "{{ ansible_verbosity > 0 }}"
 
 - name: Link the newest run
   ansible.builtin.file:
-    src: "{{ logs_dir | basename }}"
-    dest: "{{ logs_artifacts_dir }}/latest"
+    src: "{{ lab.logs_dir | basename }}"
+    dest: "{{ lab.latest_link }}"
     state: link
     force: true
     follow: false
 
-- name: Show the directory
+- name: Show the directory, after any logs that could not be read
   ansible.builtin.debug:
-    msg: "{{ logs_dir | relpath }}"
+    msg: "{{ logs_collected.stdout_lines + [lab.logs_dir | relpath] }}"

@@ -1,26 +1,31 @@
 ---
 - name: Delete the previous copy of the chart
   ansible.builtin.file:
-    path: "{{ publish_build_dir }}/chart"
+    path: "{{ lab.build_dir }}/chart"
     state: absent
 
 - name: Copy the chart
   ansible.builtin.copy:
-    src: "{{ publish_chart }}/"
-    dest: "{{ publish_build_dir }}/chart/"
+    src: "{{ lab.chart_dir }}/"
+    dest: "{{ lab.build_dir }}/chart/"
     remote_src: true  # one module for all files
     mode: preserve
 
 - name: Set the images in the copy  # the tag identifies the sources, so a changed build is pulled
   ansible.builtin.replace:
-    path: "{{ publish_build_dir }}/chart/values.yaml"
+    path: "{{ lab.build_dir }}/chart/values.yaml"
     regexp: "(?m)^  {{ item.key }}: .*$"
     replace: "  {{ item.key }}: {{ item.value }}"
-  loop: "{{ {'registry': publish_registry, 'tag': publish_tag | to_json, 'pullPolicy': 'IfNotPresent'} | dict2items }}"
+  loop: "{{ publish_image | dict2items }}"
+  vars:
+    publish_image:
+      registry: "{{ lab.image_registry }}"
+      tag: "{{ lab.images.tags | default(['']) | last | to_json }}"
+      pullPolicy: IfNotPresent
 
 - name: Package the chart
   ansible.builtin.command:
-    argv: [helm, package, "{{ publish_build_dir }}/chart", --destination, "{{ publish_build_dir }}"]
+    argv: [helm, package, "{{ lab.build_dir }}/chart", --destination, "{{ lab.build_dir }}"]
   register: publish_package
   changed_when: true
 

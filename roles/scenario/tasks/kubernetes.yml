@@ -1,7 +1,7 @@
 ---
 - name: Enable the client  # with the current values of the release
   ansible.builtin.command:
-    argv: "{{ scenario_helm + ['upgrade', scenario_release, scenario_chart] + scenario_options }}"
+    argv: "{{ lab.helm + ['upgrade', lab.release, lab.chart_dir] + scenario_options }}"
   changed_when: true
   vars:
     scenario_options: [--reset-then-reuse-values, --set=client.enabled=true, --no-hooks]
@@ -10,8 +10,8 @@
   ansible.builtin.shell:
     cmd: |
       set -o pipefail
-      {{ scenario_helm | map('quote') | join(' ') }} get hooks {{ scenario_release | quote }} |
-        {{ scenario_kubectl | map('quote') | join(' ') }} create --filename=- \
+      {{ lab.helm | map('quote') | join(' ') }} get hooks {{ lab.release | quote }} |
+        {{ lab.kubectl | map('quote') | join(' ') }} create --filename=- \
           --selector=app.kubernetes.io/component=client
     executable: bash
   register: scenario_started
@@ -26,15 +26,10 @@
       - -m
       - raftlab.evidence.wait
       - client
-      - --context={{ scenario_context }}
-      - --namespace={{ scenario_namespace }}
+      - --context={{ lab.context }}
+      - --namespace={{ lab.namespace }}
       - --timeout-s={{ scenario_timeout_s }}
       - --verbosity={{ ansible_verbosity }}
-  register: scenario_waited
+  register: scenario_client
   changed_when: false
   failed_when: false
-
-- name: Store the result
-  ansible.builtin.set_fact:
-    scenario_output: "{{ scenario_waited.stdout }}"
-    scenario_client_failure: "{{ '' if scenario_waited.rc == 0 else scenario_waited.stderr }}"

@@ -1,36 +1,38 @@
 """The filter for the end of a run that has passed: what the user can do next."""
 
 import json
+import os
 import shlex
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
-Lab = Mapping[str, Any]  # `validate_lab` in tasks/main.yml
+Lab = Mapping[str, Any]
 Step = tuple[str, str]  # the label and the command
 
 LABEL_COLUMNS = 18
 FAILOVER = "writes at an isolated leader"  # a situation in raftlab/fault_scenario/situations.py
 
 
-def next_steps(lab: Lab) -> str:
+def next_steps(lab: Lab) -> list[str]:
     release = f" (Helm release {lab['release']} in namespace {lab['namespace']})" if lab["context"] else ""
     rows = [f"  {label:{LABEL_COLUMNS}}{command}" for label, command in _steps(lab)]
-    return "\n".join([f"Next steps{release}", *rows])
+    return [f"Next steps{release}", *rows]
 
 
 def _steps(lab: Lab) -> Iterator[Step]:
-    yield "Open the report", shlex.quote(lab["report_file"])
-    if lab["path_command"]:
-        yield "Get the commands", lab["path_command"]
+    local_dir = shlex.quote(os.path.relpath(lab["local_dir"]))
+    yield "Open the report", shlex.quote(os.path.relpath(Path(lab["logs_dir"], "report.html")))
+    if lab["activation_command"]:
+        yield "Get the commands", lab["activation_command"]
     yield "Read the logs", _log_command(lab)
 
     if lab["context"]:
         yield from _steps_on_kubernetes(lab)
-    elif lab["platform"] == "local" and (lab["nodes_run"] or _were_left_running(lab)):
-        yield "Use the cluster", f"raftctl --config {shlex.quote(lab['local_dir'])}/client.yaml status"
+    elif lab["platform"] == "local" and (lab["keeps_nodes"] or _were_left_running(lab)):
+        yield "Use the cluster", f"raftctl --config {local_dir}/client.yaml status"
     elif lab["platform"] == "local":
-        yield "Start the nodes", f"raftctl local up --dir {shlex.quote(lab['local_dir'])}"
+        yield "Start the nodes", f"raftctl local up --dir {local_dir}"
 
     collected_from = _read(lab, "evidence.json").get("context", "")
     if collected_from in ("", lab["context"]):  # otherwise, the release may not be the lab's
@@ -38,7 +40,7 @@ def _steps(lab: Lab) -> Iterator[Step]:
 
 
 def _read(lab: Lab, name: str) -> Any:
-    file = Path(lab["folder"], name)
+    file = Path(lab["logs_dir"], name)
     return json.loads(file.read_text(encoding="utf-8")) if file.exists() else {}
 
 
@@ -54,7 +56,7 @@ def _log_command(lab: Lab) -> str:
     reached = _read(lab, "situations.json").get("reached", [])
     titles = [situation["title"] for situation in reached if situation.get("begin")]
 
-    command = f"raftlab log {shlex.quote(str(Path(lab['report_file']).parent))}"
+    command = f"raftlab log {shlex.quote(os.path.relpath(lab['logs_dir']))}"
     if titles:
         command += f" -s {titles.index(FAILOVER) + 1 if FAILOVER in titles else 1}"
     return f"{command} --elections"
@@ -74,5 +76,5 @@ def _steps_on_kubernetes(lab: Lab) -> Iterator[Step]:
 class FilterModule:
     """Ansible loads the filters from a class with this name."""
 
-    def filters(self) -> dict[str, Callable[..., str]]:
+    def filters(self) -> dict[str, object]:
         return {"validate_next_steps": next_steps}

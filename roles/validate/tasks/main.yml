@@ -1,37 +1,48 @@
 ---
-- name: Check that there are logs
-  ansible.builtin.assert:
-    that: validate_dir is exists
-    fail_msg: >-
-      There is no {{ validate_dir | relpath }}, because no logs were collected since the last run began. Collect them
-      with `ansible-playbook {{ lab_playbooks }}/collect_logs.yml`.
-    quiet: true
-  when: validate_dir | basename == "latest"
-
 - name: Check the logs and write the report
-  ansible.builtin.import_tasks: judge.yml
+  ansible.builtin.command:
+    argv:
+      - "{{ ansible_playbook_python }}"
+      - -m
+      - raftlab
+      - report
+      - --verdict={{ 'brief' if validate_ends_the_lab and ansible_verbosity == 0 else 'full' }}
+      - "{{ lab.logs_dir }}"
+    chdir: "{{ lab.users_dir }}"
+  environment:
+    COLUMNS: "78"  # the output is indented
+  register: validate_verdict
+  changed_when: true
+  failed_when: false
+
+- name: Show the result
+  ansible.builtin.debug:
+    msg: "{{ validate_verdict.stdout_lines + validate_verdict.stderr_lines }}"
+
+- name: Check that every step passed  # the verdict includes the safety tests, from safety-tests.json
+  ansible.builtin.assert:
+    that:
+      - validate_verdict.rc == 0
+      - lab.earlier_failure == ""
+    fail_msg: |-
+      {{ validate_diagnosis or lab.earlier_failure or validate_reason }}
+      To see the whole run, open {{ (lab.logs_dir ~ '/report.html') | relpath | quote }} in a browser.
+    quiet: true
   vars:
-    validate_summarizes_pass: "{{ ansible_verbosity == 0 }}"
+    validate_reason: >-
+      {{ 'The check ended with an error.' if validate_verdict.stderr else 'The logs did not pass all checks.' }}
+    validate_diagnosis_file: "{{ lab.logs_dir }}/diagnosis.txt"
+    validate_diagnosis: >-
+      {{ lookup('ansible.builtin.file', validate_diagnosis_file) if validate_diagnosis_file is file else '' }}
 
 - name: Show the next steps
   ansible.builtin.debug:
-    msg: "{{ validate_lab | validate_next_steps }}"
-  vars:
-    validate_lab:
-      platform: "{{ validate_platform }}"
-      context: "{{ validate_context }}"
-      namespace: "{{ validate_namespace }}"
-      release: "{{ validate_release }}"
-      nodes_run: "{{ validate_nodes_run | bool }}"
-      folder: "{{ validate_dir }}"
-      local_dir: "{{ validate_local_dir | relpath }}"
-      report_file: "{{ validate_report_file }}"
-      path_command: "{{ validate_path_command }}"
-      destroy_command: "{{ validate_destroy_command }}"
+    msg: "{{ lab | validate_next_steps }}"
+  when: validate_ends_the_lab
 
 - name: Record the pass  # lets a converging run skip the tests
   ansible.builtin.copy:
-    content: "{{ validate_tested }}"
-    dest: "{{ validate_pass_file }}"
+    content: "{{ item.value }}"
+    dest: "{{ item.key }}"
     mode: u+rw
-  when: validate_tested != ""
+  loop: "{{ lab.records | dict2items }}"

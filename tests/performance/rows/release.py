@@ -39,7 +39,7 @@ class Measurement(Release):
 
     def operate(self, playbook: str, **settings: object) -> None:
         """Run a playbook for this release. A busy machine delays the responses of the nodes."""
-        settings |= {"kube_context": self.context, "operations_healthy_timeout_s": 300}
+        settings |= {"kube_context": self.context, "scale_healthy_timeout_s": 300}
         assert self.play(f"playbooks/{playbook}.yml", **settings).returncode == 0
 
     def leader(self) -> str:

@@ -159,7 +159,7 @@ def test_situations_of_an_experiment_are_its_faults(run):
 
 
 def test_suggested_command_shows_a_failover_and_leads_to_the_other_situations(run):
-    suggested = runpy.run_path(str(FILTERS))["_log_command"]({"folder": run, "report_file": run / "report.html"})
+    suggested = runpy.run_path(str(FILTERS))["_log_command"]({"logs_dir": run})
 
     lines = shown(*shlex.split(suggested)[2:])
 

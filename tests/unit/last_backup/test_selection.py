@@ -14,7 +14,7 @@ from raftlab.last_backup import online
 from raftlab.last_backup.__main__ import Saver
 from raftlab.remote.kubernetes.objects import is_chart_statefulset
 from raftlab.remote.kubernetes.release import Release
-from roles.operations.filter_plugins.operations_filters import only_nodes
+from roles.decide.decisions.release import only_nodes
 
 TOOL = """#!/bin/sh
 cd "${0%/*}"

@@ -1,0 +1,12 @@
+---
+# For `make tools`. preflight.yml does the same if the lab needs them.
+- name: Install the tools
+  hosts: localhost
+  gather_facts: false
+  strategy: linear
+  environment: "{{ lab.environment | default({}) }}"
+  tags: tools
+  roles:
+    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+      decide_step: tools
+    - role: ../../roles/tools

@@ -1,0 +1,174 @@
+"""The step `deploy`. By default, it replaces the nodes. With lab_converge, it changes them only if they differ."""
+
+import hashlib
+import json
+import os
+import sys
+
+import yaml
+
+from roles.decide.decisions import images, namespaces, release, site, teardown, tools, values
+from roles.decide.decisions.lab import Deployment, Lab
+from roles.decide.decisions.machine import RAFTCTL
+from roles.decide.decisions.request import RefusalError
+from roles.decide.decisions.run import Run
+from roles.decide.decisions.target import Target, describe
+
+_TESTING_STEPS = ("scenario", "collect_logs", "validate")
+_CLIENT_ARGUMENTS = [
+    "run",
+    "--config=/etc/raft-client/client.yaml",
+    "--history=/history/history.jsonl",
+    "--kill-leader=raftctl fault $LEADER kill --for 1",  # the clients are running by the time raftctl has started
+]
+
+
+def deploy(run: Run, target: Target) -> Lab:
+    lab = _local_nodes(run, target) if target.platform == "local" else _release(run, target)
+    run.memory.deployed_to = describe(run, "deploy", target)
+
+    if not lab["deployment"]["is_up_to_date"]:
+        run.outdated_files.append(run.machine.pass_file)
+    lab["deployment"]["passed_run"] = _passed_run(run) if lab["deployment"]["is_up_to_date"] else ""
+    if lab["deployment"]["passed_run"]:
+        _omit_the_tests(run)
+    return lab
+
+
+def _passed_run(run: Run) -> str:
+    """The directory of the run in which the same nodes have passed, unless their code now fails in the simulator."""
+    file, safety_tests = run.machine.pass_file, run.request.variables.get("simulate_result", {})
+    if not file.exists() or safety_tests.get("violations") or safety_tests.get("missing"):
+        return ""
+
+    digest, _, folder = file.read_text(encoding="utf-8").strip().partition(" ")
+    return folder if digest == run.memory.deployed_digest and (file.parent / folder).is_dir() else ""
+
+
+def _omit_the_tests(run: Run) -> None:
+    site.omit(run, _TESTING_STEPS)
+    run.notes.append(
+        "The nodes are up to date and have already passed the tests. "
+        f"To test them again, add `--tags {','.join(_TESTING_STEPS)}`."
+    )
+
+
+def _digest(*parts: object) -> str:
+    return hashlib.sha256(json.dumps(parts, sort_keys=True, default=str).encode()).hexdigest()
+
+
+def chart_values(run: Run, target: Target) -> dict[str, object]:
+    """In increasing precedence: the lab's values, the user's, and those that the lab requires."""
+    own = {
+        "replicas": run.settings.nodes,
+        # The content of this tag never changes.
+        "image": {
+            "registry": target.registry_inside,
+            "tag": images.tags(run, target)[-1],
+            "pullPolicy": "IfNotPresent",
+        },
+        # For the fault scenario, and so that students can follow a write in the logs
+        "raft": {"fault_injection": True, "log_level": "debug"},
+        "client": {"args": _CLIENT_ARGUMENTS},
+    }
+    return values.merged(own, run.changed_values, {"client": {"enabled": False, "name": "client"}})
+
+
+def _release(run: Run, target: Target) -> Lab:
+    memory, settings = run.memory, run.settings
+    wanted = chart_values(run, target)
+    deletions = teardown.Plan(run, target)
+    lab = Lab(namespace_needs="nothing", checkout=run.machine.checkout)
+    is_up_to_date, options = False, []
+
+    is_empty = memory.empty_namespace == f"{target.context} {settings.namespace}"
+    if not is_empty:
+        ownership, is_claimed = namespaces.check_owner(run, target)
+        if not settings.converge:
+            deletions.delete_release(ownership)
+        if ownership == "missing" or deletions.namespace:
+            lab["namespace_needs"] = "create"
+        elif deletions.release or not is_claimed:
+            lab["namespace_needs"] = "claim"
+
+    if settings.converge and not is_empty:
+        options = tools.helm_upgrade_options(run)
+        is_up_to_date = _is_up_to_date(run, target, wanted, options)
+
+    memory.empty_namespace = ""
+    memory.has_new_nodes = is_empty or not settings.converge
+    chart_hash = images.content_hash([""], run.machine.chart_dir)
+    memory.deployed_digest = _digest(describe(run, "deploy", target), chart_hash, wanted)
+
+    lab["teardown"] = deletions.finish()
+    lab["deployment"] = Deployment(is_up_to_date=is_up_to_date, chart_values=wanted, helm_options=options)
+    if not is_up_to_date:
+        verb = "install" if memory.has_new_nodes else "install or upgrade"
+        run.changes.append(f"Would {verb} the release {settings.release} in namespace {settings.namespace}.")
+    return lab
+
+
+def _is_up_to_date(run: Run, target: Target, wanted: values.Values, options: list[str]) -> bool:
+    """The step `scenario` enables the client, which is no difference."""
+    installed = release.installed(run, target)
+    if not installed or installed["info"]["status"] != "deployed":
+        return False
+
+    has_client = values.by_path(installed.get("config") or {}).get("client.enabled", False)
+    compared = values.merged(wanted, {"client": {"enabled": has_client}})
+    return not release.differences(run, target, installed, compared, options)
+
+
+def _local_nodes(run: Run, target: Target) -> Lab:
+    machine = run.machine
+    if not run.settings.converge:
+        lab = replace_local_nodes(run, target)
+    elif not machine.has_local_nodes and (machine.local_dir / "client.yaml").exists():
+        raise RefusalError(
+            f"The nodes cannot be kept, because {machine.local_dir}/cluster.yaml is missing. Restore that file, or "
+            "stop any running nodes with `kill` and run without lab_converge, which saves their data and replaces them."
+        )
+    else:
+        lab = Lab(teardown=teardown.Plan(run, target).finish(), deployment=_local_deployment(run, may_keep=True))
+
+    run.memory.has_new_nodes = not (run.settings.converge and machine.has_local_nodes)
+    return lab
+
+
+def replace_local_nodes(run: Run, target: Target) -> Lab:
+    deletions = teardown.Plan(run, target)
+    deletions.delete_local_nodes()
+    if deletions.local_nodes and run.settings.raft:  # `raftctl local up` checks it too, but then the old data is gone
+        check_raft(run)
+    return Lab(teardown=deletions.finish(), deployment=_local_deployment(run, may_keep=False))
+
+
+def check_raft(run: Run) -> None:
+    program = [sys.executable, "-m", "raftlab.experiments.commands.check_raft"]
+    run.machine.read(*program, os.path.realpath(run.settings.raft))
+
+
+def _local_deployment(run: Run, may_keep: bool) -> Deployment:
+    machine, nodes = run.machine, run.settings.nodes
+    wanted = Deployment(log_level=values.local_log_level(run.changed_values), raft_hash=images.raft_hash(run))
+    version = machine.read(*RAFTCTL, "--version").split()[-1] if may_keep else ""  # it includes a hash of the sources
+
+    wanted["is_up_to_date"] = may_keep and machine.has_local_nodes and _are_running(run, wanted, version)
+    run.memory.deployed_digest = _digest(machine.local_dir, nodes, version, wanted["raft_hash"])
+    if not wanted["is_up_to_date"]:
+        run.changes.append(f"Would start {nodes} nodes in {machine.local_dir}.")
+    return wanted
+
+
+def _are_running(run: Run, wanted: Deployment, version: str) -> bool:
+    folder = run.machine.local_dir
+    survey = run.machine.ask(*RAFTCTL, f"--config={folder}/client.yaml", "--timeout-s=3", "status", "--json").stdout
+    versions = [node["status"]["version"] for node in json.loads(survey or "[]") if node["status"]]
+
+    saved = yaml.safe_load((folder / "cluster.yaml").read_bytes()) or {}
+    raft_file = folder / "own-raft"
+    return (
+        versions == [version] * run.settings.nodes
+        and saved.get("settings", {}).get("log_level") == wanted["log_level"]
+        and (raft_file.read_text(encoding="utf-8") if raft_file.exists() else "") == wanted["raft_hash"]
+    )

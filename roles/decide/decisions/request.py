@@ -1,0 +1,54 @@
+"""What a step is asked to do, and what the run's earlier steps have decided."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).resolve().parents[3]
+
+
+class RefusalError(Exception):
+    """The step must not begin. The message says why, and what to do instead."""
+
+
+class MisdirectedError(RefusalError):
+    """The run needs another cluster or another Ansible, so the lab's last result is still its newest."""
+
+
+@dataclass
+class Memory:
+    """All that one step leaves for the later ones of the same run. It travels in `lab.memory`."""
+
+    later_steps: list[str] = field(default_factory=list)  # of site.yml, which will run
+    omitted_steps: list[str] = field(default_factory=list)  # of site.yml, which have nothing to do
+    has_checked_inputs: bool = False
+    announced_target: str = ""
+
+    auto_platform: str = ""  # so that the run stays on kind even if Docker fails
+    lab_platform: str = ""  # of the last step that acted on the lab
+    lab_context: str = ""
+    empty_namespace: str = ""  # with its context; in a cluster that the run has created, until it deploys there
+    pushed_to: str = ""  # the registry that has got the images
+
+    deployed_to: str = ""  # the description of a target; the next two fields are about its nodes
+    deployed_digest: str = ""
+    has_new_nodes: bool = False
+    must_stop_nodes: bool = False  # once their logs are collected
+    logs_dir: str = ""
+
+
+@dataclass(frozen=True)
+class Request:
+    """The inputs from Ansible."""
+
+    step: str
+    variables: Mapping[str, Any]  # the settings, other arguments such as `backup`, and the facts of earlier roles
+    given: frozenset[str] = frozenset()  # the names that `-e` or the environment sets for this run
+    named_contexts: Mapping[str, str] = field(default_factory=dict)  # settings that name a cluster for this run
+    all_variables: Mapping[str, Any] = field(default_factory=dict)  # not evaluated; only for finding typos
+    tags: Sequence[str] = ("all",)
+    skipped_tags: Sequence[str] = ()
+    is_check: bool = False
+    is_diff: bool = False
+    read_file: Callable[[Path], bytes] = Path.read_bytes  # Ansible's also decrypts a vault

@@ -1,0 +1,2 @@
+---
+teardown_wait: [--wait, --timeout=180s]

@@ -1,2 +1,0 @@
----
-validate_report_file: "{{ validate_dir | relpath }}/report.html"
