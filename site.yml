@@ -2,7 +2,7 @@
 # The whole lab. Each step is also a tag, and a playbook that runs alone. See docs/lab/lab.md.
 - name: Check this machine
   ansible.builtin.import_playbook: playbooks/preflight.yml
-  vars: {lab_is_whole: true}  # so that it checks the inputs of all steps
+  vars: {lab_is_whole: true}  # tells the role `decide` that the other steps follow
 
 - name: Build the images
   ansible.builtin.import_playbook: playbooks/build.yml
@@ -25,5 +25,5 @@
 - name: Check the logs
   ansible.builtin.import_playbook: playbooks/validate.yml
 
-- name: Run the experiment  # only with SERVER, which replaces the steps that test our nodes
+- name: Run the experiment  # only with SERVER=FILE: tests the user's server instead of our nodes
   ansible.builtin.import_playbook: playbooks/experiment.yml

@@ -1,5 +1,5 @@
 ---
-# Builds and pushes the images of the server and the client, if their sources have changed. Local nodes skip this.
+# Builds and pushes the images of the server and the client, if their sources have changed. Local nodes need none.
 - name: Build the images
   hosts: localhost
   gather_facts: false
@@ -7,7 +7,7 @@
   environment: "{{ lab.environment | default({}) }}"
   tags: build
   roles:
-    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+    - role: ../../roles/decide  # sets `lab`; ends the step on a refusal, with --check, or if it has no work
       decide_step: build
     - role: ../../roles/registry  # only beside kind
     - role: ../../roles/images

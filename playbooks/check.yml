@@ -8,7 +8,7 @@
   environment: "{{ lab.environment | default({}) }}"
   tags: check
   roles:
-    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+    - role: ../../roles/decide  # sets `lab`; ends the step on a refusal, with --check, or if it has no work
       decide_step: check
     - role: ../../roles/logs
       logs_runs_client: true

@@ -9,6 +9,6 @@
   vars:
     lab_after_interruption: Any nodes that were running still are.
   roles:
-    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+    - role: ../../roles/decide  # sets `lab`; ends the step on a refusal, with --check, or if it has no work
       decide_step: collect_logs
     - role: ../../roles/logs

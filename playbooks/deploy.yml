@@ -7,9 +7,9 @@
   environment: "{{ lab.environment | default({}) }}"
   tags: deploy
   roles:
-    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+    - role: ../../roles/decide  # sets `lab`; ends the step on a refusal, with --check, or if it has no work
       decide_step: deploy
-    - role: ../../roles/teardown  # saves the old nodes' data and deletes them, unless they are kept
+    - role: ../../roles/teardown  # saves the old nodes' data in artifacts/ and deletes them, if `lab` says so
     - role: ../../roles/namespace  # creates the lab's namespace, or marks an existing one as this checkout's
       when: lab.platform != "local"
     - role: ../../roles/raft_release  # installs the chart
@@ -17,11 +17,12 @@
     - role: ../../roles/local_cluster  # starts processes on this machine
       when: lab.platform == "local"
   post_tasks:
-    - name: Link artifacts/latest to the run in which these nodes have passed
+    # `decide` removes the link artifacts/latest, because new nodes need a new verdict.
+    - name: Put the link back if the nodes are unchanged and have passed before
       ansible.builtin.file:
-        src: "{{ lab.deployment.passed_run }}"
+        src: "{{ lab.valid_logs }}"
         dest: "{{ lab.latest_link }}"
         state: link
         follow: false
       changed_when: false
-      when: lab.deployment.passed_run != ""
+      when: lab.valid_logs != ""

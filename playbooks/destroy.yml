@@ -7,7 +7,7 @@
   environment: "{{ lab.environment | default({}) }}"
   tags: destroy
   roles:
-    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+    - role: ../../roles/decide  # sets `lab`; ends the step on a refusal, with --check, or if it has no work
       decide_step: destroy
     - role: ../../roles/teardown  # saves the data in artifacts/, and deletes the nodes or their kind cluster
     - role: ../../roles/destroy  # removes the images, the generated files and the registry

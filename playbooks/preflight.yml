@@ -6,7 +6,7 @@
   strategy: linear
   environment: "{{ lab.environment | default({}) }}"
   roles:
-    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+    - role: ../../roles/decide  # sets `lab`; ends the step on a refusal, with --check, or if it has no work
       decide_step: preflight
       tags: always  # in site.yml, it also notes which steps --tags has selected
     - role: ../../roles/tools  # installs kind, helm and kubectl if they are missing

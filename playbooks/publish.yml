@@ -7,7 +7,7 @@
   environment: "{{ lab.environment | default({}) }}"
   tags: publish
   roles:
-    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+    - role: ../../roles/decide  # sets `lab`; ends the step on a refusal, with --check, or if it has no work
       decide_step: publish
     - role: ../../roles/tools
     - role: ../../roles/images

@@ -8,7 +8,7 @@
   environment: "{{ lab.environment | default({}) }}"
   tags: restore
   roles:
-    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+    - role: ../../roles/decide  # sets `lab`; ends the step on a refusal, with --check, or if it has no work
       decide_step: restore
     - role: ../../roles/restore  # makes a backup from a copy of volumes, and restores it into a release
     - role: ../../roles/teardown  # saves the old nodes' data, and deletes them

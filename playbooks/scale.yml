@@ -10,6 +10,6 @@
     # Only `-e` and import_playbook override this, because with a standing value, a forgotten option deletes nodes.
     lab_nodes: null
   roles:
-    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+    - role: ../../roles/decide  # sets `lab`; ends the step on a refusal, with --check, or if it has no work
       decide_step: scale
     - role: ../../roles/scale

@@ -10,6 +10,6 @@
     lab_after_interruption: >-
       The nodes are still running, and the lab is clearing its faults. The lab's playbook destroy.yml removes them.
   roles:
-    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+    - role: ../../roles/decide  # sets `lab`; ends the step on a refusal, with --check, or if it has no work
       decide_step: scenario
     - role: ../../roles/scenario

@@ -7,6 +7,6 @@
   environment: "{{ lab.environment | default({}) }}"
   tags: validate
   roles:
-    - role: ../../roles/decide  # sets `lab`, or stops before the first change
+    - role: ../../roles/decide  # sets `lab`; ends the step on a refusal, with --check, or if it has no work
       decide_step: validate
     - role: ../../roles/validate

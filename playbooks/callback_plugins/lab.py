@@ -83,7 +83,7 @@ class CallbackModule(AnsibleOutput):
 
     def v2_runner_on_ok(self, result: CallbackTaskResult) -> None:
         """Keep the message of a debug task for the end of the step, unless it has `lab_show_at_once`."""
-        if not isinstance(result.task, TaskInclude):
+        if not isinstance(result.task, TaskInclude) and result.task.action != "ansible.builtin.set_fact":
             self._ran_a_task = True
             if self._screen:
                 self._screen.has_work = True

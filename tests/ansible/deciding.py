@@ -5,7 +5,7 @@ import json
 import yaml
 
 from roles.decide.decisions.decide import decide
-from roles.decide.decisions.request import ROOT, Memory, Request
+from roles.decide.decisions.request import ROOT, Request, recalled
 
 FOLDER = ROOT / "inventory" / "group_vars" / "lab"
 DEFAULTS = yaml.safe_load((FOLDER / "lab.yml").read_text()) | yaml.safe_load((FOLDER / "tools.yml").read_text())
@@ -84,7 +84,7 @@ class Deciding:
             skipped_tags=skipped_tags,
             is_check=is_check,
         )
-        lab = decide(request, Memory(**self.memory))
+        lab = decide(request, recalled(self.memory))
         self.memory = lab["memory"]
 
         assert not (self.folder / "unexpected").exists(), (self.folder / "unexpected").read_text()

@@ -45,7 +45,8 @@ match command:
         found = {"metadata": metadata, "spec": {"replicas": release["pods"]}}
         print(json.dumps({"items": [found] if release["pods"] else []}))
     case ["get", "pvc"]:
-        print("\n".join(release["volumes"]))
+        is_selected = "--selector=app.kubernetes.io/instance=raft,app.kubernetes.io/component=server" in sys.argv
+        print("\n".join(release["volumes"] + ([] if is_selected else [volume("postgres-0")])))
     case ["exec", "statefulset/raft", "raftctl", "status"]:
         print(json.dumps([status(node) for node in names(release["pods"])]))
     case ["exec", "statefulset/raft", "raftctl", "members", "remove", *removed]:
@@ -65,6 +66,7 @@ match command:
     case ["delete", *claims]:
         used = {volume(node) for node in {*release["members"], *names(release["pods"])}}
         assert not used & set(claims), "deletes the data of a node"
+        assert set(claims) <= set(release["volumes"]), "deletes the data of another release"
         release["volumes"] = [claim for claim in release["volumes"] if claim not in claims]
         change()
     case _:

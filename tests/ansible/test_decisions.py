@@ -19,6 +19,7 @@ pytestmark = pytest.mark.smoke
 ON_KUBERNETES = {"lab_platform": "kubernetes", "lab_kube_context": "shared", "lab_registry": "hub"}
 LOCAL = {"lab_platform": "local"}
 WHOLE = {"standing": {"lab_is_whole": True}}
+SAFE = {"simulate_result": {}}
 PARTS = ("kind_cluster", "release", "namespace", "local_nodes")
 
 
@@ -191,7 +192,7 @@ def run_site(decide, results=None, **options):
         if step in tags and step not in skipped:
             if step == "validate":  # the role `logs` has run
                 (decide.folder / "now").mkdir(exist_ok=True)
-            labs[step] = decide(step, standing=results, **options)
+            labs[step] = decide(step, standing=SAFE | (results or {}), **options)
     return {step: lab for step, lab in labs.items() if not lab.get("skipped")}
 
 
@@ -258,7 +259,11 @@ def test_converging_run_repeats_the_tests_only_after_a_change(decide, tmp_path):
     decide.has(responding(" status ", RELEASE | {"config": tested}))
 
     unchanged = converge("second")
-    assert (unchanged["deploy"]["deployment"]["passed_run"], "scenario" in unchanged) == ("now", False)
+    assert (unchanged["deploy"]["valid_logs"], "scenario" in unchanged) == ("now", False)
+
+    (tmp_path / "latest").symlink_to("collected-since")
+    assert converge("second")["deploy"]["valid_logs"] == "collected-since"
+    assert file in decide("scenario")["outdated_files"], "a repeated test may fail"
 
     tags = {"tags": ["deploy", "scenario"]}
     assert "scenario" in converge("third", {"simulate_result": {"violations": ["any"]}}, **tags)
@@ -343,3 +348,42 @@ def test_tool_is_installed_unless_its_version_fits(decide, version, is_missing):
     decide.has(f'"helm version"*) echo {version} ;;')
 
     assert [tool["name"] for tool in decide("tools")["tools"]] == ["helm"] * is_missing
+
+
+def test_pass_of_other_nodes_is_not_recorded_for_the_deployed_ones(decide, tmp_path):
+    decide("deploy")
+    decide("scenario", lab_namespace="other")
+    decide("collect_logs", lab_namespace="other")
+    (tmp_path / "now").mkdir()
+
+    assert decide("validate", standing={"scenario_failure": ""})["records"] == {}
+
+
+def test_logs_of_earlier_nodes_are_no_pass_for_new_ones(decide, tmp_path):
+    run_site(decide)
+    decide("deploy", lab_nodes=5)
+    (tmp_path / "latest").symlink_to("now")
+
+    assert decide("validate")["records"] == {}
+
+
+def test_restored_data_is_not_taken_for_a_new_cluster(decide):
+    decide("cluster")
+    decide("restore", backup="a.volumes.tar.gz")
+    decide("deploy", lab_converge=True)
+
+    assert not decide("scenario")["has_new_nodes"]
+
+
+@pytest.mark.parametrize(
+    ("step", "settings"), [("publish", {"lab_registry": "hub"}), ("build", {"lab_base_image": "b"})]
+)
+def test_other_images_of_the_same_run_do_not_allow_a_deployment(decide, step, settings):
+    decide.has('"docker image inspect"*) exit 1 ;;')
+    decide(step, **settings)
+
+    assert "playbooks/build.yml" in decide.refusal("deploy")
+
+
+def test_local_nodes_are_not_replaced_by_ones_that_reject_their_log_level(decide):
+    assert "found 'verbose'" in decide.refusal("deploy", lab_chart_values={"raft": {"log_level": "verbose"}}, **LOCAL)

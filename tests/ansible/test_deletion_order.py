@@ -201,3 +201,20 @@ def test_network_of_kind_goes_only_if_no_container_uses_it(play, tmp_path, conta
 
     assert done.returncode == 0, done.output
     assert (tmp_path / "docker.removed").exists() == is_removed
+
+
+def test_only_the_release_is_deleted_in_a_namespace_of_the_user(play, tmp_path):
+    namespace = json.dumps({"metadata": {"labels": {"used-by": "raft-zmq-lab"}}})
+    for name in ("docker", "helm", "kubectl"):
+        (tmp_path / name).write_text(
+            MACHINE.format(cases=f"*'get namespace'*) echo '{namespace}' ;;", root=ROOT, **FITTING)
+        )
+        (tmp_path / name).chmod(0o755)
+    folders = dict.fromkeys(("lab_tools_dir", "lab_build_dir"), str(tmp_path))
+
+    done = play("playbooks/destroy.yml", "--skip-tags=backup", lab_release="mine", **PLATFORMS["kubernetes"], **folders)
+
+    assert done.returncode == 0, done.output
+    calls = (tmp_path / "calls").read_text().splitlines()
+    (deletion,) = [call.split() for call in calls if " delete " in call]
+    assert {"--context=shared", "--namespace=raft", "--selector=app.kubernetes.io/instance=mine"} <= set(deletion)

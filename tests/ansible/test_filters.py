@@ -46,6 +46,8 @@ def test_only_the_server_with_the_second_tag_gets_the_users_raft():
     [
         pytest.param([], "lab", "5001", id="first lab"),
         pytest.param(["lab-registry||5001|/other"], "lab-2", "5002", id="another checkout"),
+        pytest.param(["lab-registry||5001|/my|lab2"], "lab-2", "5002", id="checkout with a longer path"),
+        pytest.param(["lab-registry||5001|/my"], "lab-2", "5002", id="checkout with a shorter path"),
         pytest.param(["lab-control-plane|lab||"], "lab-2", "5001", id="cluster without a registry"),
         pytest.param(["lab-registry||5001|/a|b", "lab-2-registry||5002|/my|lab"], "lab-2", "5002", id="own second lab"),
         pytest.param(["lab-3-registry||5007|/my|lab"], "lab-3", "5007", id="own lab"),

@@ -174,7 +174,9 @@ def test_failed_client_fails_a_run_whose_logs_pass(play: Run, tmp_path: Path) ->
     (logs,) = {history.parent.resolve() for history in tmp_path.rglob("history.jsonl")}
     (tmp_path / "latest").symlink_to(logs)
 
-    done = play("playbooks/validate.yml", lab_artifacts_dir=str(tmp_path), scenario_failure="The client failed.")
+    after_the_scenario = {"lab_memory": {"nodes": {"are_tested": True}}, "scenario_failure": "The client failed."}
+
+    done = play("playbooks/validate.yml", lab_artifacts_dir=str(tmp_path), **after_the_scenario)
 
     assert "VERDICT: passed" in done.output
     assert done.error() == "The client failed."

@@ -213,12 +213,12 @@ def test_logs_that_name_no_cluster_are_validated(machine):
     assert "not from that cluster" not in run.output
 
 
-@pytest.mark.nightly
-@pytest.mark.parametrize(("named", "context"), [({}, "kind-raft-lab"), ({"kube_context": "third"}, "third")])
+@pytest.mark.parametrize(("named", "context"), [({}, "kind-raft-lab"), nightly({"kube_context": "third"}, "third")])
 def test_run_that_has_used_the_lab_reads_it_despite_a_standing_name(machine, named, context):
     (machine / "standing.yml").write_text("all: {vars: {kube_context: mine}}")
     first, second = (str(ROOT / PLAYBOOKS[name]) for name in ("build", "collect_logs"))
-    plays = [{"import_playbook": first}, {"import_playbook": second, "vars": named}]
+    skipped = {"import_playbook": str(ROOT / PLAYBOOKS["simulate"]), "when": "false"}
+    plays = [{"import_playbook": first}, skipped, {"import_playbook": second, "vars": named}]
     (machine / "mine.yml").write_text(json.dumps(plays))
 
     run = enter("ansible-playbook mine.yml -i standing.yml -e @settings.json", machine)

@@ -1,19 +1,20 @@
 """The action `decide`. It only translates between Ansible and ../decisions."""
 
 import sys
+import traceback
 from collections import UserDict
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
+from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
 from ansible.template import Templar
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))  # this checkout, even if another one is installed
 
 from roles.decide.decisions.decide import decide
-from roles.decide.decisions.request import Memory, Request
+from roles.decide.decisions.request import ROOT, Request, recalled
 
 
 class ActionModule(ActionBase):
@@ -22,13 +23,27 @@ class ActionModule(ActionBase):
     _requires_connection = False
 
     def run(self, _: None = None, task_vars: Mapping[str, Any] | None = None) -> dict[str, Any]:
-        """The memory is in the result of the previous step, unless the user has a variable with that name."""
+        """Any error becomes a refusal, because `no_log` would hide it."""
         assert task_vars is not None
         if "lab" in task_vars["lab_given_settings"]:
-            raise AnsibleActionFail("-e lab=… would replace the lab's own variable. Give yours another name.")
+            self._display.error("-e lab=… would replace the lab's own variable. Give yours another name.")
+            return {"failed": True}
+
+        try:
+            return dict(decide(self._request(task_vars), recalled(task_vars.get("lab_memory", {}))))
+        except AnsibleError as error:
+            refusal = str(error)
+        except Exception:  # noqa: BLE001
+            refusal = traceback.format_exc()
+        return {"refusal": refusal, "notes": [], "changes": [], "outdated_files": [], "memory": {}}
+
+    def _request(self, task_vars: Mapping[str, Any]) -> Request:
+        checkout = Path(task_vars["role_path"]).resolve().parents[1]
+        if checkout != ROOT:  # Ansible loads only the first plugin with a name
+            raise AnsibleError(f"One run cannot use both {ROOT} and {checkout}. Run their playbooks separately.")
 
         variables = _Evaluated(task_vars, self._templar)
-        request = Request(
+        return Request(
             step=self._task.args["step"],
             variables=variables,
             given=frozenset(task_vars["lab_given_settings"]),
@@ -40,9 +55,6 @@ class ActionModule(ActionBase):
             is_diff=self._task.diff,
             read_file=self._decrypted,
         )
-        previous = task_vars.get("lab")
-        memory = previous.get("memory", {}) if isinstance(previous, Mapping) else {}
-        return {"changed": False, **decide(request, Memory(**memory))}
 
     def _decrypted(self, file: Path) -> bytes:
         plain_file = self._loader.get_real_file(str(file.resolve()))

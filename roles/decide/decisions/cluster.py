@@ -4,9 +4,9 @@ import re
 
 from roles.decide.decisions import images, labs, namespaces, teardown
 from roles.decide.decisions.lab import Cluster, Lab
-from roles.decide.decisions.request import RefusalError
+from roles.decide.decisions.request import Nodes, RefusalError
 from roles.decide.decisions.run import Run
-from roles.decide.decisions.target import Target
+from roles.decide.decisions.target import Target, place
 
 _KUBERNETES_NAMESPACES = ("default", "kube-node-lease", "kube-public", "kube-system", "local-path-storage")
 
@@ -24,7 +24,7 @@ def create(run: Run, target: Target) -> Lab:
 
     if is_new:
         _check_namespace_name(run.settings.namespace)
-        run.memory.empty_namespace = f"{target.context} {run.settings.namespace}"
+        run.memory.nodes = Nodes(place(run, target), are_absent=True)
         if nodes:
             deletions.delete_kind_cluster(nodes)
     else:
@@ -73,7 +73,7 @@ def destroy(run: Run, target: Target) -> Lab:
 
     deletions = teardown.Plan(run, target)
     if target.platform == "kubernetes":
-        deletions.delete_release(namespaces.check_owner(run, target)[0])
+        deletions.delete_release(namespaces.check_owner(run, target).origin)
     else:
         deletions.delete_local_nodes()
     registries = []
@@ -87,7 +87,7 @@ def destroy(run: Run, target: Target) -> Lab:
 
     lab = Lab(teardown=deletions.finish(), image_registry=target.registry, registries=registries)
     run.changes.append(f"Would remove the lab's generated files and images on {target.platform}.")
-    run.memory.empty_namespace = run.memory.pushed_to = run.memory.deployed_to = ""
+    run.memory.nodes, run.memory.pushed_to = Nodes(), ""
     return lab
 
 

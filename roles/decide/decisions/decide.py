@@ -23,7 +23,7 @@ from roles.decide.decisions import (
 from roles.decide.decisions import target as targets
 from roles.decide.decisions.lab import Lab
 from roles.decide.decisions.machine import RAFTCTL
-from roles.decide.decisions.request import ROOT, Memory, MisdirectedError, RefusalError, Request
+from roles.decide.decisions.request import ROOT, Memory, MisdirectedError, Nodes, RefusalError, Request
 from roles.decide.decisions.run import Run
 from roles.decide.decisions.target import Target
 
@@ -49,6 +49,7 @@ STEPS: dict[str, Callable[[Run, Target], Lab]] = {
 }
 
 _STEPS_WITHOUT_PACKAGES = {"tools", "scale", "upgrade"}
+_STEPS_THAT_CHANGE_ANY_NODES = {"restore", "scale", "upgrade", "experiment"}
 _PACKAGES = ("raftlab", "msgspec")  # raftlab alone is also found in the checkout
 
 
@@ -82,14 +83,19 @@ def _decide_step(run: Run) -> Lab:
 
     if run.step != "preflight":  # which first looks for the tools
         inputs.check(run, target)
-    return _common(run, target) | STEPS[run.step](run, target)
+    lab = _common(run, target) | STEPS[run.step](run, target)
+    if run.step in _STEPS_THAT_CHANGE_ANY_NODES:
+        run.memory.nodes = Nodes()
+    return lab
 
 
 def _outdate_result(run: Run) -> None:
     """A run that tests again can fail before it has collected logs. The previous verdict must not look like its own."""
     steps = set(run.steps)
-    if steps & {"deploy", "scenario"} or steps >= {"simulate", "collect_logs"}:
-        run.outdated_files.append(run.machine.latest_link)
+    link = run.machine.latest_link
+    if link.is_symlink() and (steps & {"deploy", "scenario"} or steps >= {"simulate", "collect_logs"}):
+        run.outdated_files.append(link)
+        run.memory.previous_logs = str(link.readlink())
 
 
 def _require_packages(request: Request) -> None:

@@ -8,11 +8,11 @@ import sys
 import yaml
 
 from roles.decide.decisions import images, namespaces, release, site, teardown, tools, values
-from roles.decide.decisions.lab import Deployment, Lab
+from roles.decide.decisions.lab import Deployment, Lab, NamespaceNeeds
 from roles.decide.decisions.machine import RAFTCTL
-from roles.decide.decisions.request import RefusalError
+from roles.decide.decisions.request import Nodes, RefusalError
 from roles.decide.decisions.run import Run
-from roles.decide.decisions.target import Target, describe
+from roles.decide.decisions.target import Target, known_nodes, place
 
 _TESTING_STEPS = ("scenario", "collect_logs", "validate")
 _CLIENT_ARGUMENTS = [
@@ -25,12 +25,14 @@ _CLIENT_ARGUMENTS = [
 
 def deploy(run: Run, target: Target) -> Lab:
     lab = _local_nodes(run, target) if target.platform == "local" else _release(run, target)
-    run.memory.deployed_to = describe(run, "deploy", target)
 
-    if not lab["deployment"]["is_up_to_date"]:
+    is_up_to_date = lab["deployment"]["is_up_to_date"]
+    if not is_up_to_date:
         run.outdated_files.append(run.machine.pass_file)
-    lab["deployment"]["passed_run"] = _passed_run(run) if lab["deployment"]["is_up_to_date"] else ""
-    if lab["deployment"]["passed_run"]:
+
+    lab["valid_logs"] = ""
+    if is_up_to_date and (passed_run := _passed_run(run)):
+        lab["valid_logs"] = run.memory.previous_logs or passed_run
         _omit_the_tests(run)
     return lab
 
@@ -42,7 +44,7 @@ def _passed_run(run: Run) -> str:
         return ""
 
     digest, _, folder = file.read_text(encoding="utf-8").strip().partition(" ")
-    return folder if digest == run.memory.deployed_digest and (file.parent / folder).is_dir() else ""
+    return folder if digest == run.memory.nodes.digest and (file.parent / folder).is_dir() else ""
 
 
 def _omit_the_tests(run: Run) -> None:
@@ -75,37 +77,36 @@ def chart_values(run: Run, target: Target) -> dict[str, object]:
 
 
 def _release(run: Run, target: Target) -> Lab:
-    memory, settings = run.memory, run.settings
-    wanted = chart_values(run, target)
+    settings, wanted = run.settings, chart_values(run, target)
+    are_absent = known_nodes(run, target).are_absent
+    is_kept = settings.converge and not are_absent
+
     deletions = teardown.Plan(run, target)
-    lab = Lab(namespace_needs="nothing", checkout=run.machine.checkout)
-    is_up_to_date, options = False, []
+    namespace = namespaces.Namespace("created", is_claimed=True) if are_absent else namespaces.check_owner(run, target)
+    if not (are_absent or is_kept):
+        deletions.delete_release(namespace.origin)
 
-    is_empty = memory.empty_namespace == f"{target.context} {settings.namespace}"
-    if not is_empty:
-        ownership, is_claimed = namespaces.check_owner(run, target)
-        if not settings.converge:
-            deletions.delete_release(ownership)
-        if ownership == "missing" or deletions.namespace:
-            lab["namespace_needs"] = "create"
-        elif deletions.release or not is_claimed:
-            lab["namespace_needs"] = "claim"
+    options = tools.helm_upgrade_options(run) if is_kept else []
+    is_up_to_date = is_kept and _is_up_to_date(run, target, wanted, options)
+    digest = _digest(place(run, target), images.content_hash([""], run.machine.chart_dir), wanted)
+    run.memory.nodes = Nodes(place(run, target), digest, are_new=not is_kept)
 
-    if settings.converge and not is_empty:
-        options = tools.helm_upgrade_options(run)
-        is_up_to_date = _is_up_to_date(run, target, wanted, options)
-
-    memory.empty_namespace = ""
-    memory.has_new_nodes = is_empty or not settings.converge
-    chart_hash = images.content_hash([""], run.machine.chart_dir)
-    memory.deployed_digest = _digest(describe(run, "deploy", target), chart_hash, wanted)
-
-    lab["teardown"] = deletions.finish()
-    lab["deployment"] = Deployment(is_up_to_date=is_up_to_date, chart_values=wanted, helm_options=options)
+    lab = Lab(
+        teardown=deletions.finish(),
+        namespace_needs=_namespace_needs(namespace, deletions),
+        checkout=run.machine.checkout,
+        deployment=Deployment(is_up_to_date=is_up_to_date, chart_values=wanted, helm_options=options),
+    )
     if not is_up_to_date:
-        verb = "install" if memory.has_new_nodes else "install or upgrade"
+        verb = "install or upgrade" if is_kept else "install"
         run.changes.append(f"Would {verb} the release {settings.release} in namespace {settings.namespace}.")
     return lab
+
+
+def _namespace_needs(namespace: namespaces.Namespace, deletions: teardown.Plan) -> NamespaceNeeds:
+    if namespace.origin == "missing" or deletions.namespace:
+        return "create"
+    return "claim" if deletions.release or not namespace.is_claimed else "nothing"
 
 
 def _is_up_to_date(run: Run, target: Target, wanted: values.Values, options: list[str]) -> bool:
@@ -122,17 +123,15 @@ def _is_up_to_date(run: Run, target: Target, wanted: values.Values, options: lis
 def _local_nodes(run: Run, target: Target) -> Lab:
     machine = run.machine
     if not run.settings.converge:
-        lab = replace_local_nodes(run, target)
-    elif not machine.has_local_nodes and (machine.local_dir / "client.yaml").exists():
+        return replace_local_nodes(run, target)
+
+    if not machine.has_local_nodes and (machine.local_dir / "client.yaml").exists():
         raise RefusalError(
             f"The nodes cannot be kept, because {machine.local_dir}/cluster.yaml is missing. Restore that file, or "
             "stop any running nodes with `kill` and run without lab_converge, which saves their data and replaces them."
         )
-    else:
-        lab = Lab(teardown=teardown.Plan(run, target).finish(), deployment=_local_deployment(run, may_keep=True))
-
-    run.memory.has_new_nodes = not (run.settings.converge and machine.has_local_nodes)
-    return lab
+    nothing = teardown.Plan(run, target).finish()
+    return Lab(teardown=nothing, deployment=_local_deployment(run, target, is_kept=machine.has_local_nodes))
 
 
 def replace_local_nodes(run: Run, target: Target) -> Lab:
@@ -140,7 +139,7 @@ def replace_local_nodes(run: Run, target: Target) -> Lab:
     deletions.delete_local_nodes()
     if deletions.local_nodes and run.settings.raft:  # `raftctl local up` checks it too, but then the old data is gone
         check_raft(run)
-    return Lab(teardown=deletions.finish(), deployment=_local_deployment(run, may_keep=False))
+    return Lab(teardown=deletions.finish(), deployment=_local_deployment(run, target, is_kept=False))
 
 
 def check_raft(run: Run) -> None:
@@ -148,13 +147,15 @@ def check_raft(run: Run) -> None:
     run.machine.read(*program, os.path.realpath(run.settings.raft))
 
 
-def _local_deployment(run: Run, may_keep: bool) -> Deployment:
+def _local_deployment(run: Run, target: Target, is_kept: bool) -> Deployment:
     machine, nodes = run.machine, run.settings.nodes
     wanted = Deployment(log_level=values.local_log_level(run.changed_values), raft_hash=images.raft_hash(run))
-    version = machine.read(*RAFTCTL, "--version").split()[-1] if may_keep else ""  # it includes a hash of the sources
+    # It includes a hash of the sources. Other nodes are stopped after their tests, so nothing is compared with them.
+    version = machine.read(*RAFTCTL, "--version").split()[-1] if run.settings.converge else ""
 
-    wanted["is_up_to_date"] = may_keep and machine.has_local_nodes and _are_running(run, wanted, version)
-    run.memory.deployed_digest = _digest(machine.local_dir, nodes, version, wanted["raft_hash"])
+    wanted["is_up_to_date"] = is_kept and _are_running(run, wanted, version)
+    digest = _digest(machine.local_dir, nodes, version, wanted["raft_hash"])
+    run.memory.nodes = Nodes(place(run, target), digest, are_new=not is_kept)
     if not wanted["is_up_to_date"]:
         run.changes.append(f"Would start {nodes} nodes in {machine.local_dir}.")
     return wanted

@@ -97,7 +97,12 @@ def _are_built(run: Run, planned: list[Build]) -> bool:
 
 
 def require_built(run: Run, target: Target) -> None:
-    if not run.memory.pushed_to and not _are_built(run, builds(target.registry, tags(run, target))):
+    all_tags = tags(run, target)
+    is_just_built = (run.memory.pushed_to, run.memory.pushed_tag) == (
+        target.registry,
+        all_tags[-1],
+    )  # even with --check
+    if not is_just_built and not _are_built(run, builds(target.registry, all_tags)):
         raise RefusalError(
             "The images of the current sources do not exist. "
             f"Build them with `{commands.playbook('playbooks/build.yml')}`."
@@ -133,7 +138,7 @@ def plan(run: Run, target: Target) -> Images:
         run.changes.append(f"Would build the server and client images with the tag {all_tags[-1]}.")
     if needs_push:
         run.changes.append(f"Would push the images to {target.registry}.")
-    run.memory.pushed_to = target.registry
+    run.memory.pushed_to, run.memory.pushed_tag = target.registry, all_tags[-1]
 
     raft_files, raft_dir = _raft_sources(run.settings.raft) if run.settings.raft and missing else ([], ROOT)
     return Images(

@@ -28,7 +28,7 @@ def _check_all(run: Run, target: Target) -> None:
     if settings.server and steps & {"preflight", "experiment"}:
         _check_server(run, target)
     if target.platform == "local":
-        _name_ignored_values(run)
+        _check_local_values(run)
         return
 
     if settings.raft.endswith(".py") and steps & {"preflight", "build", "publish"}:  # a program may be only for Linux
@@ -60,9 +60,18 @@ def _check_server(run: Run, target: Target) -> None:
         run.machine.read(*program, os.path.realpath(server), f"--experiment={experiment}")
 
 
-def _name_ignored_values(run: Run) -> None:
-    ignored = values.ignored_locally(run.changed_values)
-    if ignored and {"preflight", "deploy"} & set(run.steps):
+def _check_local_values(run: Run) -> None:
+    if not run.changed_values or not {"preflight", "deploy", "restore"} & set(run.steps):
+        return
+
+    from raft_zmq.observability.log import LEVELS  # an Ansible without the lab's packages also imports this file
+
+    level = values.local_log_level(run.changed_values)
+    if level not in LEVELS:
+        raise RefusalError(
+            f"lab_chart_values: expected raft.log_level to be one of {', '.join(LEVELS)}, found '{level}'."
+        )
+    if ignored := values.ignored_locally(run.changed_values):
         run.notes.append(f"Local nodes have no chart, so they ignore these lab_chart_values: {', '.join(ignored)}.")
 
 

@@ -2,6 +2,8 @@
 
 from typing import Any, Literal, TypedDict
 
+NamespaceNeeds = Literal["create", "claim", "nothing"]
+
 
 class Tool(TypedDict):
     """A program that is missing, or has an unsuitable version."""
@@ -72,9 +74,8 @@ class Deployment(TypedDict, total=False):
     """The nodes: a release, or local processes."""
 
     is_up_to_date: bool
-    passed_run: str  # the directory of an earlier run in which they have passed, or ""
     chart_values: dict[str, Any]
-    helm_options: list[str]
+    helm_options: list[str]  # such as those with which Helm 4 overrides changes by kubectl
     log_level: str  # of local nodes
     raft_hash: str
 
@@ -148,9 +149,10 @@ class Lab(TypedDict, total=False):
     image_registry: str  # from this machine
     cluster: Cluster
     teardown: Teardown
-    namespace_needs: Literal["create", "claim", "nothing"]
+    namespace_needs: NamespaceNeeds
     checkout: str  # the annotation with which a checkout claims a namespace
     deployment: Deployment
+    valid_logs: str  # of an earlier run, if the nodes are unchanged and have passed; otherwise ""
     has_new_nodes: bool  # only those may lose their data in a fault
     defers_failure: bool  # to the verdict, which then shows the logs
     stops_nodes: bool  # the local ones, at the end of the step

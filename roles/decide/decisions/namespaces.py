@@ -2,7 +2,7 @@
 
 import json
 import shlex
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from roles.decide.decisions.labs import OWNER
 from roles.decide.decisions.request import RefusalError
@@ -12,18 +12,25 @@ from roles.decide.decisions.target import Target, kubectl
 CLAIM = "raft-zmq/checkout"  # the annotation that names the checkout whose lab runs there
 
 # The lab has created it (label managed-by), or the user has given it to the lab (label used-by).
-Ownership = Literal["missing", "created", "given"]
+Origin = Literal["missing", "created", "given"]
 
 
-def check_owner(run: Run, target: Target) -> tuple[Ownership, bool]:
-    """Also returns whether this checkout has claimed it. Raises RefusalError if it is anybody else's."""
+class Namespace(NamedTuple):
+    """One that the lab may use."""
+
+    origin: Origin
+    is_claimed: bool  # by this checkout
+
+
+def check_owner(run: Run, target: Target) -> Namespace:
+    """Raises RefusalError if the namespace is anybody else's."""
     name, context = run.settings.namespace, shlex.quote(target.context)
     found = run.machine.read(*kubectl(run, target), "get", "namespace", name, "--ignore-not-found", "--output=json")
     if not found:
-        return "missing", False
+        return Namespace("missing", is_claimed=False)
 
     metadata = json.loads(found)["metadata"]
-    labels, user = metadata.get("labels", {}), metadata.get("annotations", {}).get(CLAIM, "")
+    labels, checkout = metadata.get("labels", {}), metadata.get("annotations", {}).get(CLAIM, "")
     if OWNER not in (labels.get("managed-by"), labels.get("used-by")):
         raise RefusalError(
             f"namespace {name}: it already exists but does not belong to the lab. Choose another lab_namespace. "
@@ -31,10 +38,10 @@ def check_owner(run: Run, target: Target) -> tuple[Ownership, bool]:
             f"The lab then deletes or replaces the release {run.settings.release} with its volumes and keys, "
             "and nothing else."
         )
-    if user not in ("", run.machine.checkout):
+    if checkout not in ("", run.machine.checkout):
         raise RefusalError(
-            f"Namespace {name} holds the lab of {user}. Choose another namespace with `-e lab_namespace=NAME`. "
+            f"Namespace {name} holds the lab of {checkout}. Choose another namespace with `-e lab_namespace=NAME`. "
             "To replace that lab and delete its data, first run "
             f"`kubectl --context {context} annotate namespace {name} {CLAIM}-`."
         )
-    return "created" if labels.get("managed-by") == OWNER else "given", bool(user)
+    return Namespace("created" if labels.get("managed-by") == OWNER else "given", is_claimed=bool(checkout))

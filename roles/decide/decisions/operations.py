@@ -121,19 +121,19 @@ def _labs_registry(run: Run, target: Target) -> str:
 
 def _with_labs_image(run: Run, target: Target, given: values.Values) -> dict[str, object]:
     """The lab supplies its own images only where it has pushed them. A tag in the user's values always wins."""
-    pushed_to = run.memory.pushed_to
+    pushed_to, tag = run.memory.pushed_to, run.memory.pushed_tag
     if values.by_path(given).get("image.tag"):
         return dict(given)
 
     if target.platform == "kind":
         images.require_built(run, target)
-        registry, built_for = target.registry_inside, target
+        registry, tag = target.registry_inside, images.tags(run, target)[-1]
     elif pushed_to and pushed_to == run.settings.registry:
-        registry, built_for = pushed_to, target
+        registry = pushed_to
     elif pushed_to and _labs_registry(run, target):
-        registry, built_for = _labs_registry(run, target), Target("kind")
+        registry = _labs_registry(run, target)
     else:
         return dict(given)
 
     chosen = values.by_path(run.changed_values).get("image.registry", registry)
-    return values.merged(given, {"image": {"registry": chosen, "tag": images.tags(run, built_for)[-1]}})
+    return values.merged(given, {"image": {"registry": chosen, "tag": tag}})

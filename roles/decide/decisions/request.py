@@ -17,25 +17,43 @@ class MisdirectedError(RefusalError):
 
 
 @dataclass
+class Nodes:
+    """What the run knows about the nodes of one target. A step that changes nodes starts a new record."""
+
+    place: list[str] = field(default_factory=list)  # see target.place
+    digest: str = ""  # of what the run has deployed there
+    are_absent: bool = False  # the run has just created their cluster
+    are_new: bool = False
+    are_tested: bool = False
+    must_stop: bool = False  # once their logs are collected
+    logs_dir: str = ""
+
+
+@dataclass
 class Memory:
-    """All that one step leaves for the later ones of the same run. It travels in `lab.memory`."""
+    """All that one step leaves for the later ones of the same run. It travels in the fact `lab_memory`."""
 
     later_steps: list[str] = field(default_factory=list)  # of site.yml, which will run
-    omitted_steps: list[str] = field(default_factory=list)  # of site.yml, which have nothing to do
+    omitted_steps: list[str] = field(default_factory=list)  # later ones of site.yml that have nothing to do
     has_checked_inputs: bool = False
+    has_simulated: bool = False
     announced_target: str = ""
+    previous_logs: str = ""  # to which artifacts/latest pointed before the run
 
     auto_platform: str = ""  # so that the run stays on kind even if Docker fails
     lab_platform: str = ""  # of the last step that acted on the lab
     lab_context: str = ""
-    empty_namespace: str = ""  # with its context; in a cluster that the run has created, until it deploys there
-    pushed_to: str = ""  # the registry that has got the images
+    pushed_to: str = ""  # a registry
+    pushed_tag: str = ""
 
-    deployed_to: str = ""  # the description of a target; the next two fields are about its nodes
-    deployed_digest: str = ""
-    has_new_nodes: bool = False
-    must_stop_nodes: bool = False  # once their logs are collected
-    logs_dir: str = ""
+    nodes: Nodes = field(default_factory=Nodes)
+
+
+def recalled(stored: Mapping[str, Any]) -> Memory:
+    """The reverse of `dataclasses.asdict`."""
+    memory = Memory(**stored)
+    memory.nodes = Nodes(**stored.get("nodes", {}))
+    return memory
 
 
 @dataclass(frozen=True)

@@ -29,7 +29,7 @@ def enter_step(run: Run) -> bool:
 def _begin(run: Run) -> None:
     run.memory.later_steps = _selected_steps(run.request)
     run.memory.has_checked_inputs = False
-    # Its playbook begins even then, so that the selected steps learn of each other.
+    # preflight.yml gets here even if the tags omit it.
     run.memory.omitted_steps = [] if "preflight" in run.memory.later_steps else ["preflight"]
     omit(run, _STEPS_FOR_OUR_NODES if run.request.variables.get("lab_server") else ("experiment",))
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 import yaml
 
 from roles.decide.decisions import commands, labs, settings
-from roles.decide.decisions.request import ROOT, MisdirectedError, RefusalError
+from roles.decide.decisions.request import ROOT, MisdirectedError, Nodes, RefusalError
 from roles.decide.decisions.run import Run
 
 # Only these follow kube_context. All other steps can delete data, so they act only on the lab.
@@ -160,7 +160,7 @@ def _advice_for_name(run: Run, step: str, setting: str, name: str) -> str:
 
 
 def _lacks_nodes(run: Run, step: str, target: Target) -> bool:
-    if run.request.is_check and run.memory.deployed_to:  # a real run would have created them
+    if run.request.is_check and run.memory.nodes.digest:  # a real run would have created them
         return False
     if target.platform == "kind":
         return not labs.has_cluster(run.containers, target.cluster)
@@ -195,6 +195,18 @@ def recorded_kind_context(run: Run) -> str:
     file = run.machine.kind_file
     config = yaml.safe_load(file.read_bytes()) if file.exists() else None
     return f"kind-{config.get('name', 'raft-lab')}" if config else ""
+
+
+def place(run: Run, target: Target) -> list[str]:
+    """Identifies the nodes. There is only one set of local ones."""
+    return ["local"] if target.platform == "local" else [target.context, run.settings.namespace, run.settings.release]
+
+
+def known_nodes(run: Run, target: Target) -> Nodes:
+    """The run's record of the target's nodes. It replaces one about other nodes."""
+    if run.memory.nodes.place != place(run, target):
+        run.memory.nodes = Nodes(place(run, target))
+    return run.memory.nodes
 
 
 def kubectl(run: Run, target: Target) -> list[str]:

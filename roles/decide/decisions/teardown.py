@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 from roles.decide.decisions import commands
 from roles.decide.decisions.lab import Teardown
-from roles.decide.decisions.namespaces import Ownership
+from roles.decide.decisions.namespaces import Origin
 from roles.decide.decisions.run import Run
 from roles.decide.decisions.target import Target, kubectl
 
@@ -35,14 +35,14 @@ class Plan:
         self.descriptions.append(f"the cluster {name} and all its data. Helm releases: {releases}.")
         self.kind_cluster = name
 
-    def delete_release(self, ownership: Ownership) -> None:
+    def delete_release(self, origin: Origin) -> None:
         """The namespace goes too, unless the user has given it to the lab."""
         namespace, release = self.run.settings.namespace, self.run.settings.release
-        if ownership == "missing":
+        if origin == "missing":
             return
 
         scope = [f"--kind={self.target.cluster}", f"--context={self.target.context}", f"--namespace={namespace}"]
-        if ownership == "given":
+        if origin == "given":
             scope.append(f"--release={release}")
             description = f"the release {release} in namespace {namespace} with its volumes and keys."
         else:
@@ -51,7 +51,7 @@ class Plan:
         self._save(scope, lab_namespace="restored")
         self.descriptions.append(description)
         self.release = True
-        self.namespace = ownership == "created"
+        self.namespace = origin == "created"
 
     def delete_local_nodes(self) -> None:
         folder = self.run.machine.local_dir

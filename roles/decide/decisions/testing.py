@@ -7,36 +7,38 @@ from pathlib import Path
 from roles.decide.decisions import commands, namespaces, release, values
 from roles.decide.decisions.lab import Lab
 from roles.decide.decisions.machine import RAFTCTL
-from roles.decide.decisions.request import RefusalError
+from roles.decide.decisions.request import Nodes, RefusalError
 from roles.decide.decisions.run import Run
-from roles.decide.decisions.target import Target, check_names, describe
+from roles.decide.decisions.target import Target, check_names, known_nodes
 
 _NO_RESPONSE = 3  # exit code of raftctl. The client itself reports an invalid configuration.
 
 
 def simulate(run: Run, _: Target) -> Lab:
-    return Lab(defers_failure={"collect_logs", "validate"} <= set(run.later_steps))
+    run.memory.has_simulated = not run.request.is_check
+    return Lab(defers_failure=_has_verdict(run))
+
+
+def _has_verdict(run: Run) -> bool:
+    return {"collect_logs", "validate"} <= set(run.later_steps)
 
 
 def scenario(run: Run, target: Target) -> Lab:
     """Running nodes can be asked whether the cluster works, so they are stopped only after their logs are collected."""
-    has_new_nodes = _has_deployed(run, target) and run.memory.has_new_nodes
-    if not has_new_nodes and not run.request.is_check:
+    nodes = known_nodes(run, target)
+    if not nodes.are_new and not run.request.is_check:
         require_nodes = _require_local_nodes if target.platform == "local" else _require_release
         require_nodes(run, target)
 
+    stops_nodes = target.platform == "local" and not run.settings.converge
+    nodes.must_stop = stops_nodes and _has_verdict(run)
+    nodes.are_tested, nodes.are_absent, nodes.logs_dir = True, False, ""
+
     run.outdated_files.append(run.machine.pass_file)
     run.changes.append("Would inject faults, write keys of the lab's own, and run the client.")
-    defers_failure = {"collect_logs", "validate"} <= set(run.later_steps)
-    stops_nodes = target.platform == "local" and not run.settings.converge
-    run.memory.must_stop_nodes = stops_nodes and defers_failure
     return Lab(
-        has_new_nodes=has_new_nodes, defers_failure=defers_failure, stops_nodes=stops_nodes and not defers_failure
+        has_new_nodes=nodes.are_new, defers_failure=_has_verdict(run), stops_nodes=stops_nodes and not nodes.must_stop
     )
-
-
-def _has_deployed(run: Run, target: Target) -> bool:
-    return run.memory.deployed_to == describe(run, "deploy", target)
 
 
 def _require_local_nodes(run: Run, _: Target) -> None:
@@ -65,8 +67,9 @@ def collect_logs(run: Run, target: Target) -> Lab:
         )
 
     folder = run.machine.artifacts_dir / run.settings.run_id
-    stops_nodes, run.memory.must_stop_nodes = run.memory.must_stop_nodes, False
-    run.memory.logs_dir = str(folder)
+    nodes = known_nodes(run, target)
+    stops_nodes, nodes.must_stop = nodes.must_stop, False
+    nodes.logs_dir = str(folder)
     run.changes.append(f"Would copy the logs to a new directory in {folder.parent}.")
     return Lab(records=_records(run, target, folder), stops_nodes=stops_nodes)
 
@@ -77,14 +80,14 @@ def _records(run: Run, target: Target, folder: Path) -> dict[str, str]:
     records: dict[Path, str] = {}
     request: dict[str, object] = {}
 
-    if "simulate_result" in variables:
+    if run.memory.has_simulated:
         records[folder / "safety-tests.json"] = json.dumps(variables["simulate_result"])
 
-    if _has_deployed(run, target):  # local nodes have no chart, and log the target of a link to the user's Raft
+    if run.memory.nodes.digest:  # local nodes have no chart, and log the target of a link to the user's Raft
         changed_values = {} if target.platform == "local" else run.changed_values
         request |= values.requested(changed_values, settings.raft and os.path.realpath(settings.raft), settings.nodes)
 
-    if "scenario_failure" in variables:
+    if run.memory.nodes.are_tested:
         values_file = Path(f"{folder}.values.json")
         changed, values_path = run.changed_settings, os.path.relpath(values_file)
         request["command"] = commands.repeat(changed, values_path)
@@ -99,7 +102,7 @@ def _records(run: Run, target: Target, folder: Path) -> dict[str, str]:
 
 def validate(run: Run, _: Target) -> Lab:
     """The step needs no cluster. Its next steps are for the lab, if the run has used one."""
-    memory, variables = run.memory, run.request.variables
+    memory, nodes = run.memory, run.memory.nodes
     folder = logs_to_validate(run)
     if not folder.exists() and not run.request.is_check:
         raise RefusalError(
@@ -112,26 +115,26 @@ def validate(run: Run, _: Target) -> Lab:
         description = f"the logs in {os.path.relpath(folder)}, which are not from that cluster"
         check_names(run, "validate", json.loads(evidence.read_bytes()).get("context", ""), description)
 
-    has_tested = memory.deployed_to and memory.logs_dir and "scenario_failure" in variables
+    has_passed = nodes.digest and nodes.are_tested and nodes.logs_dir  # if the role gets as far as recording it
     run.changes.append("Would check the logs, and write verdict.json and report.html.")
     return Lab(
         platform=memory.lab_platform,
         context=memory.lab_context,
         logs_dir=str(folder),
         keeps_nodes=run.settings.converge,
-        earlier_failure=variables.get("scenario_failure", ""),
-        records={str(run.machine.pass_file): f"{memory.deployed_digest} {folder.name}"} if has_tested else {},
+        earlier_failure=run.request.variables.get("scenario_failure", "") if nodes.are_tested else "",
+        records={str(run.machine.pass_file): f"{nodes.digest} {folder.name}"} if has_passed else {},
     )
 
 
 def logs_to_validate(run: Run) -> Path:
-    return Path(run.memory.logs_dir) if run.memory.logs_dir else run.machine.latest_link.resolve()
+    return Path(run.memory.nodes.logs_dir or run.machine.latest_link.resolve())
 
 
 def check(run: Run, target: Target) -> Lab:
     release.require_kubernetes(target)
     run.outdated_files.append(run.machine.latest_link)
-    run.memory.logs_dir = str(run.machine.artifacts_dir / run.settings.run_id)
+    run.memory.nodes = Nodes(logs_dir=str(run.machine.artifacts_dir / run.settings.run_id))
     run.changes.append(
         f"Would run a client against the release {run.settings.release}, and check the logs of that period."
     )

@@ -4,7 +4,11 @@
   decide:
     step: "{{ decide_step }}"
   register: lab
-  no_log: "{{ ansible_verbosity > 0 }}"  # -v would print the chart's values, which may hold secrets
+  no_log: true  # the chart's values may hold secrets
+
+- name: Keep what later steps must know  # noqa: var-naming[no-role-prefix]
+  ansible.builtin.set_fact:
+    lab_memory: "{{ lab.memory }}"  # an import that is skipped would overwrite `lab`
 
 - name: Remove the previous run's result  # it must not look like this run's
   ansible.builtin.file:

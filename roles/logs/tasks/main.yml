@@ -31,12 +31,11 @@
 
 - name: Record what the run was asked to do, and the result of the safety tests
   ansible.builtin.copy:
-    content: "{{ item.value }}\n"
-    dest: "{{ item.key }}"
-    mode: "{{ '0600' if item.key.endswith('.values.json') else 'u+rw' }}"  # the chart's values may hold secrets
-  loop: "{{ lab.records | dict2items }}"
-  loop_control: {label: "{{ item.key | basename }}"}
-  no_log: "{{ ansible_verbosity > 0 }}"
+    content: "{{ lab.records[item] }}\n"
+    dest: "{{ item }}"
+    mode: "{{ '0600' if item.endswith('.values.json') else 'u+rw' }}"  # the chart's values may hold secrets
+  loop: "{{ lab.records | list }}"
+  diff: false
 
 - name: Link the newest run
   ansible.builtin.file:

@@ -1,12 +1,13 @@
 ---
+# `lab.deployment` has the values, and says whether the release already matches them and the chart.
 - name: Install or upgrade the release
   ansible.builtin.command:
-    argv: "{{ lab.helm + ['upgrade', lab.release, lab.chart_dir, '--install', '--values=-'] + raft_release_options }}"
+    argv: "{{ lab.helm + raft_release_upgrade + lab.deployment.helm_options }}"
     stdin: "{{ lab.deployment.chart_values | to_json }}"
   changed_when: true
   when: not lab.deployment.is_up_to_date  # Helm would add a revision even without a change
   vars:
-    raft_release_options: "{{ lab.deployment.helm_options }}"
+    raft_release_upgrade: [upgrade, "{{ lab.release }}", "{{ lab.chart_dir }}", --install, --values=-]
 
 # Also without a change, because an earlier run may have failed here. `helm --wait` would not say why it times out.
 - name: Wait until the nodes are ready
