@@ -64,3 +64,10 @@ def test_cluster_is_compared_with_the_manifest(kubectl, shown):
     drift = describe_drift(Machine(Request("upgrade", {})), ["sh", "-c", kubectl], release()["manifest"])
 
     assert [line.partition(": ")[2] for line in drift] == shown
+
+
+def test_client_that_has_run_is_no_change_but_one_that_would_run_is():
+    without_pod = release() | {"hooks": []}
+
+    assert list(describe_changes(release(), without_pod)) == []
+    assert "+kind: Pod" in describe_changes(without_pod, release())

@@ -26,7 +26,8 @@ def describe_changes(old: Document, new: Document) -> Iterator[str]:
 
     secrets: list[object] = []
     before, after = _texts(old, secrets), _texts(new, secrets)
-    for name in sorted(before | after):
+    have_run = {name for name in before.keys() - after if name.startswith("Pod ")}  # the chart then omits its client
+    for name in sorted((before | after).keys() - have_run):
         old_lines, new_lines = (texts.get(name, "").splitlines() for texts in (before, after))
         yield from difflib.unified_diff(old_lines, new_lines, name, name, lineterm="")
 
