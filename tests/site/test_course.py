@@ -120,7 +120,7 @@ def test_arrow_keys_move_through_the_list_of_tasks(page: Page) -> None:
 
 
 def test_answer_is_played_once(page: Page) -> None:
-    """Also if a second press arrives while Python is busy with the first."""
+    """Even if a second press arrives while Python is busy with the first."""
     page.follow("task=9")
     page.follow("task=10")
     page.evaluate("[1, 2].forEach(() => document.querySelector('[data-choice]').click())")
