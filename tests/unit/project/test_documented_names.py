@@ -86,8 +86,9 @@ def has_chart_value(path: str) -> bool:
 
 def has_lab_variable(name: str) -> bool:
     """A setting has a default in the inventory. Any other variable is an input of one playbook."""
-    pattern = rf"(?m)^{name}:" if name.startswith("lab_") else rf"\b{name} (\||is) "
-    return bool(re.search(pattern, text_of("inventory/**/*.yml", "playbooks/**/*.yml")))
+    if name.startswith("lab_"):
+        return bool(re.search(rf"(?m)^{name}:", text_of("inventory/**/*.yml")))
+    return f'variables.get("{name}"' in text_of("roles/decide/decisions/*.py")
 
 
 @cache
