@@ -14,13 +14,16 @@ del signal.SIGKILL
 """
 
 
-def run(code):
-    return subprocess.run([sys.executable, "-c", LIKE_WINDOWS + code, "--help"], capture_output=True, text=True)
+def run(code, *command):
+    arguments = [sys.executable, "-c", LIKE_WINDOWS + code, *command, "--help"]
+    return subprocess.run(arguments, capture_output=True, text=True)
 
 
-@pytest.mark.parametrize("module", ["raftlab.cli", "raft_zmq.cli.ctl", "raft_zmq.cli.node"])
-def test_command_prints_one_line(module):
-    done = run(f"from {module} import main; main()")
+@pytest.mark.parametrize(
+    ("module", "command"), [("raftlab.cli", ["experiment"]), ("raft_zmq.cli.ctl", []), ("raft_zmq.cli.node", [])]
+)
+def test_command_prints_one_line(module, command):
+    done = run(f"from {module} import main; main()", *command)
 
     (line,) = done.stderr.splitlines()
     assert "use WSL" in line
