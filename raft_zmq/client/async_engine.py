@@ -72,6 +72,16 @@ class AsyncEngine:
             steps.close()
             raise
 
+    def start_step(self, step: Call | float, on_end: Callable[..., None]) -> None:
+        """Send a call or start a pause, without waiting for its end."""
+        if self._closed:
+            raise NotDoneError(CLOSED)
+        if isinstance(step, Call):
+            step.on_end = on_end
+            self._plan_turn()
+        else:
+            self.loop.call_later(step, on_end)
+
     def release_after_outage(self, lock: Lock, timeout_s: float) -> None:
         """Repeat the releases, one at a time, until they get through or the engine is closed."""
         if len(self._unreleased) < UNRELEASED_MAX:

@@ -14,7 +14,8 @@ from raft_zmq.wire.commands import OpenSession, decode_client_command
 RESEND_S = 1.0  # initial retransmission timeout; it doubles after each attempt
 LATE_S = 0.5  # how far a node may overrun a long poll's `wait_s`
 
-_READS = (Read, Watch, AwaitLock, GetHolder, Status, LogRange)
+_LONG_POLLS = (Watch, AwaitLock)
+_READS = (Read, *_LONG_POLLS, GetHolder, Status, LogRange)
 
 
 class CallState(Enum):
@@ -60,7 +61,7 @@ class Call(msgspec.Struct, eq=False):
         self.size_bytes = 64 + len(payload)
         self.due_at = self.deadline_at
         self.resend_after_s = RESEND_S + self.size_bytes / SLOW_BYTES_PER_S  # a large request takes longer to arrive
-        if not payload and isinstance(request, Watch | AwaitLock):
+        if not payload and isinstance(request, _LONG_POLLS):
             self.hold_s = request.wait_s + LATE_S
             self.resend_after_s += self.hold_s
 

@@ -1,7 +1,7 @@
 """The locks and watches of the asyncio client. threads.py is the blocking counterpart.
 
-Their requests run in background tasks, and the caller only waits. Cancelling the caller therefore loses neither a
-change nor the release of a lock.
+Their requests outlive the task that waits for them. Cancelling it therefore loses neither a change nor the release of a
+lock.
 """
 
 import asyncio
@@ -13,9 +13,12 @@ from typing import Any, Self
 from raft_zmq.client import lock as locking
 from raft_zmq.client.async_engine import AsyncEngine
 from raft_zmq.client.blocks import OpenBlocks
+from raft_zmq.client.calls import Call
 from raft_zmq.client.checks import check_seconds
 from raft_zmq.client.interruption import Interruption
 from raft_zmq.client.lock import Lock
+from raft_zmq.client.steps import Steps
+from raft_zmq.client.store import Store
 from raft_zmq.client.threads import Scope
 from raft_zmq.client.watch import NO_CHANGE, WatchCursor
 from raft_zmq.errors import LockLostError, NotDoneError
@@ -177,6 +180,40 @@ class AsyncLockBlock(AbstractAsyncContextManager[Lock], AsyncContextDecorator):
         return await self._blocks.take(task).__aexit__(*error)
 
 
+class _Poll:
+    """The steps of one long poll. Any task may advance them, and a request stays in flight if that task is cancelled.
+
+    A background task for each poll would triple the client's time per change.
+    """
+
+    def __init__(self, engine: AsyncEngine, steps: Steps[None]) -> None:
+        self.engine = engine
+        self.has_ended = False
+        self._steps = steps
+        self._step: Call | float | None = None  # while it runs
+        self._step_ended = asyncio.Event()
+
+    async def advance(self) -> None:
+        """Start the next step unless one is running, and wait for its end. Raises the error of the steps."""
+        if self._step is None:
+            if (step := next(self._steps, None)) is None:
+                self.has_ended = True
+                return
+            self.engine.start_step(step, self._end_step)
+            self._step = step
+            self._step_ended.clear()
+        await self._step_ended.wait()
+
+    def cancel(self) -> None:
+        if isinstance(self._step, Call):
+            self.engine.store.engine.abandon(self._step)
+        self._end_step()
+
+    def _end_step(self, _call: Call | None = None) -> None:
+        self._step = None
+        self._step_ended.set()
+
+
 class AsyncWatch(AsyncIterator[Change], AbstractAsyncContextManager["AsyncWatch"]):
     """The changes under a prefix. Without `after`, they start at `async with`, or else at the first iteration."""
 
@@ -186,13 +223,13 @@ class AsyncWatch(AsyncIterator[Change], AbstractAsyncContextManager["AsyncWatch"
         self._timeout_s = timeout_s
         self._cursor = cursor
         self._changes: deque[Change] = deque()
-        self._poll: asyncio.Task[None] | None = None
+        self._poll: _Poll | None = None
         self._closed = False
 
     async def __aenter__(self) -> Self:
         while self._cursor.revision is None and not self._closed:
             self._scope.check_open()
-            await self._await_poll()
+            await self._current_poll().advance()
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -203,7 +240,7 @@ class AsyncWatch(AsyncIterator[Change], AbstractAsyncContextManager["AsyncWatch"
             self._scope.check_open()
             if self._changes:
                 return self._changes.popleft()
-            await self._await_poll()
+            await self._current_poll().advance()
         raise StopAsyncIteration
 
     async def next(self, timeout_s: float | None = None) -> Change:
@@ -222,20 +259,14 @@ class AsyncWatch(AsyncIterator[Change], AbstractAsyncContextManager["AsyncWatch"
 
     aclose = close  # for `contextlib.aclosing`
 
-    async def _await_poll(self) -> None:
+    def _current_poll(self) -> _Poll:
         engine = self._engine()
-        if self._poll is None or self._poll.get_loop() is not engine.loop:
-            self._poll = engine.start(self._fetch(engine))
-        poll = self._poll
-        if not poll.done():
-            await asyncio.wait([poll])
-        if self._poll is poll:
-            self._poll = None
-        if not poll.cancelled():
-            poll.result()
+        if self._poll is None or self._poll.has_ended or self._poll.engine is not engine:
+            self._poll = _Poll(engine, self._fetch(engine.store))
+        return self._poll
 
-    async def _fetch(self, engine: AsyncEngine) -> None:
+    def _fetch(self, store: Store) -> Steps[None]:
         if self._cursor.revision is None:
-            await engine.run(self._cursor.start(engine.store, self._timeout_s))
+            yield from self._cursor.start(store, self._timeout_s)
         else:
-            self._changes += await engine.run(self._cursor.next_changes(engine.store, self._timeout_s))
+            self._changes += yield from self._cursor.next_changes(store, self._timeout_s)
