@@ -16,7 +16,7 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.core.ready import LogRead, Ready
 from raft_zmq.errors import StorageError
 from raft_zmq.node.parts import Parts
-from raft_zmq.node.read_budget import ReadBudget
+from raft_zmq.node.time_budget import TimeBudget
 from raft_zmq.storage.damage import damage_in
 from raft_zmq.storage.errors import DiskFullError
 from raft_zmq.storage.replay import Segment
@@ -49,7 +49,7 @@ class FollowerReads:
         self.chunks: dict[_Place, InstallSnapshot] = {}  # without data if there is nothing to send
         self._parts = parts
         self._takes_back = isinstance(parts.raft, Raft)  # a custom Raft gets its chunks late instead
-        self._budget = ReadBudget(parts.now_s)
+        self._budget = TimeBudget(parts.now_s)  # shared by all followers, because the log needs the disk too
         self._is_paused = False
         self._send_error = ""  # why the last chunk could not be read
 
@@ -115,7 +115,7 @@ class FollowerReads:
         """
         for to, wanted in sends:
             try:
-                with self._budget.reading():
+                with self._budget.spending():
                     found.chunks.append(((to, wanted), self._parts.storage.fill_chunk(wanted, to)))
             except StorageError as error:
                 found.chunks.append(((to, wanted), error))
@@ -130,7 +130,7 @@ class FollowerReads:
         free_bytes = wanted.bytes_max
 
         while free_bytes > 0 and wanted.first_index <= wanted.last_index:
-            with self._budget.reading():
+            with self._budget.spending():
                 entries = parts.storage.read_entries(wanted, message_bytes, segments)
             if entries:
                 found.append(inputs.EntriesRead(wanted.node_id, entries))

@@ -147,9 +147,12 @@ class Node:
                 parts.step(item)
         self._do_timed_work(tick_at_s)
 
-        self._run_rounds()
+        syncs_s = self._run_rounds()
         parts.send_responses()
-        parts.measures.turn_s.observe(parts.now_s() - woke_s)
+
+        now_s = parts.now_s()
+        parts.measures.turn_s.observe(now_s - woke_s)
+        parts.loop_budget.spend(now_s - woke_s - syncs_s, now_s)  # a slow disk leaves the CPU idle
 
     def _wait_s(self, tick_at_s: float, timeout_s: float) -> float:
         parts = self.parts
@@ -177,22 +180,24 @@ class Node:
 
     # -- a round: what the core has ready ------------------------------------------------------------------------------
 
-    def _run_rounds(self) -> None:
+    def _run_rounds(self) -> float:
         """Run rounds until nothing is ready or the turn runs out of time, in which case the next starts immediately.
 
-        Time spent in syncs does not count. Otherwise a node with a slow disk could not keep up with incoming messages.
+        Returns the time spent in syncs, which does not count. Otherwise a node with a slow disk could not keep up with
+        incoming messages.
         """
         parts = self.parts
-        until_s = parts.now_s() + TURN_S
+        until_s, syncs_s = parts.now_s() + TURN_S, 0.0
         self._unfinished = parts.raft.has_ready()
-        while self._unfinished and parts.now_s() < until_s:
-            until_s += self._run_round()
+        while self._unfinished and parts.now_s() < until_s + syncs_s:
+            syncs_s += self._run_round()
             self._unfinished = parts.raft.has_ready()
 
         if parts.backlog.batches and not parts.installation.running:
             self._apply()
             self._unfinished = self._unfinished or bool(parts.backlog.batches)
         parts.backlog.end_turn()
+        return syncs_s
 
     def _run_round(self) -> float:
         """Process one Ready in the order that Raft requires. Returns the sync duration."""

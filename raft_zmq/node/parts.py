@@ -35,6 +35,7 @@ from raft_zmq.node.readiness import Readiness
 from raft_zmq.node.reconnection import Reconnection
 from raft_zmq.node.revocations import Revocations
 from raft_zmq.node.saved_addresses import SavedAddressBook
+from raft_zmq.node.time_budget import TimeBudget
 from raft_zmq.node.trimming_load import TrimmingLoad
 from raft_zmq.node.worker import Worker
 from raft_zmq.node.write_trace import WriteTrace
@@ -138,6 +139,7 @@ class Parts:
         self.pace = PaceWatch(self.measures, settings.election_timeout_s_min, self.now_s())
         self.admission = Admission(settings.requests_max, settings.client_requests_max)
         self.responses = Responses(self.admission, self.measures.counters)
+        self.loop_budget = TimeBudget(host.now_s)
         self.requests = Requests(
             self.raft,
             self.responses,
@@ -150,6 +152,7 @@ class Parts:
             replica=self.replica,
             are_upgraded=self._are_upgraded,
             initial_peers=self._initial_peers(),
+            is_busy=lambda: self.loop_budget.is_spent,
         )
 
     def _initial_peers(self) -> list[str]:

@@ -1,9 +1,8 @@
 """Long polls: requests that the node holds until a key changes or a lock is free, or until their `wait_s` expires.
 
 A watcher requests more changes only after processing the previous ones, so the node queues nothing for slow watchers.
-Responses to watchers are rate-limited: above the limit, each response carries more changes, which protects writers.
-Connections then take turns. The limit does not depend on the writes, because few writes per second can as well mean a
-slow disk or a slow `apply` as a busy CPU.
+A busy leader limits the rate of its responses to watchers, which protects writers. Each response then carries more
+changes, and connections take turns. Bytes are always limited, because they load the network rather than the loop.
 """
 
 from collections import OrderedDict, deque
@@ -18,7 +17,7 @@ from raft_zmq.state_machine.replica import Replica
 from raft_zmq.wire.client_messages import AwaitLock, Changes, Holder, Watch
 from raft_zmq.wire.commands import OWNER_SECRET_BYTES, Change
 
-RESPONSES_PER_S: Final = 1000  # across all watchers; also the burst size
+RESPONSES_PER_S: Final = 1000  # to all watchers of a busy leader; also the burst size
 RESPONSE_UNIT_BYTES: Final = 64 << 10  # a larger response counts as several
 RESPONSES_IN_TURN: Final = 64
 CHANGES_BYTES_MAX: Final = 1 << 20  # in one response, unless one revision is larger
@@ -71,11 +70,17 @@ class Watches:
     """A node's watchers. `bootstrap_id` returns the cluster's bootstrap ID."""
 
     def __init__(
-        self, replica: Replica, responses: Responses, clock: Callable[[], float], bootstrap_id: Callable[[], str]
+        self,
+        replica: Replica,
+        responses: Responses,
+        clock: Callable[[], float],
+        is_busy: Callable[[], bool],
+        bootstrap_id: Callable[[], str],
     ) -> None:
         self._history = replica.history
         self._responses = responses
         self._clock = clock
+        self._is_busy = is_busy
         self._bootstrap_id = bootstrap_id
         self._held: dict[bytes, list[tuple[Pending, Watch]]] = {}  # by prefix, until it changes
         self._expires_s: dict[bytes, float] = {}  # when the first of them must be answered, by prefix
@@ -148,9 +153,12 @@ class Watches:
             return
 
         self._refill()
-        floor = max(0.0, self._tokens - RESPONSES_IN_TURN)
-        while self._ready and self._tokens > floor:
-            self._tokens -= max(1, self._send_changes(*self._take_turn()) / RESPONSE_UNIT_BYTES)
+        least_units = 1 if self._is_busy() else 0
+        turn_units = 0.0
+        while self._ready and self._tokens > 0 and turn_units < RESPONSES_IN_TURN:
+            units = self._send_changes(*self._take_turn()) / RESPONSE_UNIT_BYTES
+            self._tokens -= max(least_units, units)
+            turn_units += max(1, units)
 
     def expire(self, now_s: float) -> None:
         """Respond to the watchers that have waited long enough, and drop the index of unwatched prefixes."""

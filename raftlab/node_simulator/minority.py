@@ -21,7 +21,7 @@ from raft_zmq import events
 from raft_zmq.core.inputs import Received
 from raft_zmq.core.interface import LAG_S
 from raft_zmq.core.messages import AppendEntries, InstallSnapshot
-from raft_zmq.node.read_budget import READ_SHARE
+from raft_zmq.node.time_budget import TIME_SHARE
 from raftlab.node_simulator.checker import Checker
 from raftlab.node_simulator.cluster import WAIT_S
 from raftlab.node_simulator.node import SimulatedNode
@@ -256,7 +256,7 @@ class Minority:
         cluster = self._cluster
         bulk = self._bulk
         leader = cluster[cluster.leader()]
-        read_speed = leader.disk.read_bytes_per_s * READ_SHARE / len(self._nodes)
+        read_speed = leader.disk.read_bytes_per_s * TIME_SHARE / len(self._nodes)
         speeds = [
             min(cluster.network.bandwidth(leader.name, node.name), node.disk.bytes_per_s / AMPLIFICATION, read_speed)
             for node in self._slow

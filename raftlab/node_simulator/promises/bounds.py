@@ -3,7 +3,7 @@
 1. While the leader has time to spare, none of its limits delays anybody.
 2. When it has none, each connection gets a fair share of what is scarce.
 
-The watchers' rate limit breaks rule 1, because it also holds on an idle leader. Beyond it, only rule 2 is checked.
+For watchers, a leader has time to spare while it works less than a third of the time.
 
 The promised figures are in docs/reference/python-guarantees.md. None is imported from the node, so that a change
 there cannot move a bound.
@@ -22,7 +22,7 @@ WAIT_S = 0.5  # for the work that a busy leader has already accepted
 APPLIES = 100  # that it accepts on trust after cheap entries, such as those that open sessions
 APPLIES_PER_CONNECTION = 4
 BATCH_WRITES = 256  # they share a sync
-RESPONSES_PER_S = 1000  # to watchers
+RESPONSES_PER_S = 1000  # to the watchers of a busy leader
 
 MESSAGES = 4  # of a round trip: to the leader, to a follower, and back
 SYNCS = 4  # the request, its entry and the reply may each find a node in a sync, and the entry needs its own
@@ -71,7 +71,10 @@ class Bounds:
     def _others_s(self, demand: Demand) -> float:
         """Rule 2: the work that is already accepted, and for each other connection as much as the client takes."""
         load = self.load
-        if load.scarce == "time":
+        if load.scarce == "responses" and demand.responses:  # at the latest, the next heartbeat wakes the leader
+            return HEARTBEAT_S + (1 + load.connections) * demand.responses / RESPONSES_PER_S
+
+        if load.scarce in ("time", "responses"):  # only a busy leader limits its responses
             applies = APPLIES + APPLIES_PER_CONNECTION * load.connections
             queue_s = WAIT_S + applies * (load.apply_s + load.costly_s)
             return demand.round_trips * queue_s + load.connections * self._apply_s(demand)
@@ -80,9 +83,6 @@ class Bounds:
             batches = demand.round_trips + demand.writes // BATCH_WRITES
             share_s = self._transfer_s(demand) + batches * load.value_bytes / load.link_bytes_per_s
             return demand.round_trips * WAIT_S + load.connections * share_s
-
-        if load.scarce == "responses" and demand.responses:  # an idle leader sends them with its next heartbeat
-            return HEARTBEAT_S + (1 + load.connections) * demand.responses / RESPONSES_PER_S
         return 0.0
 
     def _apply_s(self, demand: Demand) -> float:

@@ -23,7 +23,7 @@ CONCURRENT_APPLY_S_MAX = 0.5  # if `apply` is slow, send only as many writes as 
 LARGE_TRANSFER_S = 0.08  # a longer one would delay the heartbeats behind it
 PAGES = 3
 PAGE_KEYS = 1000
-CHANGES = 7  # for 200 watchers, more than the rate limit's initial allowance
+CHANGES = 7  # for 200 watchers, more than a busy leader's initial allowance
 CHANGE_PAUSE_S = 0.25
 SNAPSHOT_SYNCS = 2  # of the file and its directory
 

@@ -84,5 +84,5 @@ LOADS = {
     "costly transactions": Load(_cheap_then_costly, costly_s=0.01, scarce="time"),
     "many readers": Load(_get, connections=4, tasks=200, query_s=0.001, scarce="time"),
     "many watchers": Load(_put, pause_s=0.4, watchers=200),
-    "rate-limited watchers": Load(_put, connections=2, pause_s=0.05, watchers=200, scarce="responses"),
+    "rate-limited watchers": Load(_put, connections=2, pause_s=0.005, watchers=200, apply_s=0.005, scarce="responses"),
 }

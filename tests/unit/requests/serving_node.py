@@ -41,6 +41,7 @@ class Node(Server):
         self.upgraded = {"n1", "n2", "n3"}
         self.addresses = {}
         self.entry_s = 0.0
+        self.is_busy = False
         self.session_id = 1
         self.numbers = itertools.count(1)
 
@@ -58,6 +59,7 @@ class Node(Server):
             random_bytes=bytes,
             replica=self.replica,
             are_upgraded=lambda node_ids: self.upgraded.issuperset(node_ids),
+            is_busy=lambda: self.is_busy,
         )
 
     def gather(self, ready):

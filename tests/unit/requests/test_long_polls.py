@@ -150,6 +150,7 @@ def test_the_holder_is_reported_without_its_secret(node):
 
 
 def test_watchers_get_responses_while_a_write_waits_for_its_commit(node):
+    node.is_busy = True
     submit_due_watches(node, RESPONSES_PER_S + 1)
     while node.requests.has_work:
         node.turn()

@@ -17,9 +17,9 @@ from tests.unit.applied_log import AppliedLog
 
 class Server:
     def __init__(self):
-        self.log, self.now_s = AppliedLog(), 0.0
+        self.log, self.now_s, self.is_busy = AppliedLog(), 0.0, True
         self.responses = Responses(Admission(10_000, 10_000), Counters())
-        self.watches = Watches(self.log.replica, self.responses, lambda: self.now_s, lambda: "b")
+        self.watches = Watches(self.log.replica, self.responses, lambda: self.now_s, lambda: self.is_busy, lambda: "b")
 
     def pending(self, request, connection=b""):
         self.responses.admission.admit("client", 1)
@@ -98,6 +98,15 @@ def test_watchers_get_the_documented_responses_or_bytes_per_second(server, value
         server.watch(b"", 2)
     server.write(Put(b"a", bytes(value_kib << 10)))
     assert len(server.sent()) == pytest.approx(min(1000, (64 << 10) / value_kib), rel=0.03)
+
+
+@pytest.mark.parametrize(("value_kib", "responses"), [(0, 5000), (8, 5000), (32, 2000), (1024, 64)])
+def test_a_leader_with_time_to_spare_limits_only_the_bytes(server, value_kib, responses):
+    server.is_busy = False
+    for _ in range(5000):
+        server.watch(b"", 2)
+    server.write(Put(b"a", bytes(value_kib << 10)))
+    assert len(server.sent()) == pytest.approx(responses, rel=0.02)
 
 
 def test_lone_watcher_keeps_up_with_large_values(server):
