@@ -7,7 +7,7 @@ changes, and connections take turns. Bytes are always limited, because they load
 
 from collections import OrderedDict, deque
 from collections.abc import Callable
-from typing import Final
+from typing import Final, Generic, TypeVar
 
 import msgspec
 
@@ -21,9 +21,39 @@ RESPONSES_PER_S: Final = 1000  # to all watchers of a busy leader; also the burs
 RESPONSE_UNIT_BYTES: Final = 64 << 10  # a larger response counts as several
 RESPONSES_IN_TURN: Final = 64
 CHANGES_BYTES_MAX: Final = 1 << 20  # in one response, unless one revision is larger
-FEED_IDLE_S: Final = 10.0  # how long a prefix's index is kept after its last request
+FEED_IDLE_S: Final = 10.0  # a prefix's feed is kept at least this long after its last request
 
 _encode: Final = msgspec.msgpack.Encoder().encode
+
+_Key = TypeVar("_Key")
+_Poll = TypeVar("_Poll", Watch, AwaitLock)
+
+
+class _Held(Generic[_Key, _Poll]):
+    """Long polls, by the event that they wait for."""
+
+    def __init__(self) -> None:
+        self.polls: dict[_Key, list[tuple[Pending, _Poll]]] = {}
+        self._expires_s: dict[_Key, float] = {}  # when the first of them must be answered
+
+    def add(self, key: _Key, pending: Pending, request: _Poll) -> None:
+        expires_s = pending.arrived_s + request.wait_s
+        self.polls.setdefault(key, []).append((pending, request))
+        self._expires_s[key] = min(expires_s, self._expires_s.get(key, expires_s))
+
+    def take(self, key: _Key) -> list[tuple[Pending, _Poll]]:
+        self._expires_s.pop(key, None)
+        return self.polls.pop(key, [])
+
+    def take_expired(self, now_s: float) -> list[tuple[Pending, _Poll]]:
+        expired = []
+        for key in [key for key, at_s in self._expires_s.items() if now_s >= at_s]:
+            for pending, request in self.take(key):
+                if now_s >= pending.arrived_s + request.wait_s:
+                    expired.append((pending, request))
+                else:
+                    self.add(key, pending, request)
+        return expired
 
 
 class LockWaits:
@@ -82,12 +112,11 @@ class Watches:
         self._clock = clock
         self._is_busy = is_busy
         self._bootstrap_id = bootstrap_id
-        self._held: dict[bytes, list[tuple[Pending, Watch]]] = {}  # by prefix, until it changes
-        self._expires_s: dict[bytes, float] = {}  # when the first of them must be answered, by prefix
+        self._held: _Held[bytes, Watch] = _Held()  # by prefix, until it changes
         self._ready: OrderedDict[bytes, deque[tuple[Pending, Watch]]] = OrderedDict()  # by connection, in turn
-        self._requested_s: dict[bytes, float] = {}  # time of the last request, by prefix
+        self._requested: set[bytes] = set()  # the prefixes since `_swept_s`
         self._tokens = float(RESPONSES_PER_S)
-        self._refilled_s = clock()
+        self._refilled_s = self._swept_s = clock()
         self._progress_at_bytes = replica.history.bytes_max // 2
 
     def __bool__(self) -> bool:
@@ -106,7 +135,7 @@ class Watches:
             self._respond(pending, [], self._history.revision, compacted=request.after is not None)
             return 0
 
-        self._requested_s[request.prefix] = pending.arrived_s
+        self._requested.add(request.prefix)
         if not request.wait_s:  # a read, as between the pages of `get_prefix`, which has had its turn among the reads
             return self._send_changes(pending, request)
 
@@ -115,7 +144,7 @@ class Watches:
         if has_changes:
             self._line_up(pending, request)
         else:
-            self._hold(pending, request)
+            self._held.add(request.prefix, pending, request)
         return 0
 
     def _line_up(self, pending: Pending, request: Watch) -> None:
@@ -128,25 +157,16 @@ class Watches:
             self._ready[connection] = watchers
         return watcher
 
-    def _hold(self, pending: Pending, request: Watch) -> None:
-        prefix, expires_s = request.prefix, pending.arrived_s + request.wait_s
-        self._held.setdefault(prefix, []).append((pending, request))
-        self._expires_s[prefix] = min(expires_s, self._expires_s.get(prefix, expires_s))
-
-    def _release(self, prefix: bytes) -> list[tuple[Pending, Watch]]:
-        self._expires_s.pop(prefix, None)
-        return self._held.pop(prefix, [])
-
     def run(self) -> None:
         """Respond to the watchers of changed prefixes, as far as the rate limit allows."""
         history = self._history
         if history.recorded_bytes >= self._progress_at_bytes:
             # An idle watcher learns the current revision in time to resume from another node's history.
             self._progress_at_bytes = history.recorded_bytes + history.bytes_max // 2
-            history.changed.update(self._held)
+            history.changed.update(self._held.polls)
         if history.changed:
-            for prefix in sorted(self._held.keys() & history.changed):
-                for pending, request in self._release(prefix):
+            for prefix in sorted(history.changed):
+                for pending, request in self._held.take(prefix):
                     self._line_up(pending, request)
             history.changed.clear()
         if not self._ready:
@@ -161,13 +181,9 @@ class Watches:
             turn_units += max(1, units)
 
     def expire(self, now_s: float) -> None:
-        """Respond to the watchers that have waited long enough, and drop the index of unwatched prefixes."""
-        for prefix in [prefix for prefix, at_s in self._expires_s.items() if now_s >= at_s]:
-            for pending, request in self._release(prefix):
-                if now_s >= pending.arrived_s + request.wait_s:
-                    self._send_changes(pending, request)
-                else:
-                    self._hold(pending, request)
+        """Respond to the watchers that have waited long enough, and drop the feeds of unwatched prefixes."""
+        for pending, request in self._held.take_expired(now_s):
+            self._send_changes(pending, request)
 
         for connection, watchers in list(self._ready.items()):
             while watchers and now_s >= watchers[0][0].arrived_s + FEED_IDLE_S:
@@ -175,10 +191,9 @@ class Watches:
             if not watchers:
                 del self._ready[connection]
 
-        if idle := [prefix for prefix, at_s in self._requested_s.items() if now_s >= at_s + FEED_IDLE_S]:
-            for prefix in idle:
-                del self._requested_s[prefix]
-            self._history.keep_feeds({*self._requested_s, *self._held})
+        if now_s >= self._swept_s + FEED_IDLE_S:
+            self._history.keep_feeds({*self._requested, *self._held.polls})
+            self._requested, self._swept_s = set(), self._clock()
 
     def _refill(self) -> None:
         now_s = self._clock()

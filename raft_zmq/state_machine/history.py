@@ -3,6 +3,7 @@
 Every node records them as it applies entries, so a watch can resume at a new leader. Snapshots include the newest.
 """
 
+from bisect import bisect_left, bisect_right
 from collections import deque
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
@@ -14,6 +15,7 @@ from raft_zmq.wire.commands import Change
 HISTORY_BYTES = 16 << 20
 LIMIT_RATIO = 32  # the history uses at most 1/LIMIT_RATIO of the memory limit
 CHANGE_BYTES = 200  # overhead per change, excluding its key and value
+SCANS_PER_SORT = 4  # sorting the changes by key takes about as long as scanning them this many times
 
 
 class RecentChanges(msgspec.Struct, frozen=True, array_like=True):
@@ -37,6 +39,27 @@ class Feed:
         return list(_newest_first(self.changes, revision))[::-1]
 
 
+class _KeyIndex:
+    """Finds changes by prefix. It has those that the history had at `revision`."""
+
+    def __init__(self, changes: Iterable[Change] = ()) -> None:
+        self._changes = list(changes)
+        self._keys = [change.key for change in self._changes]
+        self._sorted_positions = sorted(range(len(self._keys)), key=self._keys.__getitem__)
+        self.revision = self._changes[-1].revision if self._changes else 0
+
+    def find(self, prefix: bytes, after: int) -> list[Change]:
+        """The changes under a prefix after a revision, oldest first."""
+
+        def start_of_key(position: int) -> bytes:
+            return self._keys[position][: len(prefix)]
+
+        first = bisect_left(self._sorted_positions, prefix, key=start_of_key)
+        end = bisect_right(self._sorted_positions, prefix, first, key=start_of_key)
+        changes = (self._changes[position] for position in sorted(self._sorted_positions[first:end]))
+        return [change for change in changes if change.revision > after]
+
+
 class History:
     """The newest changes up to `bytes_max`, indexed by the prefixes that clients watch.
 
@@ -54,6 +77,8 @@ class History:
         self._size_bytes = 0
         self._feeds: dict[bytes, Feed] = {}
         self._lengths: set[int] = set()  # of the watched prefixes
+        self._index = _KeyIndex()
+        self._scanned = 0  # changes, since the index was built
 
     def record(self, key: bytes, value: bytes | None) -> None:
         """Add a change of the current revision. The value of a deleted key is None."""
@@ -76,12 +101,26 @@ class History:
             feed = self._feeds[prefix] = Feed(self.revision, ())
             self._lengths.add(len(prefix))
         if self._since <= after < feed.since:
-            found = [change for change in _newest_first(self._changes, after) if change.key.startswith(prefix)]
-            feed.since, feed.changes = after, deque(reversed(found))
+            feed.since, feed.changes = after, deque(self._find(prefix, after))
         return feed
 
+    def _find(self, prefix: bytes, after: int) -> list[Change]:
+        """Search the history for the changes under a prefix after a revision.
+
+        After a failover, thousands of prefixes need that at once. An index that is always current would slow every
+        write, so one is built only once the scans have cost as much as building it.
+        """
+        if self._scanned > SCANS_PER_SORT * len(self._changes):
+            self._index, self._scanned = _KeyIndex(self._changes), 0
+
+        indexed = self._index.find(prefix, after) if after < self._index.revision else []
+        newer = list(_newest_first(self._changes, max(after, self._index.revision)))
+        self._scanned += len(newer)
+        return indexed + [change for change in reversed(newer) if change.key.startswith(prefix)]
+
     def keep_feeds(self, prefixes: set[bytes]) -> None:
-        """Remove the feeds of all other prefixes."""
+        """Remove the feeds of all other prefixes, and the index, which holds on to dropped changes."""
+        self._index, self._scanned = _KeyIndex(), 0
         self._feeds = {prefix: feed for prefix, feed in self._feeds.items() if prefix in prefixes}
         self._lengths = set(map(len, self._feeds))
 
@@ -91,11 +130,6 @@ class History:
         It keeps less under a small limit, because the changes hold on to deleted values.
         """
         self.bytes_max = min(HISTORY_BYTES, memory_limit_bytes // LIMIT_RATIO or HISTORY_BYTES)
-
-    def clear(self) -> None:
-        """Drop all changes to free their memory."""
-        while self._changes:
-            self._drop_oldest()
 
     def newest(self, bytes_max: int) -> RecentChanges:
         """Return the newest whole revisions that fit."""

@@ -191,8 +191,9 @@ def test_the_changes_of_an_unwatched_prefix_are_no_longer_indexed(server):
     server.sent()
 
     indexed = []
-    for now_s in (waits.FEED_IDLE_S - 0.1, waits.FEED_IDLE_S):
-        server.watches.expire(now_s)
+    for _ in range(2):
+        server.now_s += waits.FEED_IDLE_S
+        server.watches.expire(server.now_s)
         server.write(Put(b"a", b"1"))
         indexed.append(b"a" in server.log.replica.history.changed)
         server.sent()

@@ -1,7 +1,12 @@
 """The recent changes that watches resume from."""
 
-import pytest
+import weakref
 
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from raft_zmq.state_machine import history as history_module
 from raft_zmq.state_machine.history import CHANGE_BYTES, HISTORY_BYTES, LIMIT_RATIO, History, RecentChanges
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
@@ -105,14 +110,6 @@ def test_the_recorded_bytes_include_dropped_changes(history):
     assert history.recorded_bytes == 6 * SIZE_BYTES - len(b"v")
 
 
-def test_a_cleared_history_continues_with_the_next_change(history):
-    record(history, b"a1")
-    history.clear()
-    record(history, b"a2")
-
-    assert (watched(history, b"a", 0), watched(history, b"a", 1)) == (None, [(2, b"a2")])
-
-
 @pytest.mark.parametrize(
     ("limit_bytes", "bytes_max"), [(0, HISTORY_BYTES), (LIMIT_RATIO * 1000 + 1, 1000), (1 << 40, HISTORY_BYTES)]
 )
@@ -169,3 +166,87 @@ def test_a_feed_forgets_its_only_change_when_the_history_does(history):
         record(history, key)
 
     assert (watched(history, b"a", 0), watched(history, b"a", 1)) == (None, [])
+
+
+KEYS = st.lists(st.sampled_from(b"\x00a\xff"), max_size=3).map(bytes)
+
+
+@given(st.lists(st.lists(KEYS, min_size=1, max_size=3) | st.tuples(KEYS, st.integers(0, 8)), max_size=60))
+def test_a_new_feed_gets_the_same_changes_from_the_index_as_from_a_scan(steps):
+    """A step is the keys of a revision, or a prefix and how many revisions its watcher is behind."""
+    history, made = History(), []
+    history.bytes_max = 12 * SIZE_BYTES
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(history_module, "SCANS_PER_SORT", 0.5)
+        for step in steps:
+            if isinstance(step, list):
+                record(history, *step)
+                made += [(history.revision, key) for key in step]
+                continue
+
+            prefix, after = step[0], max(0, history.revision - step[1])
+            later = [(revision, key) for revision, key in made if revision > after]
+            found = watched(history, prefix, after)
+            if found is not None or len(later) < 12:
+                assert found == [(revision, key) for revision, key in later if key.startswith(prefix)]
+
+
+class CountedKey(bytes):
+    """A key that counts how often it is compared with a prefix or another key."""
+
+    comparisons = 0
+
+    def startswith(self, prefix):
+        CountedKey.comparisons += 1
+        return super().startswith(prefix)
+
+    def __getitem__(self, part):
+        CountedKey.comparisons += 1
+        return super().__getitem__(part)
+
+    def __lt__(self, other):
+        CountedKey.comparisons += 1
+        return super().__lt__(other)
+
+
+def comparisons_to_resume(watchers):
+    """Each watcher has its own prefix with one change, and resumes from the start of the history."""
+    history, CountedKey.comparisons = History(), 0
+    for number in range(watchers):
+        record(history, CountedKey(b"job/%d/state" % number))
+
+    for number in range(watchers):
+        assert watched(history, b"job/%d/" % number, 0) == [(number + 1, b"job/%d/state" % number)]
+    return CountedKey.comparisons
+
+
+def test_ten_times_as_many_prefixes_take_about_ten_times_the_work():
+    assert comparisons_to_resume(2000) < 15 * comparisons_to_resume(200)
+
+
+def test_a_lone_watcher_costs_only_the_changes_that_it_is_behind():
+    history, CountedKey.comparisons = History(), 0
+    for _ in range(100):
+        record(history, CountedKey(b"a1"))
+
+    watched(history, b"b", 90)
+
+    assert CountedKey.comparisons == 10
+
+
+class TracedValue(bytearray):
+    """A value to which a test can hold a weak reference."""
+
+
+def test_the_index_lets_go_of_dropped_changes(history):
+    history.revision, value = 1, TracedValue(b"v")
+    history.record(b"a1", value)
+    value = weakref.ref(value)
+    for number in range(10):
+        history.feed(b"%d" % number, 0)
+    record(history, b"b1", b"b2", b"b3")
+    assert value() is not None
+
+    history.keep_feeds(set())
+
+    assert value() is None
