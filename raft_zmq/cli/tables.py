@@ -3,6 +3,7 @@
 import sys
 from collections.abc import Iterable, Sequence
 
+import click
 import msgspec
 from rich.console import Console
 from rich.table import Column, Table
@@ -14,7 +15,6 @@ from raft_zmq.core.messages import EntryKind
 from raft_zmq.wire.client_messages import LogEntry, NodeStatus
 
 COLUMN_SPACE = 2
-FOLDED_WIDTH = 20  # minimum width of a column that wraps
 
 _ROLE_STYLES = {"leader": "bold green", "candidate": "yellow", "pre_candidate": "yellow"}
 
@@ -35,12 +35,11 @@ def print_table(console: Console, table: Table) -> None:
 
 
 def _width(console: Console, columns: Sequence[Column]) -> int:
-    """Return the width that the columns need. A column with long text can wrap."""
+    """Return the width that the columns need."""
     unlimited = console.options.update(max_width=sys.maxsize)
 
     def width(column: Column) -> int:
-        widest = max(console.measure(cell, options=unlimited).maximum for cell in (column.header, *column.cells))
-        return widest if column.no_wrap else min(widest, FOLDED_WIDTH)
+        return max(console.measure(cell, options=unlimited).maximum for cell in (column.header, *column.cells))
 
     return sum(map(width, columns)) + COLUMN_SPACE * (len(columns) - 1)
 
@@ -48,7 +47,7 @@ def _width(console: Console, columns: Sequence[Column]) -> int:
 def _table_of(columns: Sequence[Column]) -> Table:
     table = _empty_table()
     for column in columns:
-        table.add_column(column.header, justify=column.justify, no_wrap=column.no_wrap, overflow=column.overflow)
+        table.add_column(column.header, justify=column.justify, no_wrap=True)
     for row in zip(*(column.cells for column in columns), strict=True):
         table.add_row(*row)
     return table
@@ -113,20 +112,19 @@ def members_table(status: NodeStatus) -> Table:
     return table
 
 
-def log_table(entries: Iterable[LogEntry]) -> Table:
-    table = new_table(">index", ">term", "kind", ">bytes", "checksum", "command")
-    table.columns[-1].no_wrap, table.columns[-1].overflow = False, "fold"
+def log_text(entries: Iterable[LogEntry]) -> str:
+    """Return one line for each entry. A table of rich would take a millisecond for each line."""
     kinds = {int(kind): kind.name.lower() for kind in EntryKind}
+    rows = [("INDEX", "TERM", "KIND", "BYTES", "CHECKSUM", "COMMAND")]
     for entry in entries:
-        table.add_row(
-            str(entry.index),
-            str(entry.term),
-            kinds.get(entry.kind, str(entry.kind)),  # a newer node may have others
-            str(entry.data_bytes),
-            f"{entry.checksum:016x}",
-            Text(entry.command),
-        )
-    return table
+        kind = kinds.get(entry.kind, str(entry.kind))  # a newer node may have others
+        checksum = f"{entry.checksum:016x}"
+        rows.append((str(entry.index), str(entry.term), kind, str(entry.data_bytes), checksum, entry.command))
+
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    layout = "{{:>{}}}  {{:>{}}}  {{:{}}}  {{:>{}}}  {{:{}}}  {{}}".format(*widths)
+    head, *lines = (layout.format(*row).rstrip() for row in rows)
+    return "\n".join([click.style(head, bold=True), *lines])
 
 
 def new_table(*columns: str) -> Table:

@@ -1,5 +1,6 @@
 """raftctl against a node on loopback: output and exit codes."""
 
+import cProfile
 import io
 import json
 import subprocess
@@ -13,12 +14,14 @@ import pytest
 from rich.console import Console
 
 from raft_zmq.cli.ctl import raftctl
-from raft_zmq.cli.tables import nodes_table, print_table
+from raft_zmq.cli.tables import log_text, nodes_table, print_table
 from raft_zmq.client import config
+from raft_zmq.client.client import RaftClient
 from raft_zmq.client.survey import Surveyed
 from raft_zmq.core.membership import Member
+from raft_zmq.core.messages import EntryKind
 from raft_zmq.keys import key_folder
-from raft_zmq.wire.client_messages import ChangeMembers, Done, Read, Rejected, Transfer
+from raft_zmq.wire.client_messages import ChangeMembers, Done, LogEntry, Read, Rejected, Transfer
 from raft_zmq.wire.commands import VALUE_BYTES_MAX, Put
 from tests.sampling import sample
 from tests.unit.client_fakes import FakeNode, Leader
@@ -149,6 +152,31 @@ def test_json(run):
     assert as_json("status", "--json")[0]["status"]["role"] == "leader"
     assert as_json("members", "--json")[0]["kind"] == "voter"
     assert [entry["index"] for entry in as_json("log", "a", "--from", "2", "--limit", "2", "--json")] == [2, 3]
+
+
+def test_log_prints_each_entry_on_one_line_with_few_calls(run, client_yaml):
+    """A table of rich takes about 6,000 calls for each entry, and wraps its command."""
+    with RaftClient(client_yaml) as client:
+        for number in range(100):
+            client.put(b"%d" % number, bytes(100))
+
+    def calls(entries: int) -> int:
+        with cProfile.Profile() as profile:
+            _, out, _ = run("log", "a", "--limit", str(entries))
+        assert len(out.splitlines()) == 1 + entries
+        return sum(function.callcount for function in profile.getstats())
+
+    calls(1)  # imports
+    assert calls(100) - calls(1) < 100 * 100
+
+
+def test_log_aligns_its_columns():
+    entries = [LogEntry(999_999, 7, EntryKind.COMMAND, 255, 1_000_000, "delete k"), LogEntry(1_000_000, 12, 99, 1, 0)]
+    assert click.unstyle(log_text(entries)).splitlines() == [
+        "  INDEX  TERM  KIND       BYTES  CHECKSUM          COMMAND",
+        " 999999     7  command  1000000  00000000000000ff  delete k",
+        "1000000    12  99             0  0000000000000001",
+    ]
 
 
 def test_log_shows_commands_without_sessions(run):
