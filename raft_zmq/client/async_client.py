@@ -89,9 +89,15 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         self._scope.closed = True
         self._scope, self._open_engine, self._closing = Scope(self.host), None, None
 
-    async def put(self, key: bytes, value: bytes, *, timeout_s: float | None = None) -> None:
-        """Set the key."""
-        await self._write(commands.Put(key, value), timeout_s)
+    async def put(
+        self, key: bytes, value: bytes, *, while_held: Lock | None = None, timeout_s: float | None = None
+    ) -> None:
+        """Set the key. With `while_held`, it is deleted when that lock ends. Raises LockLostError if it has ended."""
+        if while_held is None:
+            await self._write(commands.Put(key, value), timeout_s)
+        else:
+            engine = self._engine()
+            await engine.run(engine.store.put_while_held(key, value, while_held, self._timeout_s(timeout_s)))
 
     async def get(self, key: bytes, *, timeout_s: float | None = None) -> bytes | None:
         """Return the value of the key, or None."""
@@ -102,6 +108,14 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
     async def delete(self, key: bytes, *, timeout_s: float | None = None) -> bool:
         """Delete the key. Returns whether it existed."""
         return expect(await self._write(commands.Delete(key), timeout_s), bool)
+
+    async def delete_prefix(self, prefix: bytes, *, everything: bool = False, timeout_s: float | None = None) -> int:
+        """Delete the keys that start with `prefix`, and return their number. An empty prefix needs `everything`.
+
+        Each batch of 1,000 keys is atomic, but not the whole call. `timeout_s` applies per batch.
+        """
+        engine = self._engine()
+        return await engine.run(engine.store.delete_prefix(prefix, everything, self._timeout_s(timeout_s)))
 
     async def cas(self, key: bytes, expected: bytes | None, value: bytes, *, timeout_s: float | None = None) -> bool:
         """Set the key if its value is `expected` (None: if it does not exist). Returns whether it was set."""

@@ -1,6 +1,7 @@
 """Validate a request's arguments before sending it, and decode the outcome in the response."""
 
 import math
+import re
 from numbers import Real
 from typing import TypeVar
 
@@ -8,6 +9,7 @@ import msgspec
 
 from raft_zmq.errors import OperationError, PeerError, RejectedError
 from raft_zmq.wire import commands
+from raft_zmq.wire.client_messages import not_upgraded
 from raft_zmq.wire.commands import KEY_BYTES_MAX, VALUE_BYTES_MAX
 
 REQUEST_BYTES_MAX = 19 << 20  # total size of an operation's keys and values, which must fit in one frame
@@ -22,6 +24,9 @@ _SIZES_MAX = {
     "expected": VALUE_BYTES_MAX,
 }
 
+# A leader of the previous release responds with this during a rolling upgrade.
+_UNKNOWN_OPERATION = re.compile(r"expected an encoded operation, found: Invalid value '(?P<name>\w+)'")
+
 _T = TypeVar("_T")
 _decode_outcome = msgspec.msgpack.Decoder(commands.Outcome).decode
 
@@ -35,6 +40,8 @@ def check(asked: commands.Operation | commands.Query) -> None:
         size_of("value", asked.value, VALUE_BYTES_MAX)
     elif isinstance(asked, commands.Transact):
         _check_transaction(asked)
+    elif isinstance(asked, commands.TransactOnPrefixes):
+        _check_transaction(asked.transaction, asked.prefixes)
     elif isinstance(asked, commands.GetMany):
         _check_count("keys", len(asked.keys))
         for key in asked.keys:
@@ -82,11 +89,12 @@ def _check_fields(asked: object) -> None:
         raise OperationError(f"amount: expected a signed 64-bit integer, found {amount}")
 
 
-def _check_transaction(transaction: commands.Transact) -> None:
+def _check_transaction(transaction: commands.Transact, prefixes: tuple[bytes, ...] = ()) -> None:
     _check_count("require", len(transaction.locks))
     _check_count("expect", len(transaction.expected))
+    _check_count("expect", len(prefixes))
     _check_count("put and delete", len(transaction.writes))
-    size_bytes = sum(len(name) for name, _ in transaction.locks)
+    size_bytes = sum(len(name) for name, _ in transaction.locks) + sum(map(len, prefixes))
     for key, value in (*transaction.expected, *transaction.writes):
         size_bytes += check_key(key) + (0 if value is None else size_of("value", value, VALUE_BYTES_MAX))
     _check_total("transaction", size_bytes)
@@ -113,9 +121,11 @@ def output_of(body: bytes) -> Output:
         raise PeerError(
             f"Cannot decode the leader's response: {error}. For a custom state machine, use `execute` and `read`."
         ) from error
-    if outcome.error is not None:
-        raise OperationError(outcome.error)
-    return outcome.output
+    if outcome.error is None:
+        return outcome.output
+    if unknown := _UNKNOWN_OPERATION.match(outcome.error):
+        raise RejectedError("not_upgraded", not_upgraded(unknown["name"]))
+    raise OperationError(outcome.error)
 
 
 def custom_outcome(body: bytes) -> bytes:

@@ -293,6 +293,12 @@ class Watch(Iterator[Change], AbstractContextManager["Watch"]):
         return self._poll
 
 
+def received(watch: Watch) -> deque[Change]:
+    """Take the changes that `next` would return without another request."""
+    changes, watch._changes = watch._changes, deque()  # noqa: SLF001  # of this module's own class
+    return changes
+
+
 def _close(scopes: Iterable[Scope]) -> None:
     jobs = []
     for scope in scopes:

@@ -8,24 +8,27 @@ from typing import Any, Self
 class Values(dict[bytes, bytes]):
     """Keys and their values at one `revision`. A watch with `after=revision` continues from this state.
 
-    `absent` holds the keys that `get_many` did not find, which `transact(expect=values)` checks too. They survive
-    `copy`, `update`, `|` and pickling, but not the conversion to a plain dict.
+    `transact(expect=values)` also checks that the keys in `absent`, which `get_many` did not find, do not exist. Nor
+    may any other key under the `prefixes`, which `get_prefix` has read. Both survive `copy`, `update`, `|` and
+    pickling, but not the conversion to a plain dict.
     """
 
     revision: int = 0
     absent: frozenset[bytes] = frozenset()
+    prefixes: frozenset[bytes] = frozenset()
 
     def copy(self) -> Self:
         return copy.copy(self)
 
     def clear(self) -> None:
         super().clear()
-        self.absent = frozenset()
+        self.absent = self.prefixes = frozenset()
 
     def update(self, other: Any = (), /, **named: Any) -> None:
         super().update(other, **named)
         if isinstance(other, Values):
             self.absent |= other.absent
+            self.prefixes |= other.prefixes
 
     def __ior__(self, other: Any) -> Self:  # type: ignore[override, misc]
         self.update(other)

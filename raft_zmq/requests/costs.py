@@ -2,7 +2,7 @@
 
 from typing import Final, NamedTuple
 
-from raft_zmq.wire.commands import Append, Operation, Transact
+from raft_zmq.wire.commands import Append, DeletePrefix, Operation, Transact, TransactOnPrefixes
 
 KEY_US: Final = 50  # an operation of the built-in store on one key
 UNKNOWN_US: Final = 1000  # so that the window holds 100 of them, which is the bound that the manual promises
@@ -31,6 +31,10 @@ def cost_of(operation: Operation) -> Cost:
     if type(operation) is Transact:
         keys = len(operation.locks) + len(operation.expected) + len(operation.writes)
         return Cost(min(UNKNOWN_US, KEY_US * max(1, keys)))
+    if type(operation) is TransactOnPrefixes:
+        return Cost(min(UNKNOWN_US, KEY_US * len(operation.prefixes) + cost_of(operation.transaction).fixed_us))
+    if type(operation) is DeletePrefix:
+        return UNKNOWN
     if type(operation) is Append:
         return Cost(KEY_US, operation.key)
     return _ONE_KEY

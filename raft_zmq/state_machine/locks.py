@@ -2,9 +2,11 @@
 
 The time-to-live of a claim starts at the first clock step after its last renewal. An earlier start would count time
 from before the renewal, so the lock could expire while its holder still relies on it.
+
+Keys can belong to the holder's claim. They have no timer of their own, and end with it.
 """
 
-from collections import Counter
+from collections import Counter, OrderedDict
 from collections.abc import Iterable
 
 import msgspec
@@ -13,6 +15,11 @@ import msgspec
 SHARED_CLAIMS = 20_000  # a client may have as many of these as remain free, so half if it is alone
 CLIENT_CLAIMS_MIN = 10  # even if the others have taken everything
 CLAIMS_MAX = 10_000  # of all clients together before protocol version 4, when a claim did not name its client
+
+# The keys of expired claims are deleted in one entry, which must be quick to apply and fit into a watcher's response.
+# Once they reach this size, the other claims with keys expire at later clock steps.
+EXPIRED_KEYS_BYTES_MAX = 2 << 20
+KEY_OVERHEAD_BYTES = 200
 
 
 class Claim(msgspec.Struct, array_like=True):
@@ -24,13 +31,15 @@ class Claim(msgspec.Struct, array_like=True):
     ttl_ms: int
     expires_ms: int | None = None  # cluster time; None until the next clock step
     client: str = ""  # the name of its key; "" if it was last renewed before protocol version 4
+    keys: dict[bytes, None] = {}  # that belong to it, as an ordered set
 
 
 class Locks:
     """All claims. `changed` holds the names of the locks that lost a claim; its reader clears it."""
 
     def __init__(self, claims: Iterable[Claim] = ()) -> None:
-        self._queues: dict[bytes, dict[bytes, Claim]] = {}  # by name and owner, oldest first
+        self._queues: dict[bytes, OrderedDict[bytes, Claim]] = {}  # by name and owner, oldest first
+        self.claim_by_key: dict[bytes, Claim] = {}
         self._count = 0
         self._count_by_client: Counter[str] = Counter()
         self.changed: set[bytes] = set()
@@ -47,7 +56,7 @@ class Locks:
 
     def claim(self, name: bytes, owner: bytes, ttl_ms: int, index: int, client: str = "") -> int | None:
         """Queue a claim or renew it. Return its token if it holds the lock, 0 if it waits, None if there is no room."""
-        claim = self._queues.get(name, {}).get(owner)
+        claim = self._queue(name).get(owner)
         if claim is not None:
             claim.ttl_ms, claim.expires_ms = ttl_ms, None
             if client and not claim.client:
@@ -59,35 +68,51 @@ class Locks:
             return None
         return claim.token if self.holder(name) is claim else 0
 
-    def release(self, name: bytes, owner: bytes) -> None:
-        """Remove a claim, if it exists."""
-        queue = self._queues.get(name, {})
+    def release(self, name: bytes, owner: bytes) -> list[bytes]:
+        """Remove a claim, if it exists. Returns its keys, which the caller must delete."""
+        queue = self._queue(name)
         if (claim := queue.pop(owner, None)) is None:
-            return
+            return []
         self._count -= 1
         self._count_by_client[claim.client] -= 1
         self.changed.add(name)
         if not queue:
             del self._queues[name]
+        for key in claim.keys:
+            del self.claim_by_key[key]
+        return list(claim.keys)
+
+    def add_key(self, claim: Claim, key: bytes) -> None:
+        claim.keys[key] = None
+        self.claim_by_key[key] = claim
+
+    def remove_key(self, key: bytes) -> None:
+        """Forget a deleted key, if it belonged to a claim."""
+        if claim := self.claim_by_key.pop(key, None):
+            del claim.keys[key]
 
     def holder(self, name: bytes) -> Claim | None:
-        return next(iter(self._queues.get(name, {}).values()), None)
+        return next(iter(self._queue(name).values()), None)
 
     def is_held(self, name: bytes, token: int) -> bool:
         holder = self.holder(name)
         return holder is not None and holder.token == token
 
     def is_waiting(self, name: bytes, owner: bytes) -> bool:
-        queue = self._queues.get(name, {})
+        queue = self._queue(name)
         return owner in queue and next(iter(queue)) != owner
 
-    def advance_clock(self, cluster_time_ms: int) -> None:
-        """Start the time-to-live of renewed claims, and remove expired ones."""
+    def advance_clock(self, cluster_time_ms: int) -> list[bytes]:
+        """Start the time-to-live of renewed claims, and remove expired ones. Returns their keys, like `release`."""
+        keys: list[bytes] = []
+        room_bytes = EXPIRED_KEYS_BYTES_MAX
         for claim in self._claims():
             if claim.expires_ms is None:
                 claim.expires_ms = cluster_time_ms + claim.ttl_ms
-            elif claim.expires_ms <= cluster_time_ms:
-                self.release(claim.name, claim.owner)
+            elif claim.expires_ms <= cluster_time_ms and (room_bytes > 0 or not claim.keys):
+                room_bytes -= sum(KEY_OVERHEAD_BYTES + len(key) for key in claim.keys)
+                keys += self.release(claim.name, claim.owner)
+        return keys
 
     def renumber_waiters(self, first_token: int) -> None:
         for token, claim in enumerate(self._claims(), first_token):
@@ -99,15 +124,20 @@ class Locks:
 
     def frozen(self) -> list[Claim]:
         """Copies of all claims, in an order that restores the queues."""
-        return [msgspec.structs.replace(claim) for claim in self._claims()]
+        return [msgspec.structs.replace(claim, keys=claim.keys.copy()) for claim in self._claims()]
 
     def _has_room_for(self, client: str) -> bool:
         return self._count_by_client[client] < self.limit_of(client) if client else self._count < CLAIMS_MAX
+
+    def _queue(self, name: bytes) -> dict[bytes, Claim]:
+        return self._queues.get(name) or {}
 
     def _claims(self) -> list[Claim]:
         return [claim for queue in self._queues.values() for claim in queue.values()]
 
     def _add(self, claim: Claim) -> None:
-        self._queues.setdefault(claim.name, {})[claim.owner] = claim
+        # A plain dict finds its first item more slowly with each one that was removed before it.
+        self._queues.setdefault(claim.name, OrderedDict())[claim.owner] = claim
+        self.claim_by_key.update(dict.fromkeys(claim.keys, claim))
         self._count += 1
         self._count_by_client[claim.client] += 1

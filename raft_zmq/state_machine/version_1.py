@@ -4,8 +4,6 @@ Version 0.1.0 skipped any operation that would store a larger value. A replay of
 so it follows the same rule. The first release, whose clusters have no bootstrap ID, had no such rule.
 """
 
-from typing import assert_never
-
 import msgspec
 
 from raft_zmq.core.membership import Membership
@@ -15,13 +13,10 @@ from raft_zmq.wire.commands import (
     UNREADABLE,
     Append,
     CompareAndSwap,
-    Delete,
     Get,
-    Increment,
     Operation,
     Outcome,
     Put,
-    Transact,
     decode_operation,
 )
 
@@ -70,7 +65,5 @@ def _value_bytes(machine: KeyValueStore, operation: Operation) -> int:
         case Append(key, value):
             before = _decode_outcome(machine.query(_encode(Get(key)))).output
             return len(value) + (len(before) if isinstance(before, bytes) else 0)
-        case Delete() | Increment() | Transact():
+        case _:  # it has no value, or this version does not know it
             return 0
-        case _:
-            assert_never(operation)

@@ -259,10 +259,10 @@ def revoked(request_id: int, client: str) -> Rejected:
 
 
 def not_upgraded(what: str) -> str:
-    """Return the rejection message for a feature that only newer nodes support."""
+    """Return the rejection message for a feature that needs a newer data format."""
     return (
-        f"{what} requires this version of raft-zmq on all members. Upgrade, start or remove the other members; "
-        "`raftctl status` lists them."
+        f"{what} requires this version of raft-zmq on all members. Upgrade, start or remove the other members, which "
+        "`raftctl status` lists. Then run `raftctl finalize`."
     )
 
 

@@ -14,7 +14,7 @@ import msgspec
 UNREADABLE = (msgspec.DecodeError, UnicodeDecodeError)  # msgspec raises these for invalid bytes
 KEY_BYTES_MAX = 4096
 VALUE_BYTES_MAX = 16 << 20  # never lower it: nodes replay committed entries after a restart
-KEYS_MAX = 1000  # per list in a transaction or query
+KEYS_MAX = 1000  # per list in a transaction or query, per DeletePrefix, and per lock
 LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX = 1000, 3_600_000
 OWNER_SECRET_BYTES = 16  # the random start of a claim's owner; the rest is its public identity
 EXCEPTION_MARK = b"\xc1exception: "  # prefix of the outcome when a custom state machine raises
@@ -87,6 +87,35 @@ class Transact(_Operation, frozen=True, gc=False):
 
 
 @final
+class TransactOnPrefixes(_Operation, frozen=True, gc=False):
+    """Execute the transaction, which must also expect every key that exists under one of the `prefixes`."""
+
+    prefixes: Annotated[tuple[Prefix, ...], _Few]
+    transaction: Transact
+
+
+@final
+class PutWhileHeld(_Operation, frozen=True, gc=False):
+    """Set the key, which then belongs to the lock and is deleted when this holder's claim ends.
+
+    Until then, it can only be deleted, or changed by an operation that requires the lock. Output: nil, or the name of
+    the lock if it is not held.
+    """
+
+    key: Key
+    value: Value
+    lock: Key
+    token: int
+
+
+@final
+class DeletePrefix(_Operation, frozen=True, gc=False):
+    """Remove the first KEYS_MAX keys that start with `prefix`. Output: how many were removed."""
+
+    prefix: Prefix
+
+
+@final
 class Get(_Operation, frozen=True, gc=False):
     """Read the key. Output: its value as bytes, or nil."""
 
@@ -120,16 +149,22 @@ class GetPrefix(_Operation, frozen=True, gc=False):
     after: bytes = b""
 
 
-Operation = Put | Delete | CompareAndSwap | Append | Increment | Transact
+Operation = (
+    Put | Delete | CompareAndSwap | Append | Increment | Transact | TransactOnPrefixes | PutWhileHeld | DeletePrefix
+)
 Query = Get | Scan | GetMany | GetPrefix
 
 
 class Page(msgspec.Struct, frozen=True, gc=False):
-    """Pairs at one revision, which is the index of an entry. `more`: further pairs follow."""
+    """Pairs at one revision, which is the index of an entry. `more`: further pairs follow.
+
+    `locks` has the keys of a GetPrefix that belong to a lock, each with the lock's name.
+    """
 
     revision: int
     pairs: list[tuple[bytes, bytes]]
     more: bool = False
+    locks: list[tuple[bytes, bytes]] = []
 
 
 class Change(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -223,7 +258,7 @@ Command = ClientCommand | AdvanceClock | Revoke | CountedClaim
 SINCE_VERSION: dict[type, int] = {
     **dict.fromkeys((SessionCommand, OpenSession, AdvanceClock, Put, Delete, CompareAndSwap, Append, Increment), 1),
     **dict.fromkeys((CloseSession, ClaimLock, ReleaseLock, Transact), 3),
-    **dict.fromkeys((Revoke, CountedClaim), 4),
+    **dict.fromkeys((Revoke, CountedClaim, TransactOnPrefixes, PutWhileHeld, DeletePrefix), 4),
 }
 
 _TEXTS = {
@@ -233,6 +268,8 @@ _TEXTS = {
     Append: "append {key}+={value}",
     Increment: "incr {key} by {amount}",
     Transact: "transact {writes}",
+    PutWhileHeld: "put {key}={value} while {lock} is held",
+    DeletePrefix: "delete prefix {prefix}",
     OpenSession: "open session",
     CloseSession: "close session",
     ClaimLock: "claim lock {name}",
@@ -265,14 +302,19 @@ def store_operation(command: ClientCommand | None) -> Operation | None:
         return None
 
 
+def without_prefixes(operation: Operation) -> Operation:
+    """The transaction in a TransactOnPrefixes, and any other operation as it is."""
+    return operation.transaction if type(operation) is TransactOnPrefixes else operation
+
+
 def frees_memory(command: ClientCommand) -> bool:
     """Whether a command only deletes keys, or manages the sessions and locks that a client needs to do so."""
     if not isinstance(command, SessionCommand):
         return True
     operation = store_operation(command)
-    if isinstance(operation, Transact):
-        return all(value is None for _, value in operation.writes)
-    return isinstance(operation, Delete)
+    if operation and isinstance(effect := without_prefixes(operation), Transact):
+        return all(value is None for _, value in effect.writes)
+    return isinstance(operation, Delete | DeletePrefix)
 
 
 def describe(command: bytes) -> str:
@@ -280,7 +322,7 @@ def describe(command: bytes) -> str:
     try:
         found: Command | Operation = _decode_command(command)
         if isinstance(found, SessionCommand):
-            found = decode_operation(found.operation)
+            found = without_prefixes(decode_operation(found.operation))
     except UNREADABLE:
         return ""
     text = _TEXTS.get(type(found), f"{type(found).__name__.lower()} {{key}}")

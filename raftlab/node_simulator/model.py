@@ -37,6 +37,7 @@ class Claim(NamedTuple):
     token: int
     ttl_ms: int
     expires_ms: int | None = None
+    keys: frozenset[bytes] = frozenset()  # that end with it
 
 
 class ModelState(NamedTuple):
@@ -93,7 +94,8 @@ class Model:
             for each in replica._sessions.frozen()  # noqa: SLF001
         }
         locks = {
-            (each.name, each.owner): Claim(each.token, each.ttl_ms, each.expires_ms) for each in replica.locks.frozen()
+            (each.name, each.owner): Claim(each.token, each.ttl_ms, each.expires_ms, frozenset(each.keys))
+            for each in replica.locks.frozen()
         }
         values_hash = _hash_values(replica) if with_values else expected.values_hash
         found = ModelState(expected.membership, values_hash, replica.cluster_time_ms, sessions, locks)
@@ -118,11 +120,11 @@ class Model:
             case commands.CloseSession(session_id):
                 sessions.pop(session_id, None)
             case commands.ClaimLock(name, owner, ttl_ms) | commands.CountedClaim(name, owner, ttl_ms):
-                token = locks[name, owner].token if (name, owner) in locks else index
-                locks[name, owner] = Claim(token, ttl_ms)
+                claim = locks.get((name, owner), Claim(index, ttl_ms))
+                locks[name, owner] = claim._replace(ttl_ms=ttl_ms, expires_ms=None)
                 self.renewed_s[owner] = proposed_s
             case commands.ReleaseLock(name, owner):
-                locks.pop((name, owner), None)
+                self._end_claim(name, owner)
             case commands.AdvanceClock(cluster_time_ms, session_ttl_ms):
                 self._time_ms = max(self._time_ms, cluster_time_ms)
                 oldest_ms = self._time_ms - session_ttl_ms
@@ -138,10 +140,15 @@ class Model:
             if claim.expires_ms is None:
                 self._locks[name, owner] = claim._replace(expires_ms=self._time_ms + claim.ttl_ms)
             elif claim.expires_ms <= self._time_ms:
-                del self._locks[name, owner]
+                self._end_claim(name, owner)
                 age_s = now_s - self.renewed_s[owner]
                 if age_s * (1 + CLOCK_DRIFT_MAX) < claim.ttl_ms / 1000:
                     raise InvariantError(f"a claim for {claim.ttl_ms} ms expired {age_s:.3f} s after its renewal")
+
+    def _end_claim(self, name: bytes, owner: bytes) -> None:
+        if claim := self._locks.pop((name, owner), None):
+            for key in sorted(claim.keys):
+                self._set(key, None)
 
     def _session_command(self, command: commands.SessionCommand) -> None:
         session = self._sessions[command.session_id]
@@ -152,7 +159,7 @@ class Model:
         self._sessions[command.session_id] = Session(session.nonce, self._time_ms, acknowledged, executed)
 
     def _execute(self, operation: commands.Operation) -> None:
-        """Apply a key-value operation to the model. The workloads send no operation that fails."""
+        """Apply a key-value operation to the model. Of the workloads' operations, only those with locks can fail."""
         values = self._values
         match operation:
             case commands.Put(key, value):
@@ -166,12 +173,32 @@ class Model:
                 self._set(key, values.get(key, b"") + value)
             case commands.Increment(key, amount):
                 self._set(key, b"%d" % (int(values.get(key, 0)) + amount))
-            case commands.Transact(required, comparisons, writes):
-                holders = {name: claim.token for (name, _), claim in reversed(self._locks.items())}
-                holds_locks = all(holders.get(name) == token for name, token in required)
-                if holds_locks and all(values.get(key) == value for key, value in comparisons):
-                    for write in writes:
-                        self._set(*write)
+            case commands.Transact():
+                self._transact(operation)
+            case commands.TransactOnPrefixes(prefixes, transaction):
+                if {key for key in values if key.startswith(prefixes)} <= dict(transaction.expected).keys():
+                    self._transact(transaction)
+            case commands.PutWhileHeld(key, value, name, token):
+                if self._transact(commands.Transact(((name, token),), (), ((key, value),))):
+                    holder = next(each for each in self._locks if each[0] == name)
+                    self._locks[holder] = self._locks[holder]._replace(keys=self._locks[holder].keys | {key})
+            case commands.DeletePrefix(prefix):
+                for key in sorted(key for key in values if key.startswith(prefix))[: commands.KEYS_MAX]:
+                    self._set(key, None)
+
+    def _transact(self, transaction: commands.Transact) -> bool:
+        holders = {name: claim for (name, _), claim in reversed(self._locks.items())}
+        required = dict(transaction.locks)
+        keys_of_others = {key for name, claim in holders.items() if name not in required for key in claim.keys}
+
+        holds_locks = all(name in holders and holders[name].token == token for name, token in transaction.locks)
+        matches = all(self._values.get(key) == value for key, value in transaction.expected)
+        may_write = all(value is None or key not in keys_of_others for key, value in transaction.writes)
+        if not (holds_locks and matches and may_write):
+            return False
+        for write in transaction.writes:
+            self._set(*write)
+        return True
 
     def _set(self, key: bytes, value: bytes | None) -> None:
         if (old := self._values.pop(key, None)) is not None:
@@ -179,6 +206,9 @@ class Model:
         if value is not None:
             self._values[key] = value
             self._values_hash ^= _hash_pair(key, value)
+        else:
+            owning = [(each, claim) for each, claim in self._locks.items() if key in claim.keys]
+            self._locks.update((each, claim._replace(keys=claim.keys - {key})) for each, claim in owning)
         if old is not None or value is not None:
             self.changes.append(Change(self.revision + 1, key, value))
 

@@ -16,6 +16,7 @@ from raft_zmq.storage.snapshot_file import meta_in
 from raft_zmq.wire.commands import ClaimLock
 from raftlab.node_simulator import situations
 from raftlab.node_simulator.checker import Checker
+from raftlab.node_simulator.registry import EXPIRY_S_MAX, HELD
 from raftlab.node_simulator.workloads import Workload
 
 START_DELAYS_S = (0.0, 0.3)  # clients wake just before a fault, but backups must also start during one
@@ -92,10 +93,16 @@ def _new_token(client: RaftClient) -> int:
 
 
 def _check_rebuilt(client: RaftClient, values: dict[bytes, bytes], issued: int) -> None:
-    """Check that the cluster has these values, and reuses no revision or fencing token up to `issued`."""
+    """Check that the cluster has these values, and reuses no revision or fencing token up to `issued`.
+
+    Keys that belong to a lock must expire with it, because nobody renews it.
+    """
+    lasting = {key: value for key, value in values.items() if not value.startswith(HELD)}
+    if lasting != values:
+        client.host.sleep(EXPIRY_S_MAX)
     found = client.get_prefix(b"")
     token = _new_token(client)
-    if found != values:
+    if found != lasting:
         raise InvariantError("a restored or recovered cluster has wrong values")
     if min(found.revision, token) <= issued:
         raise InvariantError(f"revision {found.revision} and token {token} were issued after {issued}")

@@ -24,6 +24,7 @@ from raftlab.node_simulator.promises.fairness import PROMISED_CELLS, Cell, check
 from raftlab.node_simulator.promises.loop_files import watch_loop_files
 from raftlab.node_simulator.promises.ready import check_ready_is_true
 from raftlab.node_simulator.promises.retries import check_retries_are_bounded
+from raftlab.node_simulator.registry import Registry
 from raftlab.node_simulator.restores import Restores
 from raftlab.node_simulator.situations import Situations
 from raftlab.node_simulator.store_workloads import LockHolders, Transfers, Watchers
@@ -270,7 +271,7 @@ def _workloads(plan: Plan, model: Model) -> list[Workload]:
     """Create the plan's workloads. Watchers come first, so that they stop while others still write."""
     workloads = [new() for new in WORKLOADS]
     if plan.load == "store":
-        workloads = [Watchers(), Transfers(), LockHolders(model)]
+        workloads = [Watchers(), Transfers(), LockHolders(model), Registry()]
     elif plan.load in WATCHED:
         workloads.insert(0, Observer(model, WATCHED[plan.load]))
     if plan.has_service:

@@ -29,6 +29,7 @@ SITUATIONS = (
     UNKNOWN := "a write with an unknown outcome",
     LOCK_EXPIRED := "a lock acquired after its holder's claim expired",
     FENCED := "a write rejected for a stale fencing token",
+    KEY_OF_LOCK := "a write rejected because its key belongs to a lock",
     CONFLICT := "a transaction rejected by a comparison",
     WATCH_RESUMED := "a watch resumed on a new leader",
     WATCH_BEHIND := "a watch that is more than one response behind",

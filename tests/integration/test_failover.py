@@ -3,18 +3,25 @@
 import asyncio
 import json
 import os
+import random
 import signal
 import subprocess
 import sys
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from typing import get_args
 
 import pytest
 
-from raft_zmq import AsyncClient, RaftClient
+from raft_zmq import AsyncClient, NotDoneError, OutcomeUnknownError, RaftClient
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.config import ClientConfig, Endpoint
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.wire.client_messages import Status
+from raftlab.node_simulator.registry import Registry
+from raftlab.node_simulator.registry_history import Kind
 from tests.lone_node import lone_node
 from tests.waiting import TIMEOUT_S, wait_until
 
@@ -90,3 +97,36 @@ def test_node_serves_and_stops_although_nobody_reads_its_log(tmp_path):
                 assert node.wait(TIMEOUT_S) == 0
             finally:
                 node.kill()
+
+
+@pytest.mark.slow
+def test_history_with_locks_and_prefixes_is_linearizable_under_faults(start_cluster):
+    cluster, registry, stop = start_cluster(3), Registry(), threading.Event()
+
+    def work(seed):
+        rng = random.Random(seed)
+        with cluster.client(timeout_s=registry.timeout_s) as client:
+            while not stop.wait(0.02):
+                with suppress(NotDoneError, OutcomeUnknownError):
+                    registry.step(client, str(seed), rng)
+
+    def wait_for_operations():
+        count = len(registry.history)
+        wait_until(lambda: len(registry.history) > count + 40, "further operations")
+
+    with ThreadPoolExecutor(3) as pool:
+        workers = [pool.submit(work, seed) for seed in range(3)]
+        try:
+            for fault, repair in ((cluster.kill, cluster.start), (cluster.pause, cluster.resume)):
+                wait_for_operations()
+                fault(leader := cluster.leader())
+                wait_for_operations()
+                repair(leader)
+        finally:
+            stop.set()
+
+    assert [worker.exception() for worker in workers] == [None] * 3
+    with cluster.client() as client:
+        registry.check(client)
+    assert {operation.kind for operation in registry.history} == set(get_args(Kind))
+    cluster.check()

@@ -337,9 +337,28 @@ def pending_writes_are_acknowledged(original: Any, session: Any, number: int, op
 
 
 @_bug("state_machine.locks.Locks.advance_clock", "kill", load="store")
-def lock_expires_early(original: Any, locks: Any, cluster_time_ms: int) -> None:
+def lock_expires_early(original: Any, locks: Any, cluster_time_ms: int) -> Any:
     """A lock expires while its holder still relies on it."""
-    original(locks, 3 * cluster_time_ms)
+    return original(locks, 3 * cluster_time_ms)
+
+
+@_bug("state_machine.locks.Locks.advance_clock", "kill", load="store")
+def key_outlives_its_lock(original: Any, locks: Any, cluster_time_ms: int) -> Any:
+    """The keys of an expired lock stay."""
+    return original(locks, cluster_time_ms)[:0]
+
+
+@_bug("state_machine.locks.Locks.remove_key", "kill", load="store")
+def key_vanishes_with_a_former_lock(*_: Any) -> None:
+    """A key that was deleted and put again still ends with its old lock."""
+
+
+@_bug("client.store.Store.get_prefix", "kill", load="store")
+def new_key_goes_unnoticed(original: Any, *arguments: Any) -> Any:
+    """A transaction that expects the result of `get_prefix` checks only the keys in it."""
+    values = yield from original(*arguments)
+    values.prefixes = frozenset()
+    return values
 
 
 @_bug("state_machine.locks.Locks.frozen", "kill", load="store")
