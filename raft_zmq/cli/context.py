@@ -5,7 +5,7 @@ import os
 import sys
 from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, TextIO
+from typing import IO, TYPE_CHECKING, Any
 
 import click
 import msgspec
@@ -92,7 +92,7 @@ def wait_for_leader(
     return wait(ask, timeout_s, POLL_S, clock=client.host)
 
 
-def check_no_terminal(stream: TextIO, command: str) -> None:
+def check_no_terminal(stream: IO[Any], command: str) -> None:
     """Raise SettingsError if data would go through a terminal, which alters some bytes, as `kubectl exec -t` does."""
     if stream.isatty():
         raise SettingsError(f"A terminal would corrupt the data. Redirect it, and omit -t: `{command}`.")
@@ -106,19 +106,3 @@ def _store_json(context: click.Context, parameter: click.Parameter, value: bool)
 json_option = click.option(
     "--json", is_flag=True, expose_value=False, callback=_store_json, help="Print JSON instead of text."
 )
-
-
-def printable(value: bytes) -> str:
-    """Decode bytes; invalid UTF-8 becomes backslash escapes."""
-    return value.decode("utf-8", "backslashreplace")
-
-
-def readable(value: bytes, keep: str = "\n\t") -> str:
-    """Decode bytes for display on a terminal, escaping all control characters except those in `keep`."""
-    text = printable(value)
-    if text.isprintable():
-        return text
-    return "".join(
-        character if character.isprintable() or character in keep else character.encode("unicode_escape").decode()
-        for character in text
-    )

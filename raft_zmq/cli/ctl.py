@@ -10,7 +10,8 @@ from raft_zmq.client.command_line import CommandGroup
 
 COMMANDS = {  # title: {name: module}
     "Read and write keys": {
-        **dict.fromkeys(("put", "get", "delete", "cas", "append", "incr", "scan", "watch"), "raft_zmq.cli.values"),
+        **dict.fromkeys(("put", "get", "delete", "cas", "append", "incr"), "raft_zmq.cli.values"),
+        **dict.fromkeys(("scan", "import", "watch"), "raft_zmq.cli.streams"),
         "lock": "raft_zmq.cli.lock",
     },
     "Monitor the cluster": dict.fromkeys(("status", "top", "log"), "raft_zmq.cli.admin"),

@@ -43,6 +43,14 @@ _exit_code_option = partial(click.option, type=click.IntRange(0, 255), default=1
     show_default="no limit",
     help="Maximum time in seconds to wait for the lock.",
 )
+@click.option(
+    "--put",
+    "pairs",
+    type=(os.fsencode, os.fsencode),
+    multiple=True,
+    metavar="KEY VALUE",
+    help="Set KEY once the lock is held. It is deleted when the lock ends. Repeatable.",
+)
 @_exit_code_option("--busy-exit-code", help="Exit code if another client still holds the lock after --wait-s.")
 @_exit_code_option("--lost-exit-code", help="Exit code if the lock may have been lost.")
 @pass_control
@@ -52,6 +60,7 @@ def lock(
     command: tuple[str, ...],
     ttl_s: float,
     wait_s: float | None,
+    pairs: tuple[tuple[bytes, bytes], ...],
     busy_exit_code: int,
     lost_exit_code: int,
 ) -> None:
@@ -63,8 +72,11 @@ def lock(
     """
     supervisor.handle_signals(lambda number: sys.exit(128 + number))  # an exception releases the lock
     wait_s = math.inf if wait_s is None else wait_s
+    client = control.client()
     try:
-        with control.client().lock(os.fsencode(name), ttl_s=ttl_s, wait_s=wait_s) as held:
+        with client.lock(os.fsencode(name), ttl_s=ttl_s, wait_s=wait_s) as held:
+            for key, value in pairs:
+                client.put(key, value, while_held=held)
             exit_code = _run(command, held) if command else _hold(held)
     except (LockBusyError, LockLostError) as error:
         error.exit_code = busy_exit_code if isinstance(error, LockBusyError) else lost_exit_code

@@ -1,6 +1,5 @@
-"""The key-value commands: put, get, delete, cas, append, incr, scan and watch."""
+"""The key-value commands: put, get, delete, cas, append and incr."""
 
-import base64
 import re
 import sys
 from collections.abc import Callable
@@ -9,7 +8,8 @@ from itertools import takewhile
 
 import click
 
-from raft_zmq.cli.context import Control, check_no_terminal, json_option, pass_control, printable, readable
+from raft_zmq.cli.context import Control, check_no_terminal, json_option, pass_control
+from raft_zmq.cli.escapes import json_fields, printable, readable
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wire.commands import VALUE_BYTES_MAX
@@ -18,22 +18,13 @@ _HINT_TIMEOUT_S = 1.0
 _CONTROL = re.compile(rb"[\0-\x08\x0b\x0c\x0e-\x1f\x7f]")  # bytes that do not occur in text
 
 
-def _encoded(text: str) -> bytes:
+def encoded(text: str) -> bytes:
     return text.encode("utf-8", "surrogateescape")
 
 
 def _value(text: str) -> bytes:
     """Read the value from standard input if it is "-". The client rejects one that is too large."""
-    return sys.stdin.buffer.read(VALUE_BYTES_MAX + 1) if text == "-" else _encoded(text)
-
-
-def _json_fields(**fields: bytes | None) -> dict[str, str | None]:
-    """Return bytes as JSON strings. Escapes are ambiguous, so invalid UTF-8 also gets a field NAME_base64."""
-    shown = {name: None if data is None else printable(data) for name, data in fields.items()}
-    for name, data in fields.items():
-        if data is not None and printable(data).encode() != data:
-            shown[f"{name}_base64"] = base64.b64encode(data).decode()
-    return shown
+    return sys.stdin.buffer.read(VALUE_BYTES_MAX + 1) if text == "-" else encoded(text)
 
 
 def _needs_new_line(value: str | bytes) -> bool:
@@ -64,12 +55,12 @@ class _ValueCommand(click.Command):
         return super().parse_args(ctx, args)
 
 
-_value_command = partial(click.command, cls=_ValueCommand)
+value_command = partial(click.command, cls=_ValueCommand)
 
 
 def _key_command(function: Callable[..., None]) -> click.Command:
     """A command for one key, with the option --json. `function` may have further parameters."""
-    command: click.Command = _value_command()(click.argument("key", type=_encoded)(json_option(pass_control(function))))
+    command: click.Command = value_command()(click.argument("key", type=encoded)(json_option(pass_control(function))))
     return command
 
 
@@ -81,7 +72,7 @@ def put(control: Control, key: bytes, value: bytes) -> None:
     If VALUE is "-", it is read from standard input. If KEY or VALUE starts with two hyphens, put `--` before KEY.
     """
     control.client().put(key, value)
-    control.show({**_json_fields(key=key), "ok": True}, "ok")
+    control.show({**json_fields(key=key), "ok": True}, "ok")
 
 
 @_key_command
@@ -97,7 +88,7 @@ def get(control: Control, raw: bool, key: bytes) -> None:
         check_no_terminal(sys.stdout, "raftctl get --raw KEY > FILE")
     value = control.client().get(key)
     if control.as_json:
-        control.show(_json_fields(key=key, value=value), None)
+        control.show(json_fields(key=key, value=value), None)
     elif value is not None:
         shown = readable(value) if sys.stdout.isatty() else value
         click.echo(shown, nl=not raw and _needs_new_line(shown))
@@ -105,11 +96,28 @@ def get(control: Control, raw: bool, key: bytes) -> None:
         raise RaftLabError(f"The key {printable(key)!r} does not exist. `raftctl scan` lists the keys.")
 
 
-@_key_command
-def delete(control: Control, key: bytes) -> None:
-    """Delete KEY and print whether it existed."""
-    existed = control.client().delete(key)
-    control.show({**_json_fields(key=key), "existed": existed}, "deleted" if existed else "the key did not exist")
+@value_command()
+@click.argument("key", type=encoded, required=False)
+@click.option("--prefix", is_flag=True, help="Delete all keys that start with KEY, and print their number.")
+@click.option("--all", "everything", is_flag=True, help="Delete all keys; omit KEY.")
+@json_option
+@pass_control
+def delete(control: Control, key: bytes | None, prefix: bool, everything: bool) -> None:
+    """Delete KEY and print whether it existed.
+
+    --prefix and --all delete in batches of 1,000 keys. Each batch is atomic, but not the whole command.
+    """
+    if prefix and not key:
+        raise click.UsageError("The prefix is empty, as from an unset variable. To delete all keys, use --all instead.")
+    if everything != (key is None):
+        raise click.UsageError("Expected either KEY or --all.")
+
+    if key is None or prefix:
+        deleted = control.client().delete_prefix(key or b"", everything=everything)
+        control.show({"deleted": deleted}, f"deleted {deleted}")
+    else:
+        existed = control.client().delete(key)
+        control.show({**json_fields(key=key), "existed": existed}, "deleted" if existed else "the key did not exist")
 
 
 @_key_command
@@ -124,10 +132,10 @@ def cas(control: Control, absent: bool, key: bytes, values: tuple[str, ...]) -> 
     if len(values) != (1 if absent else 2):
         wanted = "KEY VALUE with --absent" if absent else "KEY EXPECTED VALUE"
         raise click.UsageError(f"Expected {wanted}, found {len(values)} values after the key.")
-    expected = None if absent else _encoded(values[0])
+    expected = None if absent else encoded(values[0])
     client = control.client()
     swapped = client.cas(key, expected, _value(values[-1]))
-    control.show({**_json_fields(key=key), "swapped": swapped}, "swapped" if swapped else None)
+    control.show({**json_fields(key=key), "swapped": swapped}, "swapped" if swapped else None)
     if not swapped:
         what = "already exists" if expected is None else f"does not have the value {printable(expected)!r}"
         hint = "" if expected is None or control.as_json else _whitespace_hint(client, key, expected)
@@ -153,7 +161,7 @@ def append(control: Control, key: bytes, value: bytes) -> None:
     Prints the new length in bytes. If VALUE is "-", it is read from standard input.
     """
     length = control.client().append(key, value)
-    control.show({**_json_fields(key=key), "bytes": length}, str(length))
+    control.show({**json_fields(key=key), "bytes": length}, str(length))
 
 
 @_key_command
@@ -164,46 +172,4 @@ def incr(control: Control, key: bytes, amount: int) -> None:
     Prints the new number.
     """
     number = control.client().incr(key, amount)
-    control.show({**_json_fields(key=key), "number": number}, str(number))
-
-
-@_value_command()
-@click.argument("prefix", type=_encoded, default="")
-@click.option("--limit", type=click.IntRange(1), show_default="all", help="Maximum number of pairs to print.")
-@click.option("--after", metavar="KEY", type=_encoded, default="", show_default=False, help="Start after this key.")
-@json_option
-@pass_control
-def scan(control: Control, prefix: bytes, limit: int | None, after: bytes) -> None:
-    """Print keys and values in key order, one pair per line.
-
-    With PREFIX, only keys that start with it are printed. Control characters are escaped, such as \\n for a newline.
-    With --json, a key or value that is not valid UTF-8 is also included losslessly as key_base64 or value_base64.
-    """
-    parts = control.client().scan_parts(prefix, limit=limit, after=after)
-    if control.as_json:
-        pairs = (_json_fields(key=key, value=value) for part in parts for key, value in part)
-        control.show(list(pairs), None)
-        return
-    for part in parts:
-        for key, value in part:
-            click.echo(f"{readable(key, keep='')}\t{readable(value, keep='')}")
-
-
-@_value_command()
-@click.argument("prefix", type=_encoded, default="")
-@click.option(
-    "--after", metavar="REVISION", type=click.IntRange(0), show_default="now", help="Revision to resume from."
-)
-@json_option
-@pass_control
-def watch(control: Control, prefix: bytes, after: int | None) -> None:
-    """Stream changes to the keys that start with PREFIX.
-
-    Each line contains the revision, the operation (put or delete), the key and the new value. The command runs until
-    interrupted, and exits with 1 if the requested changes are no longer available.
-    """
-    for change in control.client().watch(prefix, after=after):
-        key = readable(change.key, keep="")
-        text = f"delete\t{key}" if change.value is None else f"put\t{key}\t{readable(change.value, keep='')}"
-        fields = {"revision": change.revision, **_json_fields(key=change.key, value=change.value)}
-        control.show(fields, f"{change.revision}\t{text}")
+    control.show({**json_fields(key=key), "number": number}, str(number))

@@ -143,6 +143,14 @@ def test_raftctl_lock_passes_token_and_exit_code(shared_node, client):
         assert shared_node.raftctl("lock", "cli", "--wait-s=0", "--", "true").returncode == 1
 
 
+def test_raftctl_lock_registers_keys_while_its_command_runs(shared_node, client):
+    with client.watch(b"workers/") as watch:
+        done = shared_node.raftctl("lock", "w", "--put", "workers/a", "-1", "--put", "workers/b", "ñ", "--", "true")
+        changes = [watch.next(TIMEOUT_S) for _ in range(4)]
+    assert done.returncode == 0
+    assert [change.value for change in changes] == [b"-1", "ñ".encode(), None, None]
+
+
 def test_raftctl_lock_kills_the_command_of_a_lost_lock(shared_node, client):
     with raftctl(shared_node, "lock", "lost", "--ttl-s=2", "--", "sh", "-c", "echo; sleep 600; true") as holder:
         holder.stdout.readline()

@@ -1,0 +1,166 @@
+"""raftctl with many keys: deleting a prefix, and importing the output of a scan."""
+
+import io
+import json
+import tracemalloc
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from raft_zmq.cli import saved_pairs
+from raft_zmq.cli.ctl import raftctl
+from raft_zmq.cli.escapes import one_line
+from raft_zmq.cli.saved_pairs import SavedPairs
+from raft_zmq.wire.client_messages import Rejected, Write
+from raft_zmq.wire.commands import VALUE_BYTES_MAX, ClaimLock, Put, PutWhileHeld
+from tests.unit.applied_log import AppliedLog
+from tests.unit.client_fakes import Leader
+
+ITEMS = [{"key": 'a"}', "value": "{\\\n["}, {"key": "ñ", "value": ""}]
+PAIRS = [(b'a"}', b"{\\\n["), ("ñ".encode(), b"")]
+GOOD = '{"key":"a","value":"1"}'
+
+
+@pytest.fixture
+def log():
+    return AppliedLog()
+
+
+@pytest.fixture
+def leader(node, log):
+    return Leader(node, replica=log.replica)
+
+
+@pytest.fixture
+def run(leader, client_yaml, run_command):
+    return lambda *arguments: run_command(raftctl, "--config", client_yaml, *arguments)
+
+
+@pytest.fixture
+def load(run, tmp_path):
+    def run_import(text):
+        (tmp_path / "saved.json").write_bytes(text if isinstance(text, bytes) else text.encode())
+        return run("import", str(tmp_path / "saved.json"))
+
+    return run_import
+
+
+def numbered(count):
+    return json.dumps([{"key": f"{number:06}", "value": "v" * 100} for number in range(count)])
+
+
+def test_delete_takes_a_prefix_or_everything(run):
+    for key in ("a/1", "a/2", "b", "c"):
+        run("put", key, "")
+    assert run("delete", "--prefix", "a/") == (0, "deleted 2\n", "")
+    assert run("delete", "b", "--prefix", "--json") == (0, '{"deleted":1}\n', "")
+    assert run("delete", "--all") == (0, "deleted 1\n", "")
+
+
+@pytest.mark.parametrize("arguments", [["--prefix", ""], ["--prefix"], ["--all", "a"], ["--all", "--prefix", ""], []])
+def test_delete_refuses_what_may_be_a_mistake(run, arguments):
+    run("put", "a", "1")
+    assert run("delete", *arguments)[0] == 2
+    assert run("scan")[1] == "a\t1\n"
+
+
+def test_import_restores_a_scan_exactly(run, load, log):
+    pairs = {b"\xff": bytes(range(256)), b"\\xff": b"\\xff", **dict(PAIRS), **{b"%d" % n: b"" for n in range(1001)}}
+    for pair in pairs.items():
+        log.write(Put(*pair))
+    saved = run("--json", "scan")[1]
+    run("delete", "--all")
+    assert run("--json", "scan")[1] == "[]\n"
+
+    assert load(saved) == (0, "imported 1005\n", "")
+    assert dict(log.replica.store._values.frozen()) == pairs
+
+
+def test_a_key_does_not_escape_its_lock_through_an_import(run, load, log):
+    log.write(PutWhileHeld(b"worker", b"", b"job", log.add(ClaimLock(b"job", b"owner", 1000)).output))
+    saved = run("--json", "scan")[1]
+    run("delete", "worker")
+
+    assert json.loads(saved) == [{"key": "worker", "value": "", "lock": "job"}]
+    assert load(saved) == (0, "imported 0, skipped 1 that belonged to a lock\n", "")
+    assert run("scan")[1] == ""
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        json.dumps(ITEMS),
+        "\ufeff" + json.dumps(ITEMS, indent=2, ensure_ascii=False).replace("\n", "\r\n"),
+        "\n\n".join(map(json.dumps, ITEMS)),
+        f"{json.dumps(ITEMS[:1])}\n[]\n{json.dumps(ITEMS[1:])}\n",
+    ],
+    ids=["compact", "edited", "lines", "concatenated"],
+)
+def test_formatting_and_the_size_of_reads_do_not_matter(text, monkeypatch):
+    for read_bytes in range(4, 40):
+        monkeypatch.setattr(saved_pairs, "_READ_BYTES", read_bytes)
+        assert [pair[:2] for pair in SavedPairs(io.BytesIO(text.encode()))] == PAIRS
+
+
+@pytest.mark.parametrize(
+    ("rest", "problem"),
+    [
+        ('{"key":"b"}]', "missing required field `value`"),
+        ('{"key":"b","value":2}]', "Expected `str`, got `int`"),
+        ('{"key":"b","value":{}}]', "expected a whole object"),
+        ('{"key":"","value":""}]', "key: expected at least 1 byte"),
+        ('{"key":"b","value":"","value_base64":"?"}]', "Invalid base64"),
+        ('{"revision":1,"key":"b","value":""}]', "unknown field `revision`"),
+        ('{"key":"b","val', "expected a whole object"),
+        ("b\t2", "found 'b\\t2'"),
+        ("", "it is incomplete"),
+    ],
+)
+def test_bad_input_names_its_place_and_what_was_written(run, load, rest, problem):
+    code, out, err = load(f"[\n{GOOD},\n{rest}")
+
+    assert (code, out, err.count("\n")) == (2, "", 1)
+    assert "Cannot read item 2, in line 3" in err
+    assert problem in err
+    assert "stopped after item 1." in err
+    assert run("scan")[1] == "a\t1\n"
+
+
+@pytest.mark.parametrize(("data", "problem"), [(b"", "empty"), (f"[{GOOD}]".encode("utf-16"), "in UTF-8")])
+def test_input_of_another_kind_imports_nothing(load, data, problem):
+    code, _, err = load(data)
+    assert (code, problem in err, "before its first item" in err) == (2, True, True)
+
+
+def test_large_values_get_transactions_of_their_own(load):
+    sizes = (1, VALUE_BYTES_MAX, VALUE_BYTES_MAX, VALUE_BYTES_MAX + 1)
+    code, _, err = load(json.dumps([{"key": "k", "value": "v" * size} for size in sizes]))
+    assert (code, "value: expected at most" in err, "after item 3." in err) == (2, True, True)
+
+
+def test_a_rejected_batch_says_how_far_the_import_got(load, leader):
+    def respond(request):
+        is_full = len(leader.replica.store) >= 1000
+        return Rejected(request.request_id, "memory_full", "No room.") if is_full else leader.respond(request)
+
+    leader.responders[Write] = respond
+    assert load(numbered(2500)) == (1, "", "raftctl: memory full: No room. The import stopped after item 1000.\n")
+
+
+def test_reading_takes_constant_memory(monkeypatch):
+    monkeypatch.setattr(saved_pairs, "_READ_BYTES", 4096)
+    file = io.BytesIO(numbered(2000).encode())
+    tracemalloc.start()
+    try:
+        assert sum(1 for _ in SavedPairs(file)) == 2000
+        assert tracemalloc.get_traced_memory()[1] < 10 * 4096
+    finally:
+        tracemalloc.stop()
+
+
+@given(st.lists(st.sampled_from([b"\\", b"'", b'"', b"udc80", b"x", b"\0"]) | st.binary() | st.text().map(str.encode)))
+def test_escapes_are_those_of_each_character(parts):
+    value = b"".join(parts)
+    characters = value.decode(errors="backslashreplace")
+    assert one_line(value) == "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in characters)
