@@ -331,6 +331,21 @@ def test_watch_survives_timeouts(cluster, program):
     assert [outcome.value for outcome in outcomes if not isinstance(outcome, TimeoutError)] == [b"1", b"2"]
 
 
+def test_tasks_that_read_one_watch_share_its_request(cluster):
+    program = Async(cluster)
+    watch = program.watch()
+    cancelled, *readers = [program.start(watch.next) for _ in range(3)]
+    cluster.run_for(0.1)
+    cancelled.cancel()
+    assert isinstance(program.call(watch.next, 0.1), TimeoutError)
+    assert cluster["n1"].node.parts.admission.pending == 1
+
+    for value in (b"1", b"2"):
+        cluster.put(b"key", value)
+
+    assert sorted(reader.wait().value for reader in readers) == [b"1", b"2"]
+
+
 def test_closing_a_watch_ends_its_iteration(program):
     watch = program.watch()
     reader = program.start(watch.next)
