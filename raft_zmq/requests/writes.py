@@ -108,17 +108,11 @@ class Writes:
 
     def take(self, count: int) -> list[Pending]:
         """Remove at most `count` urgent commands, and as many other writes, for the next proposal."""
-        urgent = [self._with_client(self._urgent.popleft()) for _ in range(min(count, len(self._urgent)))]
+        urgent = [self._urgent.popleft() for _ in range(min(count, len(self._urgent)))]
+        if urgent and self._protocol_version() >= SINCE_VERSION[CountedClaim]:  # all members can count claims
+            urgent = list(map(_with_client, urgent))
         self._taken_s = self._clock()
         return urgent + self._take_turns(int(min(count, len(self.turns), self.window.room_writes)))
-
-    def _with_client(self, pending: Pending) -> Pending:
-        """Add the client's name to a lock claim, once all members can count it."""
-        claim = decode_client_command(command_of(pending))
-        if type(claim) is not ClaimLock or self._protocol_version() < SINCE_VERSION[CountedClaim]:
-            return pending
-        command = msgspec.msgpack.encode(CountedClaim(claim.name, claim.owner, claim.ttl_ms, pending.client))
-        return msgspec.structs.replace(pending, request=Write(pending.request.request_id, command))
 
     def _take_turns(self, count: int) -> list[Pending]:
         """Remove up to `count` writes from the queue, in turn by connection, until the window is full.
@@ -161,3 +155,12 @@ class Writes:
         taken = [*self._urgent, *(self.turns.pop()[0] for _ in range(len(self.turns)))]
         self._urgent.clear()
         return taken
+
+
+def _with_client(pending: Pending) -> Pending:
+    """Add the client's name to a lock claim."""
+    claim = decode_client_command(command_of(pending))
+    if type(claim) is not ClaimLock:
+        return pending
+    command = msgspec.msgpack.encode(CountedClaim(claim.name, claim.owner, claim.ttl_ms, pending.client))
+    return msgspec.structs.replace(pending, request=Write(pending.request.request_id, command))
