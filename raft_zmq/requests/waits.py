@@ -57,16 +57,16 @@ class _Held(Generic[_Key, _Poll]):
 
 
 class LockWaits:
-    """Clients waiting for locks, by lock name."""
+    """Clients waiting for locks."""
 
     def __init__(self, replica: Replica, responses: Responses) -> None:
         self._replica = replica
         self._responses = responses
-        self._held: dict[bytes, list[tuple[Pending, AwaitLock]]] = {}
+        self._held: _Held[tuple[bytes, bytes], AwaitLock] = _Held()  # by lock name and owner
 
     def add(self, pending: Pending, request: AwaitLock) -> None:
         if self._replica.locks.is_waiting(request.name, request.owner):
-            self._held.setdefault(request.name, []).append((pending, request))
+            self._held.add((request.name, request.owner), pending, request)
         else:
             self._responses.done(pending, None)
 
@@ -79,21 +79,16 @@ class LockWaits:
         self._responses.done(pending, claim and Holder(claim.token, claim.owner[OWNER_SECRET_BYTES:]))
 
     def applied(self) -> None:
-        """Wake the waiters whose turn has come."""
+        """Wake the waiters whose turn has come, or whose claim is gone."""
         if changed := self._replica.locks.changed:
-            for name in sorted(changed):
-                for pending, request in self._held.pop(name, ()):
+            for name_and_owner in sorted(changed):
+                for pending, request in self._held.take(name_and_owner):
                     self.add(pending, request)
             changed.clear()
 
     def expire(self, now_s: float) -> None:
-        held, self._held = self._held, {}
-        for waiters in held.values():
-            for pending, request in waiters:
-                if now_s >= pending.arrived_s + request.wait_s:
-                    self._responses.done(pending, None)
-                else:
-                    self.add(pending, request)
+        for pending, _ in self._held.take_expired(now_s):
+            self._responses.done(pending, None)
 
 
 class Watches:

@@ -35,14 +35,17 @@ class Claim(msgspec.Struct, array_like=True):
 
 
 class Locks:
-    """All claims. `changed` holds the names of the locks that lost a claim; its reader clears it."""
+    """All claims.
+
+    After a release, `changed` has the name and owner of that claim and of the lock's holder. Its reader clears it.
+    """
 
     def __init__(self, claims: Iterable[Claim] = ()) -> None:
         self._queues: dict[bytes, OrderedDict[bytes, Claim]] = {}  # by name and owner, oldest first
         self.claim_by_key: dict[bytes, Claim] = {}
         self._count = 0
         self._count_by_client: Counter[str] = Counter()
-        self.changed: set[bytes] = set()
+        self.changed: set[tuple[bytes, bytes]] = set()
         for claim in claims:
             self._add(claim)
 
@@ -75,8 +78,10 @@ class Locks:
             return []
         self._count -= 1
         self._count_by_client[claim.client] -= 1
-        self.changed.add(name)
-        if not queue:
+        self.changed.add((name, owner))
+        if queue:
+            self.changed.add((name, next(iter(queue))))
+        else:
             del self._queues[name]
         for key in claim.keys:
             del self.claim_by_key[key]

@@ -1,5 +1,7 @@
 """The node's side of watches and of waiting for locks, on a clock that the test advances."""
 
+from unittest.mock import Mock
+
 import msgspec
 import pytest
 from hypothesis import given
@@ -245,18 +247,44 @@ def test_watcher_gets_whole_revisions_without_a_gap_or_is_told(steps):
                 positions[step] = found.revision
 
 
-def test_only_the_next_waiter_is_woken(server):
-    lock_waits = LockWaits(server.log.replica, server.responses)
-    for number, owner in enumerate((b"a", b"b", b"c")):
-        server.log.add(ClaimLock(b"job", owner, 1000))
-        lock_waits.add(*server.pending(AwaitLock(number, b"job", owner, 2.0)))
+class Queue:
+    """The claims on one lock, each with an AwaitLock whose request ID is its place in the queue."""
 
-    def woken():
-        return [done.request_id for done in server.responses.take().get(b"", [])]
+    def __init__(self, server, claims):
+        self._server = server
+        self.waits = LockWaits(server.log.replica, server.responses)
+        for number in range(claims):
+            server.log.add(ClaimLock(b"job", b"%d" % number, 1000))
+            self.waits.add(*server.pending(AwaitLock(number, b"job", b"%d" % number, 2.0)))
 
-    assert woken() == [0]
-    server.log.add(ReleaseLock(b"job", b"a"))
-    lock_waits.applied()
-    assert woken() == [1]
-    lock_waits.expire(2.0)
-    assert woken() == [2]
+    def release(self, *numbers):
+        for number in numbers:
+            self._server.log.add(ReleaseLock(b"job", b"%d" % number))
+        self.waits.applied()
+
+    def woken(self):
+        return [done.request_id for done in self._server.responses.take().get(b"", [])]
+
+
+@pytest.mark.parametrize(("released", "woken"), [([0], [1]), ([2], [2]), ([0, 1], [1, 2]), ([1, 0], [1, 2])])
+def test_a_waiter_is_woken_only_if_it_is_next_or_its_claim_is_gone(server, released, woken):
+    queue = Queue(server, 4)
+    assert queue.woken() == [0]
+
+    queue.release(*released)
+    assert queue.woken() == woken
+
+    queue.waits.expire(2.0)
+    assert queue.woken() == [number for number in (1, 2, 3) if number not in woken]
+
+
+def test_a_release_does_not_visit_the_other_waiters(server):
+    queue, locks = Queue(server, 100), server.log.replica.locks
+    locks.is_waiting = Mock(wraps=locks.is_waiting)
+
+    for number in range(100):
+        queue.release(number)
+        queue.waits.expire(1.0)
+
+    assert queue.woken() == list(range(100))
+    assert locks.is_waiting.call_count < 100

@@ -159,7 +159,7 @@ def test_only_the_release_of_a_claim_changes_a_lock(log):
     assert (len(log.replica.locks), log.replica.locks.changed) == (2, set())
 
     log.add(ReleaseLock(b"job", b"a"))
-    assert (len(log.replica.locks), log.replica.locks.changed) == (1, {b"job"})
+    assert (len(log.replica.locks), log.replica.locks.changed) == (1, {(b"job", b"a"), (b"job", b"b")})
 
 
 def test_the_clock_follows_the_shortest_ttl_of_the_latest_renewals(log):
