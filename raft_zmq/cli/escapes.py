@@ -1,22 +1,28 @@
-"""Show keys and values, which may hold any bytes, as text or JSON."""
+"""Show keys and values, which may hold any bytes, as text or JSON.
+
+Escapes are for people, and can be ambiguous. Each function leaves the work to C, because values can be large.
+"""
 
 import base64
 
 
 def printable(value: bytes) -> str:
-    """Decode bytes; invalid UTF-8 becomes backslash escapes."""
-    return value.decode("utf-8", "backslashreplace")
+    """Decode UTF-8. Anything else is binary data."""
+    try:
+        return value.decode()
+    except UnicodeDecodeError:
+        return _binary(value)
 
 
 def one_line(value: bytes) -> str:
-    """Decode bytes for a terminal, escaping invalid UTF-8 and all control characters."""
-    text = value.decode("utf-8", "surrogateescape")
+    """Like `printable`, but escape control characters too."""
+    try:
+        text = value.decode()
+    except UnicodeDecodeError:
+        return _binary(value)
     if text.isprintable():
         return text
-
-    # `repr` is by far the fastest way to escape. It also escapes backslashes and quotes, which this undoes.
-    escaped = repr(text)[1:-1].replace("\\\\", "\0")
-    return escaped.replace("\\udc", "\\x").replace("\\'", "'").replace("\0", "\\")
+    return repr(text)[1:-1].replace("\\'", "'").replace("\\\\", "\\")  # text keeps its quotes and backslashes
 
 
 def readable(value: bytes) -> str:
@@ -25,12 +31,17 @@ def readable(value: bytes) -> str:
 
 
 def json_fields(**fields: bytes | None) -> dict[str, str | None]:
-    """Return bytes as JSON strings. Escapes are ambiguous, so invalid UTF-8 also gets a field NAME_base64."""
+    """Return bytes as JSON strings. Binary data also gets a field NAME_base64."""
     shown: dict[str, str | None] = {}
     for name, data in fields.items():
         try:
             shown[name] = None if data is None else data.decode()
         except UnicodeDecodeError as error:
-            shown[name] = printable(error.object)
+            shown[name] = _binary(error.object)
             shown[f"{name}_base64"] = base64.b64encode(error.object).decode()
     return shown
+
+
+def _binary(value: bytes) -> str:
+    """Escape backslashes, and each byte that is not printable ASCII."""
+    return value.decode("latin-1").encode("unicode_escape").decode()

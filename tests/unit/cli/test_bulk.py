@@ -159,8 +159,11 @@ def test_reading_takes_constant_memory(monkeypatch):
         tracemalloc.stop()
 
 
-@given(st.lists(st.sampled_from([b"\\", b"'", b'"', b"udc80", b"x", b"\0"]) | st.binary() | st.text().map(str.encode)))
-def test_escapes_are_those_of_each_character(parts):
-    value = b"".join(parts)
-    characters = value.decode(errors="backslashreplace")
-    assert one_line(value) == "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in characters)
+@given(st.text("\\'\"\nñ\0\x85\u2028") | st.text())
+def test_text_changes_only_where_it_is_not_printable(text):
+    shown = (each if each.isprintable() else each.encode("unicode_escape").decode() for each in text)
+    assert one_line(text.encode()) == "".join(shown)
+
+
+def test_binary_data_is_shown_byte_by_byte():
+    assert one_line("añ\n\\".encode() + b"\xff") == r"a\xc3\xb1\n\\\xff"
