@@ -15,6 +15,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
 from raftlab.learning.runtime.limits import BUILD_S_MAX, PROCESS_LIMITS, environment, limit_process
 from raftlab.learning.runtime.other_interfaces import reject_go_rpc_build, reject_go_rpc_project
+from raftlab.learning.runtime.reusable_java import LAUNCHER_CLASS, LAUNCHER_SOURCE, can_reuse_jvm
 from raftlab.remote.linux.process_group import run
 from raftlab.texts import Text
 
@@ -37,6 +38,8 @@ class Language(msgspec.Struct, frozen=True):
     command: Callable[[Path, Path], Command]
     launch: Callable[[Path, Path], Command] | None = None
     root: Callable[[Path], Path] = lambda source: source.parent  # the folder that contains all importable files
+    # Like `launch`, for a process that runs one server after another. None if this program could notice that.
+    launch_reusable: Callable[[Path, Path], Command | None] = lambda _source, _program: None
 
 
 def _go_root(source: Path) -> Path:
@@ -79,7 +82,8 @@ def _javac(source: Path, program: Path) -> Command:
     copy = program.with_name(f"{public[1] if public else source.stem}.java")
     copy.write_text(text, encoding="utf-8")
     memory = (f"-J{option}" for option in JAVA_MEMORY)
-    return ["javac", *memory, "-encoding", "UTF-8", "-sourcepath", _java_root(source), "-d", program.parent, copy]
+    folders: Command = ["-sourcepath", _java_root(source), "-d", program.parent]
+    return ["javac", *memory, "-encoding", "UTF-8", *folders, copy, LAUNCHER_SOURCE]
 
 
 # The default heap size depends on the machine's memory and can exceed the process's limit.
@@ -87,7 +91,7 @@ JAVA_MEMORY = ("-Xms16m", "-Xmx512m")
 
 
 def _java(source: Path, program: Path) -> Command:
-    """Each server is a separate process, so startup time matters more than peak performance."""
+    """Most servers run only briefly, so startup time matters more than peak performance."""
     text, package = _java_text(source)
     options = [*JAVA_MEMORY, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dfile.encoding=UTF-8"]
     java = 'exec java "-Duser.home=$HOME" "-Djava.io.tmpdir=${TMPDIR:-/tmp}" "$@"'  # Java ignores both variables
@@ -101,6 +105,13 @@ def _java(source: Path, program: Path) -> Command:
         program.parent,
         package + (_java_main_class(text) or source.stem),
     ]
+
+
+def _reusable_java(source: Path, program: Path) -> Command | None:
+    if not can_reuse_jvm(read_text(source), program.parent):
+        return None
+    *java, main_class = _java(source, program)
+    return [*java, LAUNCHER_CLASS, program.parent, main_class]
 
 
 def _java_main_class(text: str) -> str | None:
@@ -135,7 +146,7 @@ LANGUAGES = {
         re.compile(rb"^(pub )?fn main\(", re.MULTILINE),
         lambda source, program: ["rustc", "--edition=2021", "-O", "-o", program, source.name],
     ),
-    ".java": Language("javac", "Java 17", re.compile(rb"\bvoid main\("), _javac, _java, _java_root),
+    ".java": Language("javac", "Java 17", re.compile(rb"\bvoid main\("), _javac, _java, _java_root, _reusable_java),
     ".ts": Language(
         "node",
         "Node.js 22.18",
@@ -156,6 +167,11 @@ def built(file: Path) -> Path:
     if file.suffix.lower() in LANGUAGES:
         return _cached(file, _build)
     return file if os.access(file, os.X_OK) or not is_program_file(file) else _cached(file, _make_executable)
+
+
+def reusable_launcher(program: Path) -> Path:
+    """The variant of a built program that can run one server after another. Only some programs have this file."""
+    return program.with_name("raftlab-reusable")
 
 
 def is_program_file(file: Path) -> bool:
@@ -188,7 +204,7 @@ def _digest(source: Path) -> str:
     digest = hashlib.sha256(os.fsencode(source) + source.read_bytes())
     if language:
         compiler = Path(shutil.which(language.compiler) or source)
-        for path in [*_project_files(language.root(source), source.suffix), compiler, TYPESCRIPT]:
+        for path in [*_project_files(language.root(source), source.suffix), compiler, TYPESCRIPT, LAUNCHER_SOURCE]:
             with contextlib.suppress(OSError):  # the compiler reports it, if it needs the file
                 status = path.stat()
                 digest.update(os.fsencode(f"{path}\0{status.st_size}\0{status.st_mtime_ns}\0{status.st_ctime_ns}\0"))
@@ -236,7 +252,10 @@ def _build(source: Path, program: Path) -> None:
     reject_go_rpc_build(source, program)
     if language.launch is not None:
         _write_launcher(program, language.launch(source, program))
+    if reusable := language.launch_reusable(source, program):
+        _write_launcher(reusable_launcher(program), reusable)
 
 
 def _write_launcher(program: Path, command: Command) -> None:
     program.write_text(f"#!/bin/sh\nexec {shlex.join(map(str, command))}\n", encoding="utf-8")
+    program.chmod(0o755)

@@ -21,7 +21,7 @@ from collections.abc import Collection
 from functools import partial
 from itertools import islice
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 import msgspec
 
@@ -30,8 +30,10 @@ from raftlab.learning import Configuration, Entry
 from raftlab.learning.runtime.endless import check_failures, did_not_return
 from raftlab.learning.runtime.exits import explain_exit
 from raftlab.learning.runtime.kinds import RAFT, Kind
+from raftlab.learning.runtime.languages import reusable_launcher
 from raftlab.learning.runtime.limits import (
     CALL_S_MAX,
+    EXIT_S_MAX,
     IMPORT_S_MAX,
     LINE_BYTES_MAX,
     LOAD_S_MAX,
@@ -41,8 +43,9 @@ from raftlab.learning.runtime.limits import (
     environment_in,
     link_tools,
 )
-from raftlab.learning.runtime.program import Print, ProgramError
+from raftlab.learning.runtime.program import Channel, Print, ProgramError
 from raftlab.learning.runtime.responses import decode, explain_invalid, is_debug_message
+from raftlab.learning.runtime.reuse import Pool, Server
 from raftlab.learning.runtime.watch import student_lines
 from raftlab.remote.linux.process_group import send_signal
 from raftlab.texts import Text, changed, from_json, said
@@ -53,6 +56,9 @@ TRACE_LINES_MAX, TRACE_LINE_BYTES_MAX = 200, 10_000
 NUMBER_BYTES = 4
 PRINTED_BYTES_MAX = 1 << 16  # in one event
 READ_BYTES = 1 << 16  # a pipe's capacity; each read would map and unmap a larger buffer
+END_OF_SERVER = b"\0"  # see ReusedJvm.java
+
+Process = TypeVar("Process", bound="ServerProcess")
 
 
 class Loaded(msgspec.Struct):
@@ -91,6 +97,7 @@ class Host:
         self.failures = 0  # timed-out calls and host crashes
         self.decoder: msgspec.json.Decoder[Any] = msgspec.json.Decoder(kind.program.response, dec_hook=from_json)
         self._servers: weakref.WeakSet[ServerProcess] = weakref.WeakSet()
+        self._reuses_processes = not is_class and not free and reusable_launcher(self._file).exists()
         self._loaded = self._start()
         if self._loaded.error:
             self.close()
@@ -100,13 +107,14 @@ class Host:
 
     def _start(self) -> Loaded:
         options = [*([self._method] if self.is_class else []), *(["--free"] if self.is_free else [])]
+        file = reusable_launcher(self._file) if self._reuses_processes else self._file
         control, theirs = socket.socketpair()
         home = None if self.is_free else tempfile.TemporaryDirectory(prefix="raftlab-", ignore_cleanup_errors=True)
         if home and not self.is_class:
             link_tools(Path(home.name))
         with theirs:
             process = subprocess.Popen(
-                [sys.executable, "-P", "-m", "raftlab.learning.runtime.host", self._file, *options],
+                [sys.executable, "-P", "-m", "raftlab.learning.runtime.host", file, *options],
                 stdin=theirs.fileno(),
                 stdout=self._output,
                 stderr=self._output,
@@ -117,6 +125,7 @@ class Host:
         self._process, self._control = process, control
         self.close = weakref.finalize(self, _end, process, control, home)
         self._started, self._is_interrupted = 0, False
+        self._pool = Pool()
         ready = select.poll()
         ready.register(control, select.POLLIN)
         if not ready.poll(LOAD_S_MAX * 1000):
@@ -142,22 +151,27 @@ class Host:
             ) from None
         return handles
 
-    def start_server(self, watched: bool, report: Print) -> "ServerProcess":
-        """Start the process for one server."""
+    def start_server(self, watched: bool, report: Print) -> Channel:
+        """Start a server, which has a process to itself."""
         if self._loaded.died:
             raise self.explain(self._loaded.died)
         check_failures(self.failures, self.name)
         if self._is_interrupted or self._process.poll() is not None:
             self.close()
             self._loaded = self._start()
+        if self._reuses_processes:
+            return self._pool.start_server(partial(self._start_process, ReusableProcess, watched), report)
+        new_process = ClassProcess if self.is_class else ProgramProcess
+        return Server(self._start_process(new_process, watched).ask, report)
+
+    def _start_process(self, new_process: type[Process], watched: bool) -> Process:
         if len(self._servers) >= PROCESSES_MAX:
             gc.collect()
         (their_events, events), (responses, their_responses) = os.pipe(), os.pipe()
         output, their_output = (None, os.dup(2)) if self.is_free else os.pipe()
         theirs = [their_events, their_responses, their_output]
         self._started += 1
-        new_server = ClassProcess if self.is_class else ProgramProcess
-        server = new_server(self, report, Lifetime(self._control, self._started), events, responses, output)
+        server = new_process(self, Lifetime(self._control, self._started), events, responses, output)
         self._servers.add(server)
         try:
             socket.send_fds(self._control, [watched.to_bytes(NUMBER_BYTES)], theirs)
@@ -214,11 +228,11 @@ class Lifetime:
 
     def __init__(self, control: socket.socket, number: int) -> None:
         self._control, self._number = control, number.to_bytes(NUMBER_BYTES)
-        self._kill = weakref.finalize(self, _kill_server, control, self._number)
+        self.kill = weakref.finalize(self, _kill_server, control, self._number)
 
     def exit_code(self) -> int | None:
         """End a server that has closed its output. Returns None if its exit code is unknown."""
-        if not self._kill.detach():
+        if not self.kill.detach():
             return None
         ours, theirs = socket.socketpair()
         with ours, contextlib.suppress(OSError):  # the host has exited, or does not respond
@@ -231,12 +245,10 @@ class Lifetime:
 
 
 class ServerProcess(ABC):
-    """The process for one server. It is killed when this object is garbage collected."""
+    """The process for one server at a time. It is killed when this object is garbage collected."""
 
-    def __init__(
-        self, host: Host, report: Print, lifetime: Lifetime, events: int, responses: int, output: int | None
-    ) -> None:
-        self._host, self._report, self._lifetime = host, report, lifetime
+    def __init__(self, host: Host, lifetime: Lifetime, events: int, responses: int, output: int | None) -> None:
+        self._host, self._lifetime = host, lifetime
         weakref.finalize(self, _close, events, responses, output)
         self._events, self._responses, self._output = events, responses, output
         os.set_blocking(events, False)
@@ -249,7 +261,7 @@ class ServerProcess(ABC):
         self._event_type = ""
         self._is_interrupted = False
 
-    def ask(self, event: dict[str, Any]) -> Any:
+    def ask(self, event: dict[str, Any], report: Print) -> Any:
         """Send an event and return the response. Raises ProgramError."""
         self._until_s = time.monotonic() + RESPONSE_S_MAX
         self._event_type = event["type"]
@@ -257,7 +269,7 @@ class ServerProcess(ABC):
             return self._response(self._exchange(msgspec.json.encode(event) + b"\n"))
         finally:
             if self._printed:
-                self._report(self._printed.decode(errors="replace"))
+                report(self._printed.decode(errors="replace"))
                 self._printed = b""
 
     @abstractmethod
@@ -382,6 +394,43 @@ class ProgramProcess(ServerProcess):
         if not self._host.has_responded:
             problem = Text("{0} Write one line per event, and flush standard output after each line.", problem)
         raise ProgramError(problem)
+
+
+class ReusableProcess(ProgramProcess):
+    """The process for a program that can run one server after another."""
+
+    _has_failed = False
+
+    def ask(self, event: dict[str, Any], report: Print) -> Any:
+        had_failed, self._has_failed = self._has_failed, True
+        response = super().ask(event, report)
+        self._has_failed = had_failed
+        return response
+
+    def reset(self) -> bool:
+        """End the server, so that the next event starts a new one. If that fails, kill the process and return False."""
+        if self._has_failed or not self._end_server():
+            self._lifetime.kill()
+            return False
+        self._received = self._printed = b""
+        return True
+
+    def _end_server(self) -> bool:
+        """Discard the server's remaining output. Returns whether the process has confirmed its end in time."""
+        until_s = time.monotonic() + EXIT_S_MAX
+        is_confirmed = False
+        self._write(END_OF_SERVER)
+        while (left_s := until_s - time.monotonic()) > 0:
+            ready = self._wait(0 if is_confirmed else left_s, has_event=False)
+            if self._output is not None and self._output in ready:
+                self._read_output(self._output)
+            elif self._responses in ready:
+                if not (text := os.read(self._responses, READ_BYTES)):
+                    return False
+                is_confirmed = text.endswith(END_OF_SERVER)
+            elif is_confirmed:
+                return True
+        return False
 
 
 def _is_end_of_output(line: bytes) -> bool:
