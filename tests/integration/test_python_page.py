@@ -26,12 +26,13 @@ ENVIRONMENT = {**os.environ, "PATH": f"{Path(sys.executable).parent}:{os.environ
 def directory(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     """The cluster that the commands of the page start, in another folder than /tmp/raft."""
     directory = tmp_path_factory.mktemp("page") / "raft"
-    for language, code in BLOCKS:
-        if language == "console":
-            commands = code.replace("$ ", "").replace("/tmp/raft", str(directory))
-            subprocess.run(["bash", "-ec", commands], env=ENVIRONMENT, timeout=TIMEOUT_S, check=True)
-    yield directory
-    local.down(directory)
+    typed = "".join(code for language, code in BLOCKS if language == "console")
+    commands = typed.replace("$ ", "").replace("/tmp/raft", str(directory))
+    try:
+        subprocess.run(["bash", "-ec", commands], env=ENVIRONMENT, timeout=TIMEOUT_S, check=True)
+        yield directory
+    finally:
+        local.down(directory)
 
 
 @pytest.mark.parametrize("code", [FIRST, *(FIRST + other for other in OTHERS)], ids=range(1 + len(OTHERS)))

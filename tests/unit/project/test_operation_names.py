@@ -21,7 +21,7 @@ NAMES = get_args(OperationName)
         (
             "wire/commands.py: _TEXTS",
             commands._TEXTS,
-            {*STORED, *get_args(commands.Command)} - {commands.SessionCommand},
+            {*STORED, *get_args(commands.Command)} - {commands.SessionCommand, commands.TransactOnPrefixes},  # wrappers
         ),
         ("workload/clients.py", {*clients.TEXT_WEIGHTS, *clients.NUMBER_WEIGHTS}, NAMES),
         ("simulator/clients.py", simulated.OPERATIONS, NAMES),
