@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from raft_zmq.wire import commands
 from raftlab.learning.runtime import limits
 from tests.infra.documents import documents, messages
 from tests.infra.named_tests import ROOT, defines, tracked
@@ -100,3 +101,9 @@ def test_messages_name_no_file_of_the_checkout():
         if re.search(rf"\b(?:{CHECKOUT_ONLY})", line)
     ]
     assert found == [], "these files are only in the checkout: write the needed sentence instead"
+
+
+def test_page_states_the_limits_of_keys_and_values():
+    page = (ROOT / "docs" / "reference" / "python-guarantees.md").read_text()
+    assert f"| key | 1 to {commands.KEY_BYTES_MAX:,} bytes |" in page
+    assert f"| value | {commands.VALUE_BYTES_MAX >> 20} MiB" in page

@@ -53,7 +53,7 @@ def test_readme_and_tutorial_on_kind(terminal: Terminal, lab: Release) -> None:
     follow_next_steps(terminal, terminal.follow("make lab"))
     assert before < running_containers()
 
-    handover = COMMANDS.index("make test")
+    handover = COMMANDS.index("make .venv && source .venv/bin/activate")
     same_without_docker = {first_commands()[audience] for audience in ("students", "teachers", "Python developers")}
     for command in [*COMMANDS[1:handover], *TUTORIAL_COMMANDS[1:], *COMMANDS[handover:], "make destroy"]:
         if not STEPS[command].local_only and command not in same_without_docker:

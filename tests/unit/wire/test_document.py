@@ -102,7 +102,5 @@ def test_nothing_else_is_described() -> None:
 def test_the_limits_are_those_of_the_code() -> None:
     assert f"up to {frames.CLIENT_BATCH_MAX:,} requests" in DOCUMENT
     assert f"1 to {frames.PEER_MESSAGES_MAX} frames" in " ".join(DOCUMENT.split())
-    assert f"Keys are 1 to {commands.KEY_BYTES_MAX:,} bytes long" in DOCUMENT
-    assert f"values can be up to {commands.VALUE_BYTES_MAX >> 20} MiB" in DOCUMENT
     assert f"`nonce` is `bin` of 1 to {sessions.NONCE_BYTES_MAX} bytes" in DOCUMENT
     assert f"where `version` is {frames.PROTOCOL_VERSION} and" in DOCUMENT
