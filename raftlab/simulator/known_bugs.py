@@ -8,7 +8,7 @@ trigger sooner, a rare bug may override the plan's options or restrict the kinds
 
 import math
 import pkgutil
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from random import Random
@@ -40,7 +40,7 @@ from raftlab.simulator.server import Inject, Part
 
 CAUGHT = "InvariantError: "  # prefix of failures detected by an invariant or the history check
 DOCUMENT = Path(__file__).parents[2] / "docs" / "develop" / "known-bugs.md"
-HEADER = "| rule | bug | seeds | reported in |\n|---:|---|---:|---|\n"  # of the table in DOCUMENT
+HEADER = "| name | rule | bug |\n|---|---:|---|\n"  # of the table in DOCUMENT
 
 
 class Bug(msgspec.Struct, frozen=True):
@@ -483,24 +483,16 @@ def heartbeat_leaves_the_leader_in_office(original: Any, raft: Raft, sender: str
 # -- the table ---------------------------------------------------------------------------------------------------------
 
 
-def row(bug: Bug) -> str:
-    """The bug's row in the table in docs/develop/known-bugs.md."""
-    seeds = f"{bug.seeds}, scenario" if bug.scenario else bug.seeds
-    reports = ", ".join(f"[{report}]({link(report)})" for report in bug.reports)
-    return f"| {bug.rule} | {bug.description}. `{bug.name}` | {seeds} | {reports} |"
+def table() -> str:
+    """The bugs that `--bug` takes, for DOCUMENT."""
+    return HEADER + "".join(_row(bug) for bug in BUGS if bug.scenario is None)
 
 
-def link(report: str) -> str:
-    """The URL of a report such as hashicorp/raft#697."""
-    return f"https://github.com/{report.replace('#', '/issues/')}"
-
-
-def write_table(header: str, rows: Iterable[str]) -> None:
-    """Replace the rows of the table with this header in the document."""
-    before, _, rest = DOCUMENT.read_text(encoding="utf-8").partition(header)
-    _, *after = rest.split("\n\n", 1)
-    DOCUMENT.write_text("\n".join([before + header + "\n".join(rows), "", *after]), encoding="utf-8")
+def _row(bug: Bug) -> str:
+    reports = "".join(f" [{each}](https://github.com/{each.replace('#', '/issues/')})" for each in bug.reports)
+    return f"| `{bug.name.replace('_', '-')}` | {bug.rule} | {bug.description}.{reports} |\n"
 
 
 if __name__ == "__main__":
-    write_table(HEADER, map(row, BUGS))
+    before, _, rest = DOCUMENT.read_text(encoding="utf-8").partition(HEADER)
+    DOCUMENT.write_text(before + table() + "\n" + rest.partition("\n\n")[2], encoding="utf-8")

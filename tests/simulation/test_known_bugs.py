@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftlab.simulator.known_bugs import BUGS, CAUGHT, DOCUMENT, HEADER, find, row
+from raftlab.simulator.known_bugs import BUGS, CAUGHT, DOCUMENT, find, table
 from raftlab.simulator.server import no_bug
 from tests.sampling import sweep
 
@@ -34,5 +34,4 @@ def test_every_rule_of_the_list_is_broken_once():
 
 
 def test_the_document_lists_the_bugs():
-    table = HEADER + "\n".join(map(row, BUGS)) + "\n\n"
-    assert table in DOCUMENT.read_text(), "run: python -m raftlab.simulator.known_bugs"
+    assert table() + "\n" in DOCUMENT.read_text(), "run: python -m raftlab.simulator.known_bugs"

@@ -1,7 +1,7 @@
 """Bugs in the node, its storage and the client, injected to verify that the simulator catches them.
 
 A bug replaces one function while seeds run. To keep the tests short, it also selects the load and the kinds of faults
-for those seeds. `python -m tests.simulation.nodes.injected_bugs` updates the table in docs/develop/known-bugs.md.
+for those seeds.
 """
 
 import math
@@ -21,10 +21,8 @@ from raft_zmq.wire.client_messages import Write
 from raft_zmq.wire.commands import Put, SessionCommand, decode_client_command
 from raftlab.node_simulator.promises.fairness import Cell
 from raftlab.node_simulator.run import Plan, draw, run_plan
-from raftlab.simulator.known_bugs import write_table
 
 SEEDS_MAX = 20  # each bug must be caught within this many seeds
-HEADER = "| package | bug | faults |\n|---|---|---|\n"  # of the table in the document
 
 
 class Bug(msgspec.Struct, frozen=True):
@@ -40,10 +38,6 @@ class Bug(msgspec.Struct, frozen=True):
     @property
     def name(self) -> str:
         return self.broken.__name__
-
-    @property
-    def description(self) -> str:
-        return (self.broken.__doc__ or "").removesuffix(".")
 
     @contextmanager
     def injected(self) -> Iterator[None]:
@@ -441,12 +435,3 @@ def backup_uses_an_older_snapshot(original: Any, call: Any, _acknowledged: int) 
 def second_restore_repeats_tokens(_original: Any, last_index: int, _unix_time_s: float) -> int:
     """A restore skips a fixed number of indexes, so restoring the backup again repeats them."""
     return last_index + 1_000_000
-
-
-def row(bug: Bug) -> str:
-    """The bug's row in the table in docs/develop/known-bugs.md."""
-    return f"| `{bug.replaces.split('.')[1]}` | {bug.description} | {', '.join(bug.faults).replace('_', ' ')} |"
-
-
-if __name__ == "__main__":
-    write_table(HEADER, map(row, BUGS))

@@ -15,14 +15,12 @@ from raftlab.node_simulator import command
 from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.promises.fairness import Cell
 from raftlab.node_simulator.run import Plan, draw, run_plan, run_seed
-from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
 from tests.sampling import nightly, slow
-from tests.simulation.nodes.injected_bugs import BUGS, HEADER, row
+from tests.simulation.nodes.injected_bugs import BUGS
 
 REPLAY = """
 from raftlab.node_simulator.run import draw, run_plan
-from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
 print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
@@ -75,11 +73,6 @@ def test_injected_bug_is_found(bug):
     print(f"seed {seed}: {failure}")
     assert failure.startswith(("InvariantError", "TooSlowError")), "a check must find it, not a crash of the bug itself"
     assert failure_without_bug(msgspec.json.encode(bug.plan(seed))) == "", "the seed fails without the bug too"
-
-
-def test_the_document_lists_the_bugs():
-    table = HEADER + "\n".join(map(row, BUGS)) + "\n"
-    assert DOCUMENT.read_text().endswith(table), "run: python -m tests.simulation.nodes.injected_bugs"
 
 
 @pytest.mark.nightly
