@@ -65,6 +65,7 @@ class Node:
         self._stopping = ""  # why the node is stopping
         self._unfinished = False  # the turn ran out of time while there was still work
         self._stored_s = 0.0  # time spent storing a leader's snapshot, which the next round reports as a sync
+        self._uncounted_s = 0.0  # the work of the previous turn, if no write or read was in progress
 
         try:
             machine = new_machine(settings.state_machine) if machine is None else machine
@@ -147,12 +148,19 @@ class Node:
                 parts.step(item)
         self._do_timed_work(tick_at_s)
 
+        has_clients_waiting = parts.requests.has_writes_or_reads
         syncs_s = self._run_rounds()
         parts.send_responses()
 
         now_s = parts.now_s()
         parts.measures.turn_s.observe(now_s - woke_s)
-        parts.loop_budget.spend(now_s - woke_s - syncs_s, now_s)  # a slow disk leaves the CPU idle
+        self._count_work(now_s - woke_s - syncs_s, now_s, has_clients_waiting)  # a sync leaves the CPU idle
+
+    def _count_work(self, work_s: float, now_s: float, has_clients_waiting: bool) -> None:
+        """Count the work that delays writes or reads. While there is too much of it, watchers are rate-limited."""
+        if has_clients_waiting:  # their requests may have arrived during the previous turn
+            self.parts.loop_budget.spend(self._uncounted_s + work_s, now_s)
+        self._uncounted_s = 0.0 if has_clients_waiting else work_s
 
     def _wait_s(self, tick_at_s: float, timeout_s: float) -> float:
         parts = self.parts

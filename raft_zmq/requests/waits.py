@@ -145,13 +145,6 @@ class Watches:
     def _line_up(self, pending: Pending, request: Watch) -> None:
         self._ready.setdefault(pending.connection, deque()).append((pending, request))
 
-    def _take_turn(self) -> tuple[Pending, Watch]:
-        connection, watchers = self._ready.popitem(last=False)
-        watcher = watchers.popleft()
-        if watchers:
-            self._ready[connection] = watchers
-        return watcher
-
     def run(self) -> None:
         """Respond to the watchers of changed prefixes, as far as the rate limit allows."""
         history = self._history
@@ -164,16 +157,27 @@ class Watches:
                 for pending, request in self._held.take(prefix):
                     self._line_up(pending, request)
             history.changed.clear()
-        if not self._ready:
-            return
+        if self._ready:
+            self._refill()
+            self._take_turns(self._is_busy())
 
-        self._refill()
-        least_units = 1 if self._is_busy() else 0
-        turn_units = 0.0
-        while self._ready and self._tokens > 0 and turn_units < RESPONSES_IN_TURN:
-            units = self._send_changes(*self._take_turn()) / RESPONSE_UNIT_BYTES
-            self._tokens -= max(least_units, units)
-            turn_units += max(1, units)
+    def _take_turns(self, is_busy: bool) -> None:
+        """Respond to the ready watchers of one connection after the other.
+
+        A busy leader gives each connection one response at a time. Otherwise, it gives all that this turn allows,
+        because they share a message.
+        """
+        room_units = float(RESPONSES_IN_TURN)
+        while self._ready and min(self._tokens, room_units) > 0:
+            connection, watchers = self._ready.popitem(last=False)
+            while watchers and min(self._tokens, room_units) > 0:
+                units = self._send_changes(*watchers.popleft()) / RESPONSE_UNIT_BYTES
+                room_units -= max(1, units)
+                self._tokens -= max(1, units) if is_busy else units
+                if is_busy:
+                    break
+            if watchers:
+                self._ready[connection] = watchers
 
     def expire(self, now_s: float) -> None:
         """Respond to the watchers that have waited long enough, and drop the feeds of unwatched prefixes."""

@@ -3,7 +3,7 @@
 1. While the leader has time to spare, none of its limits delays anybody.
 2. When it has none, each connection gets a fair share of what is scarce.
 
-For watchers, a leader has time to spare while it works less than a third of the time.
+For watchers, a leader has time to spare while writes and reads wait for its work less than a third of the time.
 
 The promised figures are in docs/reference/python-guarantees.md. None is imported from the node, so that a change
 there cannot move a bound.

@@ -6,9 +6,13 @@ import os
 import msgspec
 import pytest
 
+from raft_zmq.requests.waits import Watches
 from raftlab.node_simulator.promises.costly import CostlyCluster
 from raftlab.node_simulator.promises.fairness import PROMISED_CELLS, Cell, check_cell
 from raftlab.node_simulator.promises.loads import LOADS
+
+RESPONSE_S = 50e-6
+COUNTED_S = 0.3
 
 
 @pytest.mark.slow
@@ -51,3 +55,52 @@ def test_only_a_busy_leader_limits_its_responses_to_watchers(sync_s, apply_s, is
         cluster.wait_for_client(cluster.start_client(watch_changes))
 
     assert (took_s[0] > 0.8) == is_limited
+
+
+@pytest.fixture
+def watched_cluster(monkeypatch):
+    """A cluster whose leader takes RESPONSE_S for each response to a watcher, half of it to accept the request."""
+
+    def slowed(method):
+        def run_slowly(*arguments, **named):
+            leader.host.sleep(RESPONSE_S / 2)
+            return method(*arguments, **named)
+
+        return run_slowly
+
+    with CostlyCluster(1, is_built_in=True) as cluster:
+        leader = cluster[cluster.leader()]
+        for name in ("add", "_respond"):
+            monkeypatch.setattr(Watches, name, slowed(getattr(Watches, name)))
+        yield cluster
+
+
+def count_entries(cluster):
+    """Return how many entries the leader commits in COUNTED_S, once its saved time is used up."""
+    leader = cluster[cluster.leader()]
+    cluster.run_for(0.5)
+    before = leader.status.commit_index
+    cluster.run_for(COUNTED_S)
+    return leader.status.commit_index - before
+
+
+def test_a_writer_keeps_two_thirds_of_its_rate_beside_busy_watchers(watched_cluster):
+    writer = msgspec.structs.replace(LOADS["no load"], connections=1)
+    writer.start(watched_cluster)
+    alone = count_entries(watched_cluster)
+
+    msgspec.structs.replace(writer, tasks=0, watchers=200).start(watched_cluster)
+
+    assert count_entries(watched_cluster) > 2 / 3 * alone
+
+
+def test_watchers_get_most_of_the_time_of_a_leader_that_has_no_other_work(watched_cluster):
+    async def change_and_watch(client):
+        watches = [client.watch(b"key", after=0) for _ in range(400)]
+        while True:
+            await client.put(b"key", b"")
+            await asyncio.gather(*map(anext, watches))
+
+    watched_cluster.start_client(change_and_watch)
+
+    assert count_entries(watched_cluster) * 400 * RESPONSE_S > COUNTED_S / 2

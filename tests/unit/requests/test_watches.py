@@ -148,6 +148,21 @@ def test_connections_take_turns_at_the_rate_limit(server):
     assert server.responses.take().keys() == {b"", b"light"}
 
 
+def test_a_leader_with_time_to_spare_fills_one_message_for_each_connection_in_turn(server):
+    server.is_busy = False
+    for connection in (b"a", b"b"):
+        for _ in range(2 * waits.RESPONSES_IN_TURN):
+            server.watches.add(*server.pending(Watch(1, b"", 2, 2.0), connection))
+    server.write(Put(b"a", b"1"))
+
+    receivers = []
+    for _ in range(4):
+        server.watches.run()
+        receivers += server.responses.take()
+
+    assert receivers == [b"a", b"b", b"a", b"b"]
+
+
 def test_a_request_that_does_not_wait_bypasses_the_rate_limit(server):
     exhaust(server, 500)
     server.watch(b"", 2, 0.0)
