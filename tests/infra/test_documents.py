@@ -82,9 +82,9 @@ def test_reference_page_is_current(page):
 
 
 def test_performance_page_shows_the_stored_results():
-    results = figures.read(document.RESULTS)
-    assert document.summary(results) in document.README.read_text()
-    assert document.tables(results) in document.APPENDIX.read_text()
+    run = figures.read(document.RESULTS)
+    assert document.summary(run) in document.README.read_text()
+    assert document.tables(run) in document.APPENDIX.read_text()
 
 
 CHECKOUT_ONLY = r"(docs|examples|tests|tools)/|make (simulate|tools|test|bench)\b"

@@ -1,4 +1,4 @@
-"""Three members of the etcd on PATH with their default settings, and load for them from h2load."""
+"""Three members of the etcd on PATH, and load for them from h2load."""
 
 import base64
 import contextlib
@@ -65,6 +65,7 @@ class Etcd:
             "name": f"n{member}",
             "data-dir": self.folder / f"n{member}",
             "log-level": "error",
+            "max-txn-ops": 1000,  # as ours; all that affects speed is at its default
             "listen-client-urls": client,
             "advertise-client-urls": client,
             "listen-peer-urls": peer,

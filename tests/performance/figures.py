@@ -1,7 +1,7 @@
 """Figures with their targets, and the results in docs/reference/performance/results.json."""
 
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar
 
 import msgspec
 
@@ -36,32 +36,87 @@ class Figure(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         return f"{number(self.value)} {self.unit}".rstrip()
 
 
+class Times(msgspec.Struct):
+    wall_s: float
+    cpu_s: float
+
+
+class Cell(msgspec.Struct, kw_only=True):
+    """The medians of a feature and its baseline at one size."""
+
+    size: int
+    ours: Times
+    baseline: Times
+    ratio: Times
+
+
+class Comparison(msgspec.Struct, kw_only=True, omit_defaults=True):
+    """One line of the table of features."""
+
+    HEAD: ClassVar = "| feature | baseline | sizes | time | CPU time | larger: time | larger: CPU time |"
+
+    what: str
+    baseline: str
+    unit: str
+    cells: list[Cell] = []
+    absent: str = ""  # the program that this machine lacks
+    error: str = ""
+
+    @property
+    def line(self) -> str:
+        if self.absent or self.error:
+            return f"| {self.what} | {self.baseline} | not measured: {self.absent or self.error} | | | | |"
+
+        texts = [self.what, self.baseline, " and ".join(f"{cell.size:,}" for cell in self.cells) + f" {self.unit}"]
+        for cell in self.cells:
+            texts += [_time(cell.ours.wall_s, cell.ratio.wall_s), _time(cell.ours.cpu_s, cell.ratio.cpu_s)]
+        return "| " + " | ".join(texts) + " |" + " | |" * (2 - len(self.cells))
+
+
+def _time(seconds: float, ratio: float) -> str:
+    return f"{number(seconds * 1000)} ms ({ratio:.{2 if ratio < 1 else 1}f})"
+
+
 class Measured(msgspec.Struct, kw_only=True):
-    """Figures of one row, and the data behind them."""
+    """Figures of one part, and the data behind them."""
 
     figures: list[Figure]
     raw: dict[str, Any]
+    comparisons: list[Comparison] = []
     etcd: str = ""  # version
     doubts: list[str] = []  # reasons not to trust the comparison with etcd
 
 
 class Result(msgspec.Struct, kw_only=True, omit_defaults=True):
-    """The newest figures of one row, and how they were measured."""
+    """One part of a run, as it is published."""
+
+    title: str
+    method: str
+    others_busy_before: float
+    seconds: float = 0.0
+    figures: list[Figure] = []
+    comparisons: list[Comparison] = []
+    picture: dict[str, Any] = {}  # what picture.py draws
+    doubts: list[str] = []
+    error: str = ""
+
+    @property
+    def has_failed(self) -> bool:
+        return bool(self.error) or any(comparison.error for comparison in self.comparisons)
+
+
+class Run(msgspec.Struct, kw_only=True):
+    """Everything that was measured with one commit on one machine, in one go."""
 
     date: str
-    seconds: float
     code: str
     machine: dict[str, Any]
     versions: dict[str, str]
-    load_1m_before: float
-    others_busy_before: float
-    figures: list[Figure] = []
-    doubts: list[str] = []
+    parts: dict[str, Result] = {}
 
 
-def read(file: Path) -> dict[str, Result]:
-    """Return the stored results by row."""
-    return msgspec.json.decode(file.read_bytes(), type=dict[str, Result])
+def read(file: Path) -> Run:
+    return msgspec.json.decode(file.read_bytes(), type=Run)
 
 
 def number(value: float) -> str:

@@ -25,6 +25,7 @@ class Plan(msgspec.Struct, frozen=True):
     """The options of a run, for every row."""
 
     quick: bool
+    match: str = ""  # selects features by their name
 
     def choose(self, full: _T, quick: _T) -> _T:
         """Return the value for a full or for a quick run."""

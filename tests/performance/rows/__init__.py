@@ -5,13 +5,11 @@ from types import ModuleType
 from tests.performance.rows import (
     alerts,
     backup,
-    checker,
     compare,
     disks,
     failover,
-    libraries,
+    features,
     minority,
-    mixed,
     overload,
     planned,
     release,
@@ -24,8 +22,7 @@ from tests.performance.rows import (
 
 ROWS: dict[str, ModuleType] = {
     "compare": compare,
-    "libraries": libraries,
-    "mixed": mixed,
+    "features": features,
     "watchers": watchers,
     "watch_delay": watch_delay,
     "failover": failover,
@@ -37,7 +34,6 @@ ROWS: dict[str, ModuleType] = {
     "overload": overload,
     "backup": backup,
     "size": size,
-    "checker": checker,
     "soak": soak,
     "alerts": alerts,
 }

@@ -22,7 +22,7 @@ SYNCS_S = {
 
 
 def measure(plan: Plan) -> Measured:
-    rounds = plan.choose(5, 1)
+    rounds = plan.choose(3, 1)
     random = Random(1)
     measured = Measured(figures=[], raw={})
     for name, sync_s in SYNCS_S.items():

@@ -138,7 +138,7 @@ def _figures(fault: str, pairs: dict[str, list[tuple[Run, Run]]]) -> list[Figure
 
 def _rounds(store: Ours | Theirs, plan: Plan) -> dict[str, list[tuple[Run, Run]]]:
     """For each fault, pairs of a run with a dead follower and a run with the fault."""
-    seconds, leader = plan.choose(4.0, 1.0), store.leader()
+    seconds, leader = plan.choose(2.0, 1.0), store.leader()
     with store.writer() as put:
         for number in range(plan.choose(KEYS, KEYS // 16)):
             put(b"%d" % number)
