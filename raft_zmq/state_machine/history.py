@@ -3,7 +3,7 @@
 Every node records them as it applies entries, so a watch can resume at a new leader. Snapshots include the newest.
 """
 
-from bisect import bisect_left, bisect_right
+from bisect import bisect_left
 from collections import deque
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
@@ -44,18 +44,16 @@ class _KeyIndex:
 
     def __init__(self, changes: Iterable[Change] = ()) -> None:
         self._changes = list(changes)
-        self._keys = [change.key for change in self._changes]
-        self._sorted_positions = sorted(range(len(self._keys)), key=self._keys.__getitem__)
+        keys = [change.key for change in self._changes]
+        self._sorted_positions = sorted(range(len(keys)), key=keys.__getitem__)
+        self._sorted_keys = [keys[position] for position in self._sorted_positions]
         self.revision = self._changes[-1].revision if self._changes else 0
 
     def find(self, prefix: bytes, after: int) -> list[Change]:
         """The changes under a prefix after a revision, oldest first."""
-
-        def start_of_key(position: int) -> bytes:
-            return self._keys[position][: len(prefix)]
-
-        first = bisect_left(self._sorted_positions, prefix, key=start_of_key)
-        end = bisect_right(self._sorted_positions, prefix, first, key=start_of_key)
+        first = end = bisect_left(self._sorted_keys, prefix)
+        while end < len(self._sorted_keys) and self._sorted_keys[end].startswith(prefix):
+            end += 1
         changes = (self._changes[position] for position in sorted(self._sorted_positions[first:end]))
         return [change for change in changes if change.revision > after]
 

@@ -200,10 +200,6 @@ class CountedKey(bytes):
         CountedKey.comparisons += 1
         return super().startswith(prefix)
 
-    def __getitem__(self, part):
-        CountedKey.comparisons += 1
-        return super().__getitem__(part)
-
     def __lt__(self, other):
         CountedKey.comparisons += 1
         return super().__lt__(other)
