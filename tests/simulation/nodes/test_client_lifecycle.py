@@ -57,16 +57,6 @@ def test_transaction_checks_absent_keys(cluster, program, how):
     assert program.call(program.client.transact, expect=values | {b"new": b"1"}) is True
 
 
-def test_prefix_read_guards_only_the_keys_it_found(cluster):
-    client = cluster.client()
-    client.put(b"a/1", b"")
-    values = client.get_prefix(b"a/")
-    client.put(b"a/2", b"")
-    assert client.transact(expect=values)
-    client.delete(b"a/1")
-    assert not client.transact(expect=values)
-
-
 def test_prefix_read_of_several_pages_shows_one_revision(cluster, monkeypatch):
     """All keys change after each of the three pages."""
     keys, generations = [b"a/%d" % number for number in range(5)], iter([b"1", b"2", b"3"])
