@@ -5,6 +5,7 @@ import os
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import TextIO
 
 import click
 
@@ -22,18 +23,19 @@ def whole_output() -> Iterator[None]:
         if isinstance(stream, io.TextIOWrapper) and (stream.errors == "strict" or stream.encoding == "ascii"):
             stream.reconfigure(errors="backslashreplace")  # the terminal's encoding may lack a character
 
+    output = sys.stdout  # after a broken pipe, click wraps it in a stream that hides the error
     try:
         yield
     except (click.Abort, KeyboardInterrupt):
         _discard()  # the reader may have stalled
         raise
     finally:
-        _flush()
+        _flush(output)
 
 
-def _flush() -> None:
+def _flush(output: TextIO) -> None:
     try:
-        sys.stdout.flush()
+        output.flush()
     except (OSError, KeyboardInterrupt):
         _discard()
         raise

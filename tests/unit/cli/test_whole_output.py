@@ -65,6 +65,16 @@ def test_closed_output_fails_only_a_command_that_prints(code, exit_code):
     assert subprocess.run(command, capture_output=True, timeout=TIMEOUT_S).returncode == exit_code
 
 
+@pytest.mark.parametrize("unbuffered", ["", "1"])
+def test_reader_that_has_left_causes_no_message(unbuffered):
+    reading, writing = os.pipe()
+    os.close(reading)
+    with os.fdopen(writing, "wb") as pipe:
+        done = run("print('x')", pipe, unbuffered)
+
+    assert (done.returncode, done.stderr) == (1, "")
+
+
 LARGE_OUTPUTS = ["click.echo(bytes(1 << 20))", "print(end='x' * (1 << 20))", "while True: click.echo('x' * 5000)"]
 
 
