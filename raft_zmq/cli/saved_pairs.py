@@ -10,6 +10,7 @@ from typing import BinaryIO, NamedTuple
 
 import msgspec
 
+from raft_zmq.cli.escapes import printable
 from raft_zmq.client.checks import check_key, size_of
 from raft_zmq.errors import RejectedError, SettingsError
 from raft_zmq.wire.commands import UNREADABLE, VALUE_BYTES_MAX
@@ -54,14 +55,14 @@ class SavedPairs:
         if not self._buffer.strip():
             raise self._error("the input is empty")
 
-        is_in_array = False
+        open_arrays = 0
         for token in self._tokens():
             if token in (b"[", b"]"):
-                is_in_array = token == b"["
+                open_arrays += 1 if token == b"[" else -1
             else:
                 yield self._pair(token)
                 self._items += 1
-        if is_in_array:
+        if open_arrays > 0:
             raise self._error("the input ends before the closing bracket, so it is incomplete")
 
     def _tokens(self) -> Iterator[bytes]:
@@ -91,13 +92,21 @@ class SavedPairs:
     def _pair(self, token: bytes) -> SavedPair:
         try:
             item = _decode_item(token)
-            key = item.key_base64 or item.key.encode()
-            value = item.value_base64 or item.value.encode()
+            key = self._data("key", item.key, item.key_base64)
+            value = self._data("value", item.value, item.value_base64)
             check_key(key)
             size_of("value", value, VALUE_BYTES_MAX)
         except (*UNREADABLE, RejectedError) as error:
             raise self._error(str(error)) from error
         return SavedPair(key, value, item.lock is not None)
+
+    def _data(self, field: str, text: str, binary: bytes | None) -> bytes:
+        """Return a field's bytes. The text beside binary data only shows it, so an edit of that would be lost."""
+        if binary is None:
+            return text.encode()
+        if text and text != printable(binary) and text != binary.decode(errors="backslashreplace"):  # as in 0.12.0
+            raise self._error(f'{field} and {field}_base64 differ. Remove {field}_base64, or set {field} to ""')
+        return binary
 
     def _error(self, problem: str) -> SettingsError:
         line = 1 + self._dropped_lines + self._buffer.count(b"\n", 0, self._position)

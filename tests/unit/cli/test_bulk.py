@@ -111,10 +111,13 @@ def test_formatting_and_the_size_of_reads_do_not_matter(text, monkeypatch):
         ('{"key":"b","value":{}}]', "expected a whole object"),
         ('{"key":"","value":""}]', "key: expected at least 1 byte"),
         ('{"key":"b","value":"","value_base64":"?"}]', "Invalid base64"),
+        ('{"key":"new/\\\\xff","key_base64":"/w==","value":""}]', "key and key_base64 differ"),
+        ('{"key":"b","value":"edited","value_base64":"/w=="}]', "value and value_base64 differ"),
         ('{"revision":1,"key":"b","value":""}]', "unknown field `revision`"),
         ('{"key":"b","val', "expected a whole object"),
         ("b\t2", "found 'b\\t2'"),
         ("", "it is incomplete"),
+        ("[]", "it is incomplete"),  # a scan that failed, and then a whole one
     ],
 )
 def test_bad_input_names_its_place_and_what_was_written(run, load, rest, problem):
@@ -125,6 +128,12 @@ def test_bad_input_names_its_place_and_what_was_written(run, load, rest, problem
     assert problem in err
     assert "stopped after item 1." in err
     assert run("scan")[1] == "a\t1\n"
+
+
+@pytest.mark.parametrize("text", ["\\xc3\\xb1\\xff", "ñ\\xff", ""], ids=["scan", "scan of 0.12.0", "empty"])
+def test_base64_has_the_data(text):
+    item = json.dumps({"key": "k", "value": text, "value_base64": "w7H/"})
+    assert [pair.value for pair in SavedPairs(io.BytesIO(item.encode()))] == [b"\xc3\xb1\xff"]
 
 
 @pytest.mark.parametrize(("data", "problem"), [(b"", "empty"), (f"[{GOOD}]".encode("utf-16"), "in UTF-8")])
