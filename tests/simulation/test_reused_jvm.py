@@ -31,6 +31,7 @@ OBEDIENT = """
         System.out.println(++commands + " " + COMMANDS.get() + " " + Thread.activeCount());
         switch ((String) command) {
             case "thread ID" -> currentTerm = (int) Thread.currentThread().getId();
+            case "hash" -> System.out.println(hashCode());
             case "exit" -> System.exit(7);
             case "throw" -> throw new IllegalStateException("outer", new Error("inner"));
             case "cast" -> System.out.println((Entry) command);
@@ -127,6 +128,11 @@ def test_static_fields_and_threads_end_with_their_server(obedient):
     assert outcomes(obedient, "count", "thread", "count") == "loaded\n1 1 1\n" * 3
 
 
+def test_each_server_gets_the_same_identity_hash_codes(obedient):
+    """They can decide the order in a hash table, so a run would otherwise depend on the earlier ones."""
+    assert outcomes(obedient, "hash", "hash") == outcomes(obedient, "hash") * 2
+
+
 @pytest.mark.parametrize(
     "commands",
     [("throw", "cast", "exit"), pytest.param(("fill", "fill", "close", "hang"), marks=pytest.mark.nightly)],
@@ -158,6 +164,7 @@ def test_server_that_ignores_the_end_of_its_events_is_replaced():
         "void atExit(Thread thread) { Runtime.getRuntime().addShutdownHook(thread); }",
         "Object output = new java.io.FileOutputStream(java.io.FileDescriptor.out);",
         "class Peer { } Map<Peer, Integer> nextIndex;",
+        "class Peer { } void visit() { var seen = new java.util.HashSet<Peer>(); seen.clear(); }",
     ],
 )
 def test_program_that_could_notice_gets_new_jvms(member):

@@ -15,7 +15,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
 from raftlab.learning.runtime.limits import BUILD_S_MAX, PROCESS_LIMITS, environment, limit_process
 from raftlab.learning.runtime.other_interfaces import reject_go_rpc_build, reject_go_rpc_project
-from raftlab.learning.runtime.reusable_java import LAUNCHER_CLASS, LAUNCHER_SOURCE, can_reuse_jvm
+from raftlab.learning.runtime.reusable_java import CONSTANT_HASH_CODES, LAUNCHER_CLASS, LAUNCHER_SOURCE, can_reuse_jvm
 from raftlab.remote.linux.process_group import run
 from raftlab.texts import Text
 
@@ -83,7 +83,8 @@ def _javac(source: Path, program: Path) -> Command:
     copy.write_text(text, encoding="utf-8")
     memory = (f"-J{option}" for option in JAVA_MEMORY)
     folders: Command = ["-sourcepath", _java_root(source), "-d", program.parent]
-    return ["javac", *memory, "-encoding", "UTF-8", *folders, copy, LAUNCHER_SOURCE]
+    # With -g, `can_reuse_jvm` also sees the types of local variables.
+    return ["javac", *memory, "-g", "-encoding", "UTF-8", *folders, copy, LAUNCHER_SOURCE]
 
 
 # The default heap size depends on the machine's memory and can exceed the process's limit.
@@ -111,7 +112,7 @@ def _reusable_java(source: Path, program: Path) -> Command | None:
     if not can_reuse_jvm(read_text(source), program.parent):
         return None
     *java, main_class = _java(source, program)
-    return [*java, LAUNCHER_CLASS, program.parent, main_class]
+    return [*java, *CONSTANT_HASH_CODES, LAUNCHER_CLASS, program.parent, main_class]
 
 
 def _java_main_class(text: str) -> str | None:

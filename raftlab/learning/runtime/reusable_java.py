@@ -31,6 +31,8 @@ USES_JVM_STATE = re.compile(
     | identityHashCode | (Map|Set|Hashtable)<L(?!java/lang/(String|Integer|Long);) | IdentityHashMap""",
     re.VERBOSE,
 )
+# A table that no variable holds, as in a stream, escapes that search. Its order must not depend on earlier servers.
+CONSTANT_HASH_CODES = ("-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2")
 CLASSIC_MAIN = re.compile(r"\bpublic static void main\(\s*(final )?String\b")
 
 
