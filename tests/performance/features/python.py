@@ -249,7 +249,5 @@ def _features(library: str, caller: str, callers: int, busy_callers: int, watche
     ]
 
 
-FEATURES = [
-    *_features("RaftClient", "threads", callers=1, busy_callers=1, watchers=10),
-    *_features("AsyncClient", "tasks", callers=8, busy_callers=64, watchers=100),
-]
+BLOCKING = _features("RaftClient", "threads", callers=1, busy_callers=1, watchers=10)
+ASYNC = _features("AsyncClient", "tasks", callers=8, busy_callers=64, watchers=100)

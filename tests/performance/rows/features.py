@@ -24,9 +24,9 @@ CELL_S = 1.0  # no further pair starts after this time
 
 def measure(plan: Plan) -> Measured:
     measured = Measured(figures=[], raw={})
-    for interface in (raftctl, python, raftlab):
+    for features in (raftctl.FEATURES, python.BLOCKING, python.ASYNC, raftlab.FEATURES):
         with Stores(plan) as stores:
-            for feature in interface.FEATURES:
+            for feature in features:
                 if plan.match in feature.ours.name:
                     measured.comparisons.append(_compare(feature, stores, plan))
                     print(measured.comparisons[-1].line, flush=True)
@@ -34,8 +34,8 @@ def measure(plan: Plan) -> Measured:
     return measured
 
 
-def _compare(feature: Feature, stores: Stores, plan: Plan) -> Comparison:
-    """An error ends only this feature."""
+def _compare(feature: Feature, stores: Stores, plan: Plan, *, may_repeat: bool = True) -> Comparison:
+    """An error ends only this feature. After one of aetcd, such as an election under load, it is repeated once."""
     comparison = Comparison(what=feature.ours.name, baseline=feature.baseline.name, unit=feature.unit)
     try:
         for size in plan.choose(feature.sizes, feature.sizes[:1]):
@@ -46,6 +46,8 @@ def _compare(feature: Feature, stores: Stores, plan: Plan) -> Comparison:
         traceback.print_exc()
         comparison.error = type(error).__name__
         stores.close()  # a store may have lost a node, or etcd may have another leader
+        if may_repeat and type(error).__module__.startswith("aetcd"):
+            return _compare(feature, stores, plan, may_repeat=False)
     return comparison
 
 

@@ -23,7 +23,7 @@ WITH, WITHOUT = "power-failure", "leader-killed"
 
 
 def measure(plan: Plan) -> Measured:
-    rounds, seconds = plan.choose(7, 1), plan.choose(2.0, 1.0)
+    rounds, seconds = plan.choose(4, 1), plan.choose(2.0, 1.0)
     with ExitStack() as clusters:
         files = {name: _start(name, clusters) for name in (WITH, WITHOUT)}
         found: dict[int, list[dict[str, float]]] = {clients: [] for clients in CLIENTS}
