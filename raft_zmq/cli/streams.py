@@ -38,7 +38,7 @@ def scan(control: Control, prefix: bytes, limit: int | None, after: bytes) -> No
         _print_array(map(_json_items, pages))
         return
     for page in pages:
-        sys.stdout.write("".join(f"{one_line(key)}\t{one_line(value)}\n" for key, value in page.pairs))
+        click.echo("\n".join(f"{one_line(key)}\t{one_line(value)}" for key, value in page.pairs))
 
 
 def _pages(client: RaftClient, prefix: bytes, after: bytes, limit: int) -> Iterator[Page]:
@@ -131,11 +131,7 @@ def watch(control: Control, prefix: bytes, after: int | None) -> None:
     watching = control.client().watch(prefix, after=after)
     for first in watching:
         changes = [first, *received(watching)]
-        if control.as_json:
-            click.echo(b"\n".join(map(_json_line, changes)))
-        else:
-            sys.stdout.write("".join(map(_text_line, changes)))
-            sys.stdout.flush()
+        click.echo(b"\n".join(map(_json_line, changes)) if control.as_json else "\n".join(map(_text_line, changes)))
 
 
 def _json_line(change: Change) -> bytes:
@@ -144,5 +140,5 @@ def _json_line(change: Change) -> bytes:
 
 def _text_line(change: Change) -> str:
     if change.value is None:
-        return f"{change.revision}\tdelete\t{one_line(change.key)}\n"
-    return f"{change.revision}\tput\t{one_line(change.key)}\t{one_line(change.value)}\n"
+        return f"{change.revision}\tdelete\t{one_line(change.key)}"
+    return f"{change.revision}\tput\t{one_line(change.key)}\t{one_line(change.value)}"
