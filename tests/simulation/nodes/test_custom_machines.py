@@ -18,6 +18,9 @@ OPERATIONS = (
     commands.Append(b"a", b"1"),
     commands.Increment(b"a", 1),
     commands.Transact((), (), ((b"a", b"1"),)),
+    commands.TransactOnPrefixes((b"a",), commands.Transact((), (), ())),
+    commands.PutWhileHeld(b"a", b"1", b"job", 1),
+    commands.DeletePrefix(b"other"),
 )
 VALUES = {b"bytes": b"job", b"none": None, b"huge": 1 << 70, b"object": object, b"text": "job"}
 
