@@ -6,8 +6,7 @@ from pathlib import Path
 import msgspec
 
 from tests.performance import picture
-from tests.performance.features.python import CALLS
-from tests.performance.figures import Comparison, Result, Run, number
+from tests.performance.figures import Comparison, Result, Run
 from tests.performance.plan import ROOT
 
 README = ROOT / "README.md"
@@ -16,7 +15,7 @@ RESULTS = ROOT / "docs" / "reference" / "performance" / "results.json"
 PICTURE = ROOT / "docs" / "reference" / "performance" / "throughput-latency.svg"
 BEGIN = "<!-- measured: begin; `make bench` writes the lines up to the next marker -->"
 END = "<!-- measured: end -->"
-HEADLINES = ("writes/s, 1 client", "writes/s, 64 clients", "reads/s, 1 client", "reads/s, 64 clients")
+HEADLINES = ("writes/s, 1 client", "writes/s, 64 clients")
 NOT_MEASURED = "not measured"
 
 
@@ -39,11 +38,6 @@ def summary(run: Run) -> str:
         if figure.what in HEADLINES:
             rates = dict(re.findall(r"(ours|etcd) ([\d,]+)/s", figure.note))
             lines.append(f"| {figure.what} | {rates['ours']} | {rates['etcd']} |")
-
-    features = [found for part in run.parts.values() for found in part.comparisons]
-    for cell in next((found.cells[:1] for found in features if found.what == "`AsyncClient`: put"), []):
-        ours, etcd = (number(cell.size * CALLS / times.wall_s) for times in (cell.ours, cell.baseline))
-        lines.append(f"| writes/s, one Python program with {cell.size} tasks | {ours} | {etcd} |")
 
     ours = _result_of(run.parts["failover"], "median")
     etcd = _result_of(run.parts["failover"], "etcd's median")
