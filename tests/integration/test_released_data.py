@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 
+import msgspec
 import pytest
 from click.testing import CliRunner
 
@@ -16,20 +17,21 @@ from raft_zmq.cli.ctl import raftctl
 from raft_zmq.client import config
 from raft_zmq.client.client import RaftClient
 from raft_zmq.local import cluster as local
+from raft_zmq.wire.commands import ReleaseLock, decode_client_command
 from raftlab.events.sources import read_folder
 from raftlab.learning.classroom.mark_table import MarkTable, columns
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.marks import marks_of, total
 from raftlab.learning.runtime.load import load
-from tests.released import CLUSTERS, becomes_leader, different_keys, extract, unpack
+from tests.released import CLUSTERS, becomes_leader, different_keys, extract, from_commit, unpack
 from tests.sampling import nightly, slow, sweep
 from tests.servers.foreign import raftlab
 from tests.waiting import wait_until
 
 pytestmark = pytest.mark.upgrades
 
-FORMATS = ("0.1.0-1-cluster", "0.2.0-1-cluster", "0.3.0-1-cluster")  # the oldest data directory of each
-LAST_RELEASE = CLUSTERS[-2:]  # its cluster, and its restored cluster
+FORMATS = ("0.1.0-1-cluster", "0.2.0-1-cluster", "0.3.0-1-cluster", "0.13.0-cluster")  # the oldest of each
+LAST_RELEASE = (f"{from_commit.VERSION}-cluster", f"{from_commit.VERSION}-cluster/restored")
 WITH_CHANGES = CLUSTERS[CLUSTERS.index("0.3.0-2-cluster") :]  # earlier snapshots keep no changes for watches
 
 
@@ -68,6 +70,18 @@ def test_released_watch_resumes_and_tokens_grow(folder):
             assert lock.token > stored["released_token"]
 
 
+@pytest.mark.parametrize("folder", [slow("0.13.0-cluster"), nightly("0.13.0-cluster/restored")], indirect=True)
+def test_released_keys_end_with_their_locks_and_a_revocation_stays(folder):
+    with RaftClient(config.load(folder / "client.yaml"), timeout_s=30) as client:
+        assert list(client.get_prefix(b"workers/")) == [b"workers/1", b"workers/3"]
+        for stored in json.loads((folder / "locks.json").read_text())["claims"]:
+            claim = decode_client_command(bytes.fromhex(stored["cmd"]))
+            client.send_command(msgspec.msgpack.encode(ReleaseLock(claim.name, claim.owner)))
+
+        assert client.get_prefix(b"workers/") == {}
+        assert "leaked" in client.status().revoked.recorded
+
+
 @pytest.mark.parametrize("folder", ["0.1.0-2-rejected-append"], indirect=True)
 def test_append_that_a_release_rejected_stays_rejected(folder):
     """The log has the entry, so a replay without that release's limit would double the value."""
@@ -92,6 +106,7 @@ def check_whole(client: RaftClient, folder: Path) -> None:
         ("0.2.0-1-files", "310 keys and 4 client sessions, up to entry 389"),
         ("0.3.0-1-files", "312 keys and 5 client sessions, up to entry 395"),
         ("0.3.0-2-files", "client sessions, up to entry 374"),
+        ("0.13.0-cluster", "311 keys"),
     ],
 )
 @pytest.mark.smoke
