@@ -42,7 +42,6 @@ def main(file: str, method: str = "", *, is_free: bool = False) -> None:
     """Load the file, and start servers until the lessons close the socket."""
     control = socket.socket(fileno=os.dup(0))
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
-    os.dup2(2, 1)  # the class may print
     assert isinstance(sys.stdout, TextIOWrapper)
     # Output must not be lost in an infinite loop, and no character may fail a scenario.
     sys.stdout.reconfigure(line_buffering=True, errors="backslashreplace")

@@ -88,7 +88,7 @@ class Host:
         `scratch` is its working directory. With `shows_import`, what it prints while it loads goes to standard error.
         With `free`, it runs without limits and inherits this process's output and home directory, as on a real node.
         """
-        self._output = None if free or shows_import else subprocess.DEVNULL
+        self._output = 2 if free or shows_import else subprocess.DEVNULL  # 2: standard output is for the result
         self._file, self._scratch, self.is_free = file.resolve(), scratch, free
         self.is_class, self._method = is_class, kind.method
         self.name = Text("Your class") if is_class else Text("Your program")
