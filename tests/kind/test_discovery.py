@@ -37,7 +37,7 @@ def test_only_the_key_of_a_killed_worker_goes_during_a_failover(new_home):
         start_worker(release, name)
     release.kubectl("wait", "--for=condition=Ready", "pod", "watcher", *WORKERS)
     wait_for(lambda: len(changes(release)) == len(WORKERS), 60, "three registrations")
-    [leader] = (node["node_id"] for node in json.loads(release.raftctl("status", "--json")) if node["role"] == "leader")
+    leader = json.loads(release.raftctl("status", "--json"))[0]["status"]["leader_id"]
 
     killed_s = float(release.kubectl("exec", "b", "--", "sh", "-c", "date +%s.%N; kill -9 $(cat /tmp/pid)"))
     release.kubectl("delete", "pod", leader)
