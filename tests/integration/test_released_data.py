@@ -175,12 +175,14 @@ def test_released_marks_keep_their_corrections(tmp_path):
 
 
 @pytest.mark.nightly
-def test_released_solution_keeps_all_its_points(tmp_path):
+def test_released_solution_loses_only_the_point_for_its_stall(tmp_path):
+    """It copies that release's example, which counts a late reply from a removed server."""
     raft = load(extract("0.2.0-1-files", tmp_path) / "submissions" / "team-1.py")
 
-    marks = marks_of(run_all(partial(examine, raft), LESSONS), LESSONS)
+    results = list(run_all(partial(examine, raft), LESSONS))
 
-    assert total(marks) == (83, 83)
+    assert [result.scenario for result in results if result.failure] == ["ReturningServer"]
+    assert total(marks_of(results, LESSONS)) == (82, 83)
 
 
 @pytest.mark.nightly
