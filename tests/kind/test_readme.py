@@ -55,9 +55,10 @@ def test_readme_and_tutorial_on_kind(terminal: Terminal, lab: Release) -> None:
 
     handover = COMMANDS.index("make .venv && source .venv/bin/activate")
     same_without_docker = {first_commands()[audience] for audience in ("students", "teachers", "Python developers")}
-    for command in [*COMMANDS[1:handover], *TUTORIAL_COMMANDS[1:], *COMMANDS[handover:], "make destroy"]:
+    for command in [*COMMANDS[1:handover], *TUTORIAL_COMMANDS[1:], *COMMANDS[handover:]]:
         if not STEPS[command].local_only and command not in same_without_docker:
             terminal.follow(command)
+    terminal.run("make destroy")  # the last experiment has left no data to save
 
     assert running_containers() == before
     assert "3 of 3 voters respond" in lab.raftctl("status")
