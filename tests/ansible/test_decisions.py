@@ -270,6 +270,24 @@ def test_converging_run_repeats_the_tests_only_after_a_change(decide, tmp_path):
     assert file in converge("fourth", lab_nodes=5, **tags)["deploy"]["outdated_files"]
 
 
+def test_converging_run_keeps_values_from_helm_and_drops_its_own_outdated_ones(decide):
+    def converge(**values):
+        return decide("deploy", lab_converge=True, lab_chart_values=values)["deployment"]
+
+    installed = converge(auth={"clients": {"old": {"role": "admin"}}})["chart_values"]
+    installed["auth"]["clients"]["shop"] = {"role": "read-write"}
+    installed["raft"]["fault_injection"] = False
+    decide.has(responding(" status ", RELEASE | {"config": installed}))
+
+    wanted = converge()["chart_values"]
+    assert wanted["auth"]["clients"] == {"shop": {"role": "read-write"}}
+    assert wanted["raft"]["fault_injection"]
+
+    decide.has(responding(" status ", RELEASE | {"config": wanted}))
+    assert converge()["is_up_to_date"]
+    assert "auth" not in decide("deploy")["deployment"]["chart_values"], "a new release starts afresh"
+
+
 def test_failed_release_is_never_up_to_date(decide):
     values = decide("deploy", lab_converge=True)["deployment"]["chart_values"]
     decide.has(responding(" status ", RELEASE | {"config": values, "info": {"status": "failed"}}))

@@ -8,6 +8,7 @@ import sys
 import yaml
 
 from roles.decide.decisions import images, namespaces, release, site, teardown, tools, values
+from roles.decide.decisions.changes import Document
 from roles.decide.decisions.lab import Deployment, Lab, NamespaceNeeds
 from roles.decide.decisions.machine import RAFTCTL
 from roles.decide.decisions.request import Nodes, RefusalError
@@ -73,11 +74,11 @@ def chart_values(run: Run, target: Target) -> dict[str, object]:
         "raft": {"fault_injection": True, "log_level": "debug"},
         "client": {"args": _CLIENT_ARGUMENTS},
     }
-    return values.merged(own, run.changed_values, {"client": {"enabled": False, "name": "client"}})
+    return values.merged(own, values.marked(run.changed_values), {"client": {"enabled": False, "name": "client"}})
 
 
 def _release(run: Run, target: Target) -> Lab:
-    settings, wanted = run.settings, chart_values(run, target)
+    settings = run.settings
     are_absent = known_nodes(run, target).are_absent
     is_kept = settings.converge and not are_absent
 
@@ -86,8 +87,10 @@ def _release(run: Run, target: Target) -> Lab:
     if not (are_absent or is_kept):
         deletions.delete_release(namespace.origin)
 
+    installed = release.installed(run, target) if is_kept else {}
+    wanted = values.merged(values.set_with_helm(installed.get("config") or {}), chart_values(run, target))
     options = tools.helm_upgrade_options(run) if is_kept else []
-    is_up_to_date = is_kept and _is_up_to_date(run, target, wanted, options)
+    is_up_to_date = _is_up_to_date(run, target, installed, wanted, options)
     digest = _digest(place(run, target), images.content_hash([""], run.machine.chart_dir), wanted)
     run.memory.nodes = Nodes(place(run, target), digest, are_new=not is_kept)
 
@@ -109,9 +112,8 @@ def _namespace_needs(namespace: namespaces.Namespace, deletions: teardown.Plan) 
     return "claim" if deletions.release or not namespace.is_claimed else "nothing"
 
 
-def _is_up_to_date(run: Run, target: Target, wanted: values.Values, options: list[str]) -> bool:
+def _is_up_to_date(run: Run, target: Target, installed: Document, wanted: values.Values, options: list[str]) -> bool:
     """The step `scenario` enables the client, which is no difference."""
-    installed = release.installed(run, target)
     if not installed or installed["info"]["status"] != "deployed":
         return False
 

@@ -17,13 +17,13 @@ _LABELS_OF_FIRST_BUILD = {  # which has no annotation
 }
 
 
-def installed(run: Run, target: Target) -> changes.Document | None:
-    """Helm's record of the newest revision."""
+def installed(run: Run, target: Target) -> changes.Document:
+    """Helm's record of the newest revision, or {}."""
     try:
         return dict(json.loads(run.machine.read(*helm(run, target), "status", run.settings.release, "--output=json")))
     except RefusalError as error:
         if "release: not found" in str(error):
-            return None
+            return {}
         raise
 
 

@@ -9,6 +9,7 @@ Values = Mapping[str, Any]
 _SELECT_A_RAFT = ("image.tag", "image.server.digest", "raft.implementation")
 _MAY_SELECT_A_RAFT = (*_SELECT_A_RAFT, "image.server.repository", "extraEnv", "extraEnvFrom")
 _LOG_LEVEL = "raft.log_level"
+_SET_BY_LAB = "setByLab"  # under `global`, which the chart ignores: the paths that came from lab_chart_values
 
 
 def changed_values(values: Values, defaults: Values) -> Values:
@@ -45,6 +46,30 @@ def _difference(values: Values, defaults: Values) -> dict[str, Any]:
         elif name not in defaults or value != defaults[name]:
             changed[name] = value
     return changed
+
+
+def marked(changed: Values) -> Values:
+    """Add a record of the paths, so that a later run can tell these values from those set with Helm."""
+    paths = sorted(by_path(changed))
+    return merged(changed, {"global": {_SET_BY_LAB: paths}}) if paths else changed
+
+
+def set_with_helm(installed: Values) -> Values:
+    """A release's values, except those from lab_chart_values, which must go once they are removed there."""
+    record = f"global.{_SET_BY_LAB}"
+    return _without(installed, {record, *by_path(installed).get(record, ())})
+
+
+def _without(values: Values, paths: set[str], prefix: str = "") -> dict[str, Any]:
+    kept: dict[str, Any] = {}
+    for name, value in values.items():
+        path = f"{prefix}{name}"
+        if value and isinstance(value, Mapping):
+            if rest := _without(value, paths, f"{path}."):
+                kept[name] = rest
+        elif path not in paths:
+            kept[name] = value
+    return kept
 
 
 def conflicts(changed: Values, defaults: Values, raft: str, nodes: int) -> Iterator[str]:
