@@ -90,10 +90,9 @@ class Saver:
         _check_the_rest(objects, settled)
 
     def _pods(self, scope: Release, statefulset: Object) -> online.Nodes:
-        kubectl = Release(scope.context, statefulset["metadata"]["namespace"]).command
+        release = Release(scope.context, statefulset["metadata"]["namespace"])
         pods = [f"{name_of(statefulset)}-{number}" for number in range(statefulset["spec"]["replicas"])]
-        commands = [[*kubectl, "exec", pod, "--container=raft", "--", "raftctl"] for pod in pods]
-        return online.Nodes(commands, self.timeout_s)
+        return online.Nodes.in_pods(release, pods, self.timeout_s)
 
     def _backup_file(self, statefulset: Object) -> Path:
         stem = f"{self.prefix}-{statefulset['metadata']['namespace']}.{name_of_release(statefulset)}"

@@ -2,9 +2,9 @@
 
 import json
 import subprocess
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, Self
 
 from raft_zmq.cli.backup import check_file
 from raft_zmq.cli.backup_files import MODE
@@ -12,6 +12,7 @@ from raft_zmq.errors import RaftLabError
 from raft_zmq.own_files import replacing
 from raft_zmq.waiting import wait
 from raftlab.remote import programs
+from raftlab.remote.kubernetes.release import Release
 
 Status = Mapping[str, Any]  # as JSON, because the nodes may be of an earlier version
 
@@ -25,6 +26,10 @@ class Nodes:
         self._commands = commands
         self._raftctl: Sequence[str] = ()
         self.timeout_s = timeout_s
+
+    @classmethod
+    def in_pods(cls, release: Release, pods: Iterable[str], timeout_s: float) -> Self:
+        return cls([[*release.command, "exec", pod, "--container=raft", "--", "raftctl"] for pod in pods], timeout_s)
 
     def statuses(self) -> list[Status]:
         """The status of each node that responds. Raises RaftLabError if none does."""

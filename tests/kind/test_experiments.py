@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from raftlab.experiments.our_nodes import kubernetes
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
 from raftlab.remote.kubernetes.pods import NODES as NODE_PODS
 from tests.kind.release import NODES, QUOTA, Release
@@ -41,8 +42,13 @@ def quota(lab: Release) -> Iterator[None]:
 
 
 @pytest.mark.parametrize("name", sweep(CHOSEN, "leader-lost-disk"))
-def test_experiment_passes_in_the_cluster(lab: Release, tmp_path: Path, name: str) -> None:
+def test_experiment_passes_in_the_cluster(lab: Release, tmp_path: Path, monkeypatch, name: str) -> None:
+    backups = tmp_path / "artifacts"
+    monkeypatch.setattr(kubernetes, "RUNS", backups / "experiments")
+
     assert_passes(name, lambda: Kubernetes(context=lab.context, namespace=lab.namespace), tmp_path)
+
+    assert any(backups.glob("*.backup")) == (name == "leader-lost-disk")
 
 
 @pytest.mark.nightly

@@ -1,6 +1,7 @@
 """The `kubernetes` platform: a Helm release on kind or any other cluster, accessed through kubectl."""
 
 import contextlib
+import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Self
@@ -8,15 +9,18 @@ from typing import Self
 import click
 
 from raft_zmq.errors import RaftLabError
+from raft_zmq.own_files import make_directory
 from raft_zmq.waiting import wait
 from raftlab.checker.reading.gather import HISTORY
 from raftlab.experiments.our_nodes.raft_nodes import CHANGE_S, voters_of
 from raftlab.experiments.our_nodes.release_nodes import POD_FOLDER, ReleaseNodes
 from raftlab.experiments.plan.experiment_format import Experiment
+from raftlab.experiments.run_folder import RUNS
+from raftlab.last_backup import online
 from raftlab.remote.kubernetes.diagnosis.watching import PodsError
 from raftlab.remote.kubernetes.pod_states import PLACE_S, START_S, why_not_ready
 from raftlab.remote.kubernetes.pods import of_release
-from raftlab.remote.kubernetes.release import announce_target
+from raftlab.remote.kubernetes.release import TIMEOUT_S, announce_target
 
 LEADER_S = 120.0
 
@@ -26,6 +30,7 @@ class Kubernetes(ReleaseNodes):
 
     why_no_overlap = "The nodes of a release inject their own faults, so random faults cannot overlap. Use --on local."
     _may_get_machines = True  # some clusters add machines on demand
+    _has_backup = False
 
     def cannot_reach(self, situation: str) -> str:
         if situation == "snapshot_catch_up":
@@ -41,8 +46,24 @@ class Kubernetes(ReleaseNodes):
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         """Start the client pod, and scale the cluster to the size that the experiment needs."""
         super().prepare(experiment, seed, folder)
+        if not self._has_backup and any(step.action == "lose_disk" for step in experiment.steps):
+            self._back_up()
+
         self.running.push(self._restore)
         self._resize(experiment.nodes)
+
+    def _back_up(self) -> None:
+        """Save the release's data, which a broken Raft would lose with a disk, and any Raft with too many."""
+        now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+        file = RUNS.parent / f"{now}-{self._release.namespace}.{self._name}.backup"  # people share a run's directory
+        try:
+            make_directory(file.parent)
+            online.back_up(online.Nodes.in_pods(self._release, self.node_ids(), TIMEOUT_S), file, LEADER_S)
+        except (RaftLabError, OSError) as error:
+            raise RaftLabError(f"This experiment deletes a disk, and no backup could be saved. {error}") from None
+
+        click.echo(f"Saved a backup in {file}, because this experiment deletes a disk.")
+        self._has_backup = True
 
     def _restore(self, error: object, *_: object) -> None:
         """Restore the cluster's original size, unless it may be broken."""

@@ -1,7 +1,8 @@
-"""An experiment needs more pods than Kubernetes gives to the release."""
+"""How a release is prepared for an experiment, which may need more pods than Kubernetes gives to it."""
 
 import json
 from contextlib import nullcontext
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -10,6 +11,7 @@ from raft_zmq.errors import RaftLabError
 from raftlab.experiments.our_nodes import kubernetes, release_nodes
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
 from raftlab.experiments.plan import catalog
+from raftlab.last_backup import online
 
 POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1@sha256:4bc4"}]}
 SPEC = {"replicas": 3, "template": {"spec": POD}}
@@ -87,6 +89,27 @@ def test_only_the_first_experiment_waits_for_a_machine(cluster, tmp_path, capsys
         platform.prepare(catalog.read(catalog.find("leader-killed")), 1, tmp_path)
     assert capsys.readouterr().out.count("Waiting up to") == 1
     assert cluster.replicas == 3
+
+
+def test_data_is_saved_before_the_first_experiment_that_deletes_a_disk(cluster, monkeypatch, tmp_path):
+    saved = []
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(online, "back_up", lambda _nodes, file, _wait_s: saved.append(file))
+
+    with Kubernetes() as platform:
+        for name, backups in [("leader-killed", 0), ("lost-disk", 1), ("leader-lost-disk", 1)]:
+            platform.prepare(catalog.read(catalog.find(name)), 1, tmp_path)
+            assert len(saved) == backups
+
+    assert saved[0].parent == Path("artifacts"), "people share the directory of a run"
+
+
+def test_no_disk_is_deleted_without_a_backup(cluster, monkeypatch, tmp_path):
+    monkeypatch.chdir(tmp_path)
+    cluster.command = ("false",)
+
+    with pytest.raises(RaftLabError, match="no backup could be saved"), Kubernetes() as platform:
+        platform.prepare(catalog.read(catalog.find("lost-disk")), 1, tmp_path)
 
 
 def test_client_pod_inherits_a_pinned_image(cluster, monkeypatch, tmp_path):
