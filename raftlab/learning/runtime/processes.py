@@ -45,7 +45,7 @@ from raftlab.learning.runtime.limits import (
 )
 from raftlab.learning.runtime.program import Channel, Print, ProgramError
 from raftlab.learning.runtime.responses import decode, explain_invalid, is_debug_message
-from raftlab.learning.runtime.reuse import Pool, Server
+from raftlab.learning.runtime.reuse import Pool, ServerInProcess
 from raftlab.learning.runtime.watch import student_lines
 from raftlab.remote.linux.process_group import send_signal
 from raftlab.texts import Text, changed, from_json, said
@@ -162,7 +162,7 @@ class Host:
         if self._reuses_processes:
             return self._pool.start_server(partial(self._start_process, ReusableProcess, watched), report)
         new_process = ClassProcess if self.is_class else ProgramProcess
-        return Server(self._start_process(new_process, watched).ask, report)
+        return ServerInProcess(self._start_process(new_process, watched).ask, report)
 
     def _start_process(self, new_process: type[Process], watched: bool) -> Process:
         if len(self._servers) >= PROCESSES_MAX:

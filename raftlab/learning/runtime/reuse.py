@@ -37,12 +37,12 @@ class Pool:
                 self._ready.append(process)
 
         process = self._ready.pop() if self._ready else start_process()
-        server = Server(process.ask, report)
+        server = ServerInProcess(process.ask, report)
         weakref.finalize(server, self._ended.append, process)
         return server
 
 
-class Server:
+class ServerInProcess:
     """A server in a process. `report` stays here: it can refer to this object, which the pool must not keep alive."""
 
     def __init__(self, ask: Callable[[dict[str, Any], Print], Any], report: Print) -> None:
