@@ -48,7 +48,7 @@ def test_experiment_passes_in_the_cluster(lab: Release, tmp_path: Path, monkeypa
 
     assert_passes(name, lambda: Kubernetes(context=lab.context, namespace=lab.namespace), tmp_path)
 
-    assert any(backups.glob("*.backup")) == (name == "leader-lost-disk")
+    assert any(backups.glob("*.backup"))
 
 
 @pytest.mark.nightly

@@ -44,25 +44,25 @@ class Kubernetes(ReleaseNodes):
         return self
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
-        """Start the client pod, and scale the cluster to the size that the experiment needs."""
+        """Start the client pod, save the data, and scale the cluster to the size that the experiment needs."""
         super().prepare(experiment, seed, folder)
-        if not self._has_backup and any(step.action == "lose_disk" for step in experiment.steps):
+        if not self._has_backup:
             self._back_up()
 
         self.running.push(self._restore)
         self._resize(experiment.nodes)
 
     def _back_up(self) -> None:
-        """Save the release's data, which a broken Raft would lose with a disk, and any Raft with too many."""
+        """Save the release's data, because an experiment may delete disks, and any fault can break a faulty Raft."""
         now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         file = RUNS.parent / f"{now}-{self._release.namespace}.{self._name}.backup"  # people share a run's directory
         try:
             make_directory(file.parent)
             online.back_up(online.Nodes.in_pods(self._release, self.node_ids(), TIMEOUT_S), file, LEADER_S)
         except (RaftLabError, OSError) as error:
-            raise RaftLabError(f"This experiment deletes a disk, and no backup could be saved. {error}") from None
+            raise RaftLabError(f"An experiment can lose data, and no backup could be saved. {error}") from None
 
-        click.echo(f"Saved a backup in {file}, because this experiment deletes a disk.")
+        click.echo(f"Saved a backup in {file}.")
         self._has_backup = True
 
     def _restore(self, error: object, *_: object) -> None:

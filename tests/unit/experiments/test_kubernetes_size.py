@@ -12,6 +12,7 @@ from raftlab.experiments.our_nodes import kubernetes, release_nodes
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
 from raftlab.experiments.plan import catalog
 from raftlab.last_backup import online
+from raftlab.last_backup.online import back_up
 
 POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1@sha256:4bc4"}]}
 SPEC = {"replicas": 3, "template": {"spec": POD}}
@@ -34,6 +35,7 @@ class Cluster:
 
     def __init__(self):
         self.replicas = 3
+        self.backups = []
         self.voters = ["raft-0", "raft-1", "raft-2"]
 
     def kubectl(self, *arguments, accept=0):
@@ -70,6 +72,8 @@ def cluster(monkeypatch, tmp_path):
     monkeypatch.setattr("raftlab.experiments.our_nodes.raft_nodes.connect", lambda *_, **__: cluster)
     monkeypatch.setattr(Kubernetes, "_admin", lambda _: "lab")
     monkeypatch.setattr(release_nodes, "RUNS", tmp_path)
+    monkeypatch.setattr(online, "back_up", lambda _nodes, file, _wait_s: cluster.backups.append(file))
+    monkeypatch.chdir(tmp_path)
     for name, value in {"PLACE_S": 0.0, "START_S": 0.01}.items():
         monkeypatch.setattr(kubernetes, name, value)
     return cluster
@@ -91,21 +95,17 @@ def test_only_the_first_experiment_waits_for_a_machine(cluster, tmp_path, capsys
     assert cluster.replicas == 3
 
 
-def test_data_is_saved_before_the_first_experiment_that_deletes_a_disk(cluster, monkeypatch, tmp_path):
-    saved = []
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(online, "back_up", lambda _nodes, file, _wait_s: saved.append(file))
-
+def test_data_is_saved_before_the_first_experiment(cluster, tmp_path):
     with Kubernetes() as platform:
-        for name, backups in [("leader-killed", 0), ("lost-disk", 1), ("leader-lost-disk", 1)]:
+        for name in ("power-failure", "lost-disk"):
             platform.prepare(catalog.read(catalog.find(name)), 1, tmp_path)
-            assert len(saved) == backups
+            assert len(cluster.backups) == 1
 
-    assert saved[0].parent == Path("artifacts"), "people share the directory of a run"
+    assert cluster.backups[0].parent == Path("artifacts"), "people share the directory of a run"
 
 
-def test_no_disk_is_deleted_without_a_backup(cluster, monkeypatch, tmp_path):
-    monkeypatch.chdir(tmp_path)
+def test_no_experiment_runs_without_a_backup(cluster, monkeypatch, tmp_path):
+    monkeypatch.setattr(online, "back_up", back_up)
     cluster.command = ("false",)
 
     with pytest.raises(RaftLabError, match="no backup could be saved"), Kubernetes() as platform:
