@@ -288,6 +288,22 @@ def test_converging_run_keeps_values_from_helm_and_drops_its_own_outdated_ones(d
     assert "auth" not in decide("deploy")["deployment"]["chart_values"], "a new release starts afresh"
 
 
+@pytest.mark.parametrize(
+    "installed",
+    [
+        {"image": {"server": {"digest": "sha256:4bc4"}}},
+        {"image": {"client": {"repository": "other"}}},
+        {"raft": {"implementation": "other.py"}},
+        {"upgradeWithout": "raft-1"},
+    ],
+)
+def test_converging_run_keeps_no_value_that_selects_other_code_or_skips_a_guard(decide, installed):
+    usual = decide("deploy", lab_converge=True)["deployment"]["chart_values"]
+    decide.has(responding(" status ", RELEASE | {"config": installed}))
+
+    assert decide("deploy", lab_converge=True)["deployment"]["chart_values"] == usual
+
+
 def test_failed_release_is_never_up_to_date(decide):
     values = decide("deploy", lab_converge=True)["deployment"]["chart_values"]
     decide.has(responding(" status ", RELEASE | {"config": values, "info": {"status": "failed"}}))

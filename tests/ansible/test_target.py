@@ -170,3 +170,11 @@ def test_upgrade_changes_the_registry_only_on_request(decide, tmp_path, installe
     refusal = decide.attempt("upgrade", **MINE | settings)["refusal"]
 
     assert (refusal == "") if upgrades else ("packaged chart" in refusal)
+
+
+@pytest.mark.upgrades
+@pytest.mark.parametrize(("requested", "pod"), [({}, ""), ({"upgradeWithout": "raft-1"}, "raft-1")])
+def test_upgrade_skips_a_pod_only_on_request(decide, requested, pod):
+    decide.has(responding(" status ", RELEASE | {"config": {"upgradeWithout": "raft-1"}}))
+
+    assert decide("upgrade", lab_chart_values=requested)["deployment"]["chart_values"]["upgradeWithout"] == pod

@@ -83,11 +83,13 @@ def _restore_release(run: Run, target: Target, file: str) -> Lab:
 def upgrade(run: Run, target: Target) -> Lab:
     """The release keeps its values, so even a default in the user's values can be a change."""
     nodes = release.require_nodes(run, target)
-    new_values = _with_labs_image(run, target, run.settings.chart_values)
+    requested = _with_labs_image(run, target, run.settings.chart_values)
     options = ["--reset-then-reuse-values", *tools.helm_upgrade_options(run)]
 
     installed = json.loads(run.machine.read(*helm(run, target), "status", run.settings.release, "--output=json"))
-    _check_registry(run, target, nodes, values.merged(installed.get("config") or {}, new_values))
+    old_values = installed.get("config") or {}
+    new_values = values.merged(values.guard_restored(old_values), requested)
+    _check_registry(run, target, nodes, values.merged(old_values, new_values))
     differences = release.differences(run, target, installed, new_values, options)
 
     if run.request.is_diff:

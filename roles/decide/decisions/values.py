@@ -8,6 +8,8 @@ Values = Mapping[str, Any]
 
 _SELECT_A_RAFT = ("image.tag", "image.server.digest", "raft.implementation")
 _MAY_SELECT_A_RAFT = (*_SELECT_A_RAFT, "image.server.repository", "extraEnv", "extraEnvFrom")
+_SELECT_AN_IMAGE = ("image.server.repository", "image.client.repository", "image.client.digest")
+_SKIPS_A_GUARD = "upgradeWithout"
 _LOG_LEVEL = "raft.log_level"
 _SET_BY_LAB = "setByLab"  # under `global`, which the chart ignores: the paths that came from lab_chart_values
 
@@ -55,9 +57,15 @@ def marked(changed: Values) -> Values:
 
 
 def set_with_helm(installed: Values) -> Values:
-    """A release's values, except those from lab_chart_values, which must go once they are removed there."""
+    """The values of a release that a converging run keeps. None may select code other than this checkout's."""
     record = f"global.{_SET_BY_LAB}"
-    return _without(installed, {record, *by_path(installed).get(record, ())})
+    from_the_lab = by_path(installed).get(record, ())  # must go once they are removed from lab_chart_values
+    return _without(installed, {record, *from_the_lab, *_SELECT_A_RAFT, *_SELECT_AN_IMAGE, _SKIPS_A_GUARD})
+
+
+def guard_restored(installed: Values) -> Values:
+    """The values that turn the chart's guard on again, because Helm would keep an exception for all later upgrades."""
+    return {_SKIPS_A_GUARD: ""} if installed.get(_SKIPS_A_GUARD) else {}
 
 
 def _without(values: Values, paths: set[str], prefix: str = "") -> dict[str, Any]:
