@@ -42,6 +42,10 @@ def test_client_is_neither_restored_by_a_rollback_nor_awaited_as_ready(render):
     assert render()["Pod", "client"]["metadata"]["annotations"]["helm.sh/hook"] == "post-install,post-upgrade"
 
 
+def test_finished_client_keeps_its_log_until_the_next_one_runs(render):
+    assert render()["Pod", "client"]["metadata"]["annotations"]["helm.sh/hook-delete-policy"] == "before-hook-creation"
+
+
 def test_client_is_not_a_hook_that_every_sync_would_run(helm):
     pod = read_manifests(template_once(helm))["Pod", "client"]
     assert "helm.sh/hook" not in pod["metadata"]["annotations"]
