@@ -12,11 +12,11 @@
 
 ARG BASE_IMAGE=python:3.13-slim
 
-# All modules are compiled during the build, because the root file system is read-only and each process would compile
-# them again for seconds. No source changes in an image, so Python need not check them (unchecked-hash).
+# The modules that a container can need are compiled during the build. The root file system is read-only, so each process
+# would compile them again for seconds. No source changes in an image, so Python need not check them (unchecked-hash).
 FROM ${BASE_IMAGE} AS base
 RUN python -m compileall -q -j0 --invalidation-mode unchecked-hash \
-      -x '/(site-packages|config-.*|ensurepip|idlelib|lib2to3|pydoc_data|test|tkinter|turtledemo)/' \
+      -x '/(site-packages|config-.*|_pydecimal|_pyrepl|ensurepip|idlelib|pdb|pydoc.*|(doc|unit)?test|tkinter|turtle.*)[/.]' \
       "$(python -c 'import os; print(os.path.dirname(os.__file__))')" \
  && echo 'raft:*:10001:10001::/:/usr/sbin/nologin' >> /etc/passwd \
  && echo 'raft:*:10001:' >> /etc/group \
