@@ -15,6 +15,7 @@ from raft_zmq.transport.families import lookup_problem
 from raft_zmq.wire.client_messages import NodeStatus
 
 CANNOT_CONNECT = "cannot connect"  # because of a problem on the client's machine
+KEY_REJECTED = "it rejected this client's key"
 TOO_MANY_CONNECTIONS = "too many connections with this client's key for the node's open file limit"
 _NO_RESPONSE = "no response"
 

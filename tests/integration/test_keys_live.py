@@ -61,6 +61,9 @@ def test_a_revoked_client_loses_its_session_alone(start_cluster):
             app.put(b"key", b"after its revocation", timeout_s=0.1)
         assert other.get(b"key") == b"by app"
 
+    with RaftClient(app.config) as restarted, pytest.raises(NotDoneError, match="has not been revoked"):
+        restarted.get(b"key", timeout_s=2.0)
+
 
 def test_revocation_ends_a_pending_watch(start_cluster):
     """Deleting the entry is no revocation in the log, so only the node's own list ends the watch."""

@@ -35,8 +35,8 @@ def check_owner(run: Run, target: Target) -> Namespace:
         raise RefusalError(
             f"namespace {name}: it already exists but does not belong to the lab. Choose another lab_namespace. "
             f"To let the lab use this one, run `kubectl --context {context} label namespace {name} used-by={OWNER}`. "
-            f"The lab then deletes or replaces the release {run.settings.release} with its volumes and keys, "
-            "and nothing else."
+            f"The lab then injects faults into the release {run.settings.release}, "
+            "and can delete it with its volumes and keys. It changes nothing else."
         )
     if checkout not in ("", run.machine.checkout):
         raise RefusalError(

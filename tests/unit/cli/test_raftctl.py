@@ -133,8 +133,8 @@ def test_scan_prints_every_pair_on_its_own_line(run, leader):
 
 def test_init_without_a_terminal_names_the_option(run, monkeypatch):
     monkeypatch.setattr("sys.stdin", io.StringIO(""))
-    code, out, err = run("init")
-    assert (code, out, err.count("\n"), "--yes" in err) == (2, "", 1, True)
+    code, out, err = run("init", "--majority")
+    assert (code, out, err.count("\n"), "add --yes" in err) == (2, "", 1, True)
 
 
 def test_json(run):
