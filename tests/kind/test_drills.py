@@ -35,7 +35,7 @@ EMPTY_DISK = f"node={NOT_READY}; {NEW_VOLUME}"
 LEFT = "$(kubectl get pvc -n $N | awk '/ Bound / {print substr($1, 6)}')"  # the node whose volume exists
 LOST = "$(kubectl get pvc -n $N | awk '/ Lost / {print substr($1, 6)}')"
 DELETE_DISK = documented("kubectl delete pvc/data-raft-1 pod/raft-1", ("raft-1", "$node"))
-RESTORE = "kubectl exec -i raft-0 -n new -- raftctl restore - < monday.backup"
+RESTORE = "kubectl exec -i raft-0 -n backup-test -- raftctl restore - < monday.backup"
 
 SOLUTIONS = {
     "failed-node": EMPTY_DISK,
@@ -50,7 +50,7 @@ SOLUTIONS = {
         {documented("kubectl exec -it raft-0 -n raft -- raftctl recover", ("-it raft-0", "$left"))} --yes""",
     "lost-everything": f"""
         {INSTALL} --set startCluster=false
-        until {documented(RESTORE, ("-n new", "-n $N"), ("monday", "$D/monday"))} ||
+        until {documented(RESTORE, ("-n backup-test", "-n $N"), ("monday", "$D/monday"))} ||
             kubectl exec raft-0 -n $N -- raftctl status | grep "voters respond"; do sleep 1; done""",
     "leaked-key": f"{UPGRADE}auth.clients.shop.role=none",
     "memory-limit": f"{UPGRADE}resources.limits.memory=1Gi",
