@@ -52,7 +52,7 @@ def wait_until_running(release: Release, nodes: Object, timeout_s: float, show: 
         running = [status for status in statuses if status["name"] == "raft" and status.get("started")]
         return len(running) >= int(nodes["spec"]["replicas"])
 
-    read = partial(read_objects, release, selection)
+    read = partial(read_objects, release, _needed(release, nodes))
     watch(release, read, partial(wait, are_running, pause_s=POLL_S), timeout_s, show=show)
 
 
@@ -72,5 +72,9 @@ def _data_dir(release: Release, nodes: Object) -> str:
 
 
 def _reader(release: Release, nodes: Object, data_dir: str) -> Callable[[], Objects]:
-    selection = f"{own_objects(release, nodes['spec']['template'])},{NEEDED}"
-    return partial(read_objects, release, selection, data_dir, service=service_of(nodes))
+    return partial(read_objects, release, _needed(release, nodes), data_dir, service=service_of(nodes))
+
+
+def _needed(release: Release, nodes: Object) -> str:
+    """The kubectl option that selects the nodes, and the Jobs for which they may be waiting."""
+    return f"{own_objects(release, nodes['spec']['template'])},{NEEDED}"

@@ -1,5 +1,6 @@
 """A proven mistake in the nodes' objects ends the wait. Everything else is shown while the wait goes on."""
 
+import json
 from functools import partial
 from types import SimpleNamespace
 
@@ -221,6 +222,21 @@ def test_release_is_diagnosed_with_its_data_directory_and_service(cluster, monke
 
     assert caught.value.findings[0].field.endswith(field)
     assert release_diagnosis.diagnose_nodes(cluster, cluster.nodes) == caught.value.findings
+
+
+def test_nodes_that_wait_for_their_secret_are_explained_by_its_job(cluster, monkeypatch):
+    waiting("ContainerCreating")(cluster)
+    cluster.add_workload("Job", "keygen", {"state": {"waiting": {"reason": "ErrImagePull"}}})
+    kubectl = cluster.kubectl
+
+    def selecting(*arguments, **options):
+        is_only_nodes = arguments[:2] == ("get", "pods") and "keygen" not in arguments[2]
+        return json.dumps({"items": cluster.pods[:3]}) if is_only_nodes else kubectl(*arguments, **options)
+
+    monkeypatch.setattr(cluster, "kubectl", selecting)
+
+    with pytest.raises(DeploymentError, match="An image cannot be pulled"):
+        release_diagnosis.wait_until_running(cluster, cluster.nodes, TIMEOUT_S, print)
 
 
 def test_image_that_was_changed_in_a_running_pod_is_named(cluster):
