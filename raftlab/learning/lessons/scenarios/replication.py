@@ -353,10 +353,13 @@ def _reaches_follower_far_behind(lab: Lab) -> None:
     server.elect()
     server.command()
     server.follow("n2", terms=())
-    has_begun = server.wait(FAR_BEHIND_ENTRIES * HEARTBEAT_S, lambda: server.followers["n2"].terms[1:])
+    terms = server.followers["n2"].terms
+    limit_s = FAR_BEHIND_ENTRIES * HEARTBEAT_S
+    calls_max = limit_s * IDLE_CALLS_MAX  # ends an endless exchange of rejections, which is slow to simulate
+    server.wait(limit_s, lambda: terms[1:] or len(server.sent) > calls_max)
     problem = "n2 lacks {0} entries, but n1 sends it none of them."
     with advice.hinting(advice.SENDS_A_BATCH):
-        expect_progress(has_begun, problem, FAR_BEHIND_ENTRIES, decided="sent")
+        expect_progress(len(terms) > 1, problem, FAR_BEHIND_ENTRIES, decided="sent")
 
 
 def late_replies(lab: Lab) -> None:
