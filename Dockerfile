@@ -3,14 +3,14 @@
 #   docker build --tag raft-zmq-server:dev .                    # a Raft node and raftctl; also --target server
 #   docker build --tag raft-zmq-client:dev --target client .    # the test client and raftctl
 #
-# To build without a network, first download the libraries, as the lab does. This needs Bash, and Python 3.11 or newer.
+# To build without a network, first download the libraries, as the lab does. This needs Bash, and Python 3.14 or newer.
 # For ARM, replace x86_64 with aarch64:
 #
-#   pip download --only-binary=:all: --python-version 3.13 --implementation cp \
+#   pip download --only-binary=:all: --python-version 3.14 --implementation cp \
 #     --platform manylinux_2_28_x86_64 --platform manylinux2014_x86_64 \
 #     --dest build/wheelhouse --requirement <(python3 tools/image.py requirements)
 
-ARG BASE_IMAGE=python:3.13-slim
+ARG BASE_IMAGE=python:3.14-slim
 
 # The modules that a container can need are compiled during the build. The root file system is read-only, so each process
 # would compile them again for seconds. No source changes in an image, so Python need not check them (unchecked-hash).

@@ -10,7 +10,7 @@ import time
 from collections import Counter, defaultdict
 from collections.abc import Generator
 from contextlib import closing
-from typing import Any, TypeAlias
+from typing import Any
 
 import msgspec
 import zmq
@@ -27,7 +27,7 @@ from raft_zmq.wire.client_messages import Done, Read, Request, Response, Write
 from raft_zmq.wire.commands import Get, Outcome, Put
 from raft_zmq.wire.frames import PROTOCOL_VERSION, ClientHeader
 
-_Client: TypeAlias = Generator[Request, bytes, None]
+type _Client = Generator[Request, bytes]
 
 _RECEIVE_MS = 10  # a blocking receive is cheaper than a poll; a run may last this much longer
 _encode = msgspec.msgpack.Encoder().encode

@@ -10,7 +10,6 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import closing
 from functools import partial
-from typing import TypeAlias
 
 import msgspec
 
@@ -40,7 +39,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
 
 
 # A step with operations in order, each with its expected output: title, expected result, operations.
-Operations: TypeAlias = tuple[str, str, list[tuple[Invocation, HistoryOutput]]]
+type Operations = tuple[str, str, list[tuple[Invocation, HistoryOutput]]]
 
 
 class Scenario:

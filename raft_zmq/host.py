@@ -72,7 +72,7 @@ class Host:
         """A poller for the sockets of `context`. Clients and nodes wait for the network only in its `poll`."""
         return Poller()
 
-    def new_loop_poller(self, loop: "AbstractEventLoop", on_signal: Callable[[], None]) -> Poller:
+    def new_loop_poller(self, loop: AbstractEventLoop, on_signal: Callable[[], None]) -> Poller:
         """A poller whose sockets make the event loop call `on_signal`."""
         return LoopPoller(loop, on_signal)
 

@@ -1,11 +1,9 @@
 """Render node log events as short sentences without the node's name, for the report and the terminal."""
 
 from collections.abc import Callable, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 from raft_zmq.events import EVENTS, LogTruncated, VoteRefused, event_name
-
-S = TypeVar("S", bound=str)
 
 HEAD = ("ts", "level", "event", "node", "term")  # fields of every event
 DELETION_WORDS = {
@@ -56,7 +54,7 @@ def sentence(event: Mapping[str, Any]) -> str:
     return text
 
 
-def deletion(event: Mapping[str, Any], fill: Callable[..., S]) -> S:
+def deletion[S: str](event: Mapping[str, Any], fill: Callable[..., S]) -> S:
     """Describe a `log_truncated` event. `fill` works like `str.format`, and lets the lab translate each part."""
     first_index = event.get("first_index", "?")
     last_index = event.get("last_index", "?")

@@ -2,9 +2,7 @@
 
 import time
 from collections.abc import Callable
-from typing import Protocol, TypeVar
-
-T = TypeVar("T")
+from typing import Protocol
 
 
 class Clock(Protocol):
@@ -15,7 +13,7 @@ class Clock(Protocol):
     def sleep(self, seconds: float) -> None: ...
 
 
-def wait(
+def wait[T](
     ask: Callable[[], T],
     timeout_s: float,
     pause_s: float = 0.05,

@@ -43,7 +43,7 @@ def raftlab() -> None:
 def main() -> None:
     try:
         command_line.run(raftlab, "raftlab", describe=lambda error: for_terminal(said(error)))
-    except (ImportError, AttributeError):  # not checked up front, because some commands need nothing from Unix
+    except ImportError, AttributeError:  # not checked up front, because some commands need nothing from Unix
         windows.exit_on_windows()
         raise
 

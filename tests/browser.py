@@ -50,7 +50,7 @@ class Browser:
         wait_until(self._pages, "the first page of the browser")
         self.first_tab = self._attach(self._pages()[0]["targetId"])
 
-    def __enter__(self) -> "Browser":
+    def __enter__(self) -> Browser:
         return self
 
     def __exit__(

@@ -43,7 +43,7 @@ def succeeds(*command: str) -> bool:
     """Whether the command exists and succeeds."""
     try:
         return subprocess.run(command, capture_output=True, timeout=60).returncode == 0
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return False
 
 
@@ -140,11 +140,11 @@ NEEDS: dict[str, tuple[Callable[[], object], str]] = {
     "cgroup": (may_limit_memory, "the right to create a control group with a memory limit: run it as root"),
     "namespaces": (lambda: succeeds("unshare", "-Urn", "true"), "unprivileged user and network namespaces"),
     "ipv6": (has_ipv6, "IPv6 on this machine"),
-    "go": (lambda: go_version() >= [1, 25], "Go 1.25 or newer"),
+    "go": (lambda: go_version() >= [1, 27], "Go 1.27 or newer"),
     "java": (lambda: shutil.which("javac"), "Java"),
     "rust": (lambda: shutil.which("rustc"), "Rust"),
-    "node": (lambda: shutil.which("npm"), "Node.js with npm: install version 20 or newer"),
-    "typescript": (lambda: node_version() >= [22, 18], "Node.js 22.18"),
+    "node": (lambda: shutil.which("npm"), "Node.js with npm: install version 26 or newer"),
+    "typescript": (lambda: node_version() >= [26], "Node.js 26 or newer"),
     "browser": (browser_path, "a browser: install Chromium or Chrome"),
     "databases": (has_databases, "redis-server and PostgreSQL: install Debian's packages redis-server and postgresql"),
     "etcd": (lambda: shutil.which("etcd"), "the program etcd: install Debian's package etcd-server"),

@@ -48,7 +48,7 @@ class Firefox:
         self._read()  # its greeting
         self._call("WebDriver:NewSession", capabilities={"alwaysMatch": {"timeouts": {"script": 300_000}}})
 
-    def __enter__(self) -> "Firefox":
+    def __enter__(self) -> Firefox:
         return self
 
     def __exit__(

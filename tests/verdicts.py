@@ -2,7 +2,6 @@
 
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
 
 import pytest
 
@@ -13,11 +12,10 @@ from raftlab.experiments.plan import catalog
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
 
-Outcome = TypeVar("Outcome")
 RUNS_MAX = 3
 
 
-def without_stall(attempt: Callable[[int], Outcome], stall_of: Callable[[Outcome], str]) -> Outcome:
+def without_stall[Outcome](attempt: Callable[[int], Outcome], stall_of: Callable[[Outcome], str]) -> Outcome:
     """Return the outcome of the first run, numbered from 1, that no stall made inconclusive."""
     stalls = []
     for number in range(1, RUNS_MAX + 1):

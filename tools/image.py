@@ -42,6 +42,7 @@ def _name(requirement: str) -> str:
 
 def install(root: Path) -> None:
     """Write the packages, their metadata and their commands below `root`."""
+    _check_python()
     packages = root / sysconfig.get_path("purelib").lstrip("/")
     moved = HATCH["build"]["targets"]["wheel"]["sources"]
     for folder in FOLDERS:
@@ -49,6 +50,12 @@ def install(root: Path) -> None:
 
     _write_metadata(packages)
     _write_commands(root / sysconfig.get_path("scripts").lstrip("/"))
+
+
+def _check_python() -> None:
+    oldest = PROJECT["requires-python"].removeprefix(">=")
+    if sys.version_info < tuple(map(int, oldest.split("."))):
+        sys.exit(f"The base image needs Python {oldest} or newer, such as python:{oldest}-slim.")
 
 
 def _write_metadata(packages: Path) -> None:

@@ -9,11 +9,11 @@
 set -eu -o pipefail
 
 PIP_OPTIONS=(--disable-pip-version-check --no-compile --quiet)
-TESTED_PYTHONS=(python3.15 python3.14 python3.13 python3.12 python3.11)
+TESTED_PYTHONS=(python3.15 python3.14)
 OPTIONAL_PINS='^psycopg' # psycopg-binary has no source distribution, so it fails wherever it has no wheel
 
 is_recent() { # PYTHON
-  "$1" -c 'import sys; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1
+  "$1" -c 'import sys; sys.exit(sys.version_info < (3, 14))' >/dev/null 2>&1
 }
 
 is_tested() { # PYTHON
@@ -43,7 +43,7 @@ find_python() { # CHOSEN
     return
   fi
 
-  echo "make: expected Python 3.11 or newer, found $(python3 --version 2>&1 || true)." \
+  echo "make: expected Python 3.14 or newer, found $(python3 --version 2>&1 || true)." \
     "Install one, or select it: make PYTHON=/path/to/python3" >&2
   return 2
 }

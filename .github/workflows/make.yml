@@ -10,7 +10,7 @@ on:
       system:
         type: string
         # Every runner has a version, because GitHub moves `-latest` to a new system without a commit here.
-        # tests/servers copies the runner's PostgreSQL and Redis into python:3.13-slim, so the runner's glibc must not
+        # tests/servers copies the runner's PostgreSQL and Redis into python:3.14-slim, so the runner's glibc must not
         # be newer than the image's 2.41. Ubuntu 24.04 has 2.39, and 26.04 has 2.43.
         default: ubuntu-24.04
 
@@ -27,22 +27,26 @@ jobs:
           fetch-depth: ${{ contains(inputs.target, 'test-') && '0' || '1' }}
       - uses: actions/setup-python@v7
         with:
-          python-version: |  # the last one is the default; tests/machines uses the others
-            3.11
+          python-version: |  # the last one is the default; tests/machines uses both
             3.15
-            3.13
+            3.14
           cache: pip
           cache-dependency-path: requirements*.txt
       - uses: actions/setup-go@v7
         with:
-          go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
+          go-version: "1.27"
           cache: false  # it needs a go.mod at the root
       - uses: actions/setup-node@v7
         with:
-          node-version: "22"  # from 22.18, it runs TypeScript
+          node-version: "26"
+      - uses: actions/setup-java@v6
+        with:
+          distribution: temurin
+          java-version: "25"
+      - run: rustup default 1.100
       - run: |
           sudo apt-get update
-          sudo apt-get install -y btrfs-progs etcd-server postgresql prometheus redis-server python3-venv
+          sudo apt-get install -y btrfs-progs etcd-server postgresql prometheus redis-server
         if: runner.os == 'Linux'
       - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
         if: runner.os == 'Linux'

@@ -57,12 +57,12 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.13"
+          python-version-file: .python-version
           cache: pip
           cache-dependency-path: requirements*.txt
       - uses: actions/setup-go@v7
         with:
-          go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
+          go-version: "1.27"
           cache: false  # it needs a go.mod at the root
       - name: Continue with the inputs that the fuzzer has found so far
         if: matrix.name == 'fuzzing'

@@ -1,7 +1,7 @@
 # One image for all pods here: PostgreSQL with Patroni, and Redis with Sentinel.
 #
 #   docker build --tag databases:1 examples/databases
-FROM python:3.13-slim
+FROM python:3.14-slim
 # The first line keeps the package from creating a database during the image build.
 RUN mkdir -p /etc/postgresql-common && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && groupadd --gid 10001 postgres && useradd --uid 10001 --gid 10001 --home-dir /var/lib/postgresql postgres \

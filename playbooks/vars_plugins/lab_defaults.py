@@ -32,7 +32,7 @@ options:
     default: task
 """
 
-_OLDEST_ANSIBLE = (2, 19)
+_OLDEST_ANSIBLE = (2, 22)
 _PLAYBOOKS = Path(__file__).resolve().parents[1]
 _ROOT = _PLAYBOOKS.parent
 _FOLDER = _ROOT / "inventory" / "group_vars" / "lab"

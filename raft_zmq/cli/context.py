@@ -28,7 +28,7 @@ _WIDTH_WITHOUT_TERMINAL = 160
 class Control:
     """Global options, given before the command name."""
 
-    def __init__(self, host: "Host | None" = None) -> None:
+    def __init__(self, host: Host | None = None) -> None:
         from raft_zmq.host import REAL_HOST
 
         self.host = host or REAL_HOST
@@ -36,7 +36,7 @@ class Control:
         self.timeout_s = DEFAULT_TIMEOUT_S
         self.as_json = False
 
-    def client(self) -> "RaftClient":
+    def client(self) -> RaftClient:
         """Return a client that closes when the command ends; raises SettingsError without a configuration."""
         from raft_zmq.client.client import RaftClient
         from raft_zmq.client.config import load
@@ -55,7 +55,7 @@ class Control:
         click.get_current_context().call_on_close(client.close)
         return client
 
-    def show(self, value: object, text: "Table | str | bytes | None") -> None:
+    def show(self, value: object, text: Table | str | bytes | None) -> None:
         """Print `value` as JSON with --json, else `text`, if there is one."""
         if self.as_json:
             click.echo(msgspec.json.encode(value))
@@ -68,7 +68,7 @@ class Control:
 pass_control = click.make_pass_decorator(Control)
 
 
-def show_table(table: "Table") -> None:
+def show_table(table: Table) -> None:
     """Print a table that fits the terminal. When output is redirected, the table is never split."""
     from rich.console import Console
 
@@ -78,12 +78,10 @@ def show_table(table: "Table") -> None:
     print_table(Console(width=width, highlight=False), table)
 
 
-def wait_for_leader(
-    client: "RaftClient", condition: "Callable[[NodeStatus], bool]", timeout_s: float
-) -> "NodeStatus | None":
+def wait_for_leader(client: RaftClient, condition: Callable[[NodeStatus], bool], timeout_s: float) -> NodeStatus | None:
     """Return the leader's status once it meets the condition, or None on timeout."""
 
-    def ask() -> "NodeStatus | None":
+    def ask() -> NodeStatus | None:
         with contextlib.suppress(RaftLabError):
             if condition(leader := client.status(timeout_s=1.0)):
                 return leader

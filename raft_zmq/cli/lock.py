@@ -116,7 +116,7 @@ def _run(command: tuple[str, ...], held: Lock) -> int:
     return int(result)
 
 
-def _start_supervisor(command: tuple[str, ...], held: Lock) -> "tuple[subprocess.Popen[bytes], int, int]":
+def _start_supervisor(command: tuple[str, ...], held: Lock) -> tuple[subprocess.Popen[bytes], int, int]:
     """Start the supervisor that runs the command. Returns its process, and the pipes for updates and results.
 
     The supervisor has its own process group, so it survives a SIGKILL for the group of raftctl.

@@ -52,7 +52,7 @@ class KubernetesSecret:
             secret = json.load(stream)
             self._version = secret["metadata"]["resourceVersion"]
             content = base64.b64decode(secret["data"][SECRET_FILE])
-        except (ValueError, KeyError, TypeError):  # their messages could quote a secret
+        except ValueError, KeyError, TypeError:  # their messages could quote a secret
             raise SettingsError(
                 f"Standard input: expected a Secret with the key {SECRET_FILE}, found something else. Pipe "
                 "`kubectl get secret NAME -o json` into `kubectl exec -i`."

@@ -138,7 +138,7 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
 
     async def scan_parts(
         self, prefix: bytes = b"", *, limit: int | None = None, after: bytes = b"", timeout_s: float | None = None
-    ) -> AsyncGenerator[list[tuple[bytes, bytes]], None]:
+    ) -> AsyncGenerator[list[tuple[bytes, bytes]]]:
         """Yield the result of `scan` in parts, for results too large for memory. `timeout_s` applies per part."""
         engine, cursor = self._engine(), ScanCursor(prefix, limit, after)
         while cursor.has_more:

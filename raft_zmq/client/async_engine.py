@@ -5,7 +5,7 @@ import math
 import os
 from collections import deque
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any
 from weakref import WeakSet
 
 from raft_zmq.client.alarms import Alarms
@@ -18,8 +18,6 @@ from raft_zmq.client.steps import CLOSED, Steps
 from raft_zmq.client.store import Store
 from raft_zmq.errors import NotDoneError
 from raft_zmq.host import REAL_HOST, Host
-
-_T = TypeVar("_T")
 
 
 class AsyncEngine:
@@ -39,19 +37,19 @@ class AsyncEngine:
         self.tasks: dict[asyncio.Task[None], Callable[[], object]] = {}  # each with the function that stops it
         _engines.add(self)
 
-    def start(self, work: Coroutine[Any, Any, None], stop: Callable[[], None] | None = None) -> "asyncio.Task[None]":
+    def start(self, work: Coroutine[Any, Any, None], stop: Callable[[], None] | None = None) -> asyncio.Task[None]:
         """Run `work` in a task that is stopped and awaited when the client is closed."""
         task = self.loop.create_task(work)
         self.tasks[task] = stop or task.cancel
         task.add_done_callback(self._forget)
         return task
 
-    def _forget(self, task: "asyncio.Task[None]") -> None:
+    def _forget(self, task: asyncio.Task[None]) -> None:
         del self.tasks[task]
         if not task.cancelled():
             task.exception()  # asyncio would log an error that its caller no longer waits for
 
-    async def run(self, steps: Steps[_T]) -> _T:
+    async def run[T](self, steps: Steps[T]) -> T:
         """Execute the steps and return their result. If cancelled, their requests are not retried."""
         step: Call | float = 0.0
         try:
@@ -64,7 +62,7 @@ class AsyncEngine:
                 elif step.state is not CallState.ENDED:
                     await self._end_of(step)
         except StopIteration as stop:
-            result: _T = stop.value
+            result: T = stop.value
             return result
         except BaseException:
             if isinstance(step, Call):
@@ -128,7 +126,7 @@ class AsyncEngine:
         else:
             self.close()
 
-    def _end_of(self, call: Call) -> "asyncio.Future[None]":
+    def _end_of(self, call: Call) -> asyncio.Future[None]:
         ended: asyncio.Future[None] = self.loop.create_future()
         call.on_end = lambda _: None if ended.done() else ended.set_result(None)
         self._plan_turn()

@@ -67,7 +67,7 @@ def _request(client: RaftClient, nodes: list[Surveyed], timeout_s: float, all_no
             if error.kind == "invalid":
                 continue  # not an initial member
             return f"{node.node_id}: {error}" if error.kind == "not_ready" else ""
-        except (NotDoneError, OutcomeUnknownError):
+        except NotDoneError, OutcomeUnknownError:
             pass  # the next survey shows the result
         break
     return ""

@@ -31,7 +31,7 @@ class Call(msgspec.Struct, eq=False):
     """An in-flight request. On completion, either `body` holds the result or `error` holds the failure."""
 
     request: DirectRequest
-    on_end: "Callable[[Call], None] | None"
+    on_end: Callable[[Call], None] | None
     deadline_at: float
     timeout_s: float
     address: str = ""  # a specific node; "" for the leader

@@ -3,7 +3,6 @@
 import math
 import re
 from numbers import Real
-from typing import TypeVar
 
 import msgspec
 
@@ -27,7 +26,6 @@ _SIZES_MAX = {
 # A leader of the previous release responds with this during a rolling upgrade.
 _UNKNOWN_OPERATION = re.compile(r"expected an encoded operation, found: Invalid value '(?P<name>\w+)'")
 
-_T = TypeVar("_T")
 _decode_outcome = msgspec.msgpack.Decoder(commands.Outcome).decode
 
 
@@ -136,7 +134,7 @@ def custom_outcome(body: bytes) -> bytes:
     return body
 
 
-def expect(output: Output, kind: type[_T]) -> _T:
+def expect[T](output: Output, kind: type[T]) -> T:
     if not isinstance(output, kind):
         raise PeerError(f"The leader returned {type(output).__name__} instead of {kind.__name__}.")
     return output

@@ -26,7 +26,7 @@ def whole_output() -> Iterator[None]:
     output = sys.stdout  # after a broken pipe, click wraps it in a stream that hides the error
     try:
         yield
-    except (click.Abort, KeyboardInterrupt):
+    except click.Abort, KeyboardInterrupt:
         _discard()  # the reader may have stalled
         raise
     finally:
@@ -36,7 +36,7 @@ def whole_output() -> Iterator[None]:
 def _flush(output: TextIO) -> None:
     try:
         output.flush()
-    except (OSError, KeyboardInterrupt):
+    except OSError, KeyboardInterrupt:
         _discard()
         raise
 

@@ -4,7 +4,6 @@ Each operation is a generator that yields either an engine call to wait for, or 
 """
 
 from collections.abc import Generator
-from typing import TypeAlias, TypeVar
 
 from raft_zmq.client.calls import Call
 from raft_zmq.client.engine import Engine
@@ -14,12 +13,11 @@ from raft_zmq.host import Latch
 CLOSED = "The client was closed."
 STOP_CHECK_S = 0.1  # how long a thread that waits for a response takes to notice that it was stopped
 
-_T = TypeVar("_T")
 
-Steps: TypeAlias = Generator[Call | float, None, _T]
+type Steps[T] = Generator[Call | float, None, T]
 
 
-def run(engine: Engine, steps: Steps[_T]) -> _T:
+def run[T](engine: Engine, steps: Steps[T]) -> T:
     """Execute the steps in the calling thread, and return their result."""
     try:
         while True:
@@ -29,13 +27,13 @@ def run(engine: Engine, steps: Steps[_T]) -> _T:
             else:
                 engine.host.sleep(step)
     except StopIteration as stop:
-        result: _T = stop.value
+        result: T = stop.value
         return result
     finally:
         steps.close()
 
 
-def run_until(stopped: Latch, engine: Engine, steps: Steps[_T]) -> _T:
+def run_until[T](stopped: Latch, engine: Engine, steps: Steps[T]) -> T:
     """Like `run`, but abandon the steps and raise NotDoneError once another thread sets `stopped`."""
     try:
         while not stopped.is_set:
@@ -47,7 +45,7 @@ def run_until(stopped: Latch, engine: Engine, steps: Steps[_T]) -> _T:
                 if stopped.is_set:
                     engine.abandon(step)
     except StopIteration as stop:
-        result: _T = stop.value
+        result: T = stop.value
         return result
     finally:
         steps.close()

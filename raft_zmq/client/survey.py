@@ -70,5 +70,5 @@ def surveys_until_one_responds(engine: Engine, timeout_s: float) -> Iterator[lis
 def _status(engine: Engine, call: Call) -> NodeStatus | None:
     try:
         return msgspec.msgpack.decode(engine.wait_for(call), type=NodeStatus)
-    except (RaftLabError, msgspec.MsgspecError):
+    except RaftLabError, msgspec.MsgspecError:
         return None

@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
 from functools import wraps
 from math import inf
-from typing import Any, ParamSpec, TypeVar
+from typing import Any
 
 from raft_zmq.client import lock as locking
 from raft_zmq.client.blocks import OpenBlocks
@@ -27,9 +27,6 @@ from raft_zmq.client.watch import NO_CHANGE, WatchCursor
 from raft_zmq.errors import LockLostError, NotDoneError
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire.commands import Change
-
-_P = ParamSpec("_P")
-_T = TypeVar("_T")
 
 Borrow = Callable[[], AbstractContextManager[Store]]
 
@@ -197,7 +194,7 @@ class LockBlock(AbstractContextManager[Lock]):
     def __exit__(self, *error: Any) -> None:
         self._blocks.take(self._thread_id()).__exit__(*error)
 
-    def __call__(self, function: Callable[_P, _T]) -> Callable[_P, _T]:
+    def __call__[**P, T](self, function: Callable[P, T]) -> Callable[P, T]:
         deferring = (inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction)
         if any(is_kind(function) for is_kind in deferring):
             raise TypeError(
@@ -206,7 +203,7 @@ class LockBlock(AbstractContextManager[Lock]):
             )
 
         @wraps(function)
-        def locked(*arguments: _P.args, **options: _P.kwargs) -> _T:
+        def locked(*arguments: P.args, **options: P.kwargs) -> T:
             with self._hold():
                 return function(*arguments, **options)
 
@@ -220,27 +217,9 @@ class _Poll(_Job):
         super().__init__(scope, borrow, timeout_s)
         self.cursor = copy.copy(cursor)
         self.changes: deque[Change] = deque()
-        self._has_thread = True
-        self._wait_s = inf
-
-    def start(self) -> None:
-        try:
-            super().start()
-        except RuntimeError:  # Python 3.12.1 starts no threads once the main thread has returned
-            self._has_thread = False
-
-    def wait(self, timeout_s: float) -> bool:
-        """Return whether the poll ended in time. Without a thread, it runs here, and an outage can prolong it."""
-        if self._has_thread or self.done.is_set:
-            return self.done.wait(timeout_s)
-
-        deadline_s = self.scope.host.now_s() + timeout_s
-        self._wait_s = max(0.0, timeout_s)
-        self._run()
-        return bool(self.changes or self.error) or self.scope.host.now_s() < deadline_s
 
     def _work(self, store: Store) -> None:
-        steps = self.cursor.next_changes(store, self._timeout_s, self._wait_s)
+        steps = self.cursor.next_changes(store, self._timeout_s)
         self.changes += run_until(self.stopped, store.engine, steps)
 
 
@@ -268,7 +247,7 @@ class Watch(Iterator[Change], AbstractContextManager["Watch"]):
             if self._changes:
                 return self._changes.popleft()
             poll = self._pending_poll()
-            if not poll.wait(deadline_s - now_s()):
+            if not poll.done.wait(deadline_s - now_s()):
                 raise TimeoutError(NO_CHANGE.format(timeout_s))
             if poll.is_inherited:  # a green thread has waited across a fork
                 continue

@@ -37,7 +37,7 @@ class Values(dict[bytes, bytes]):
     def __or__(self, other: Mapping[bytes, bytes | None]) -> Self:  # type: ignore[override]
         return self.copy().__ior__(other)
 
-    def __ror__(self, other: Mapping[bytes, bytes | None]) -> "Values":  # type: ignore[override]
+    def __ror__(self, other: Mapping[bytes, bytes | None]) -> Values:  # type: ignore[override]
         merged = Values() | other | self
         merged.revision = self.revision
         return merged

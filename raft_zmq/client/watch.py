@@ -4,8 +4,6 @@ A watch is a series of long polls, so resuming is an ordinary retry, and a slow 
 stream would need a queue and flow control for each watcher, and its own handling of failover and forwarding.
 """
 
-from math import inf
-
 from raft_zmq.client.checks import size_of
 from raft_zmq.client.outages import pause_or_raise
 from raft_zmq.client.steps import Steps
@@ -48,10 +46,10 @@ class WatchCursor:
             found = yield from store.changes(self._prefix, None, 0.0, timeout_s)
             self.revision, self._bootstrap_id = found.revision, found.bootstrap_id
 
-    def next_changes(self, store: Store, timeout_s: float, wait_s: float = inf) -> Steps[list[Change]]:
+    def next_changes(self, store: Store, timeout_s: float) -> Steps[list[Change]]:
         """Return the next changes, or none after a while. Raises CompactedError."""
         try:
-            found = yield from store.changes(self._prefix, self.revision, min(wait_s, WAIT_S), timeout_s)
+            found = yield from store.changes(self._prefix, self.revision, WAIT_S, timeout_s)
             if found.compacted or self._bootstrap_id not in (None, found.bootstrap_id):
                 raise CompactedError(self.revision or 0, (yield from store.get_prefix(self._prefix, timeout_s)))
         except RaftLabError as error:

@@ -4,7 +4,6 @@ import itertools
 import shlex
 from collections.abc import Collection, Iterable, Sequence
 from pathlib import Path
-from typing import TypeAlias
 
 import msgspec
 import yaml
@@ -17,7 +16,7 @@ from raft_zmq.local.ports import HOST, free_ports
 from raft_zmq.own_files import make_directory, replacing
 from raft_zmq.yaml_file import read_yaml
 
-Setting: TypeAlias = str | int | float | bool
+type Setting = str | int | float | bool
 
 CLUSTER_ID = "local"
 ADMIN = "admin"  # the client of client.yaml, until it is revoked

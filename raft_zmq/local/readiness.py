@@ -22,7 +22,7 @@ def get_status(node: LocalNode, timeout_s: float = 1.0) -> dict[str, Any] | None
     try:
         with _WITHOUT_PROXY.open(f"http://{HOST}:{node.http_port}/status", timeout=timeout_s) as response:
             found = json.load(response)
-    except (OSError, ValueError, http.client.HTTPException):  # the node may exit mid-response
+    except OSError, ValueError, http.client.HTTPException:  # the node may exit mid-response
         return None
     return found if isinstance(found, dict) else None
 

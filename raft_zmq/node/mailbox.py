@@ -5,11 +5,8 @@ import socket
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import TypeVar
 
 TIMEOUT_S = 1.0
-
-T = TypeVar("T")
 
 
 class Mailbox:
@@ -21,7 +18,7 @@ class Mailbox:
         self._wake_socket.setblocking(False)
         self._calls: deque[Callable[[], object]] = deque()
 
-    def call(self, function: Callable[[], T]) -> T:
+    def call[T](self, function: Callable[[], T]) -> T:
         """Run `function` in the loop. Returns its result or raises its error.
 
         Raises TimeoutError if the loop does not run it in time, for example because the node has stopped.

@@ -19,10 +19,10 @@ class _Durations(NamedTuple):
     sum_s: float
 
     @classmethod
-    def of(cls, histogram: Histogram) -> "_Durations":
+    def of(cls, histogram: Histogram) -> _Durations:
         return cls(sum(histogram.counts), histogram.sum_s)
 
-    def mean_since_s(self, earlier: "_Durations") -> float:
+    def mean_since_s(self, earlier: _Durations) -> float:
         return (self.sum_s - earlier.sum_s) / max(1, self.number - earlier.number)
 
 

@@ -3,12 +3,10 @@
 from collections import deque
 from collections.abc import Callable
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from raft_zmq.host import Host, Latch
 from raft_zmq.node.mailbox import Mailbox
-
-T = TypeVar("T")
 
 
 def _ignore(_result: object) -> None:
@@ -37,7 +35,7 @@ class Worker:
     def is_idle(self) -> bool:
         return not self._jobs
 
-    def submit(self, work: Callable[[], T], done: Callable[[T], object] = _ignore) -> None:
+    def submit[T](self, work: Callable[[], T], done: Callable[[T], object] = _ignore) -> None:
         self._jobs.append((work, done))
         if len(self._jobs) == 1:
             self._start_next()

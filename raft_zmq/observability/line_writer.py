@@ -85,14 +85,14 @@ class LineWriter:
         assert self._descriptor is not None
         try:
             return bool(select.select([], [self._descriptor], [], timeout_s)[1])
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return True
 
     def _write_some(self, data: bytes, bytes_max: int) -> bytes:
         """Write once, and return the rest."""
         try:
             written = self._stream.write(data[:bytes_max])
-        except (OSError, ValueError):  # ValueError: the stream object itself was closed
+        except OSError, ValueError:  # ValueError: the stream object itself was closed
             return b""
         if written is None:  # a stream with O_NONBLOCK is full; a file-like object may return nothing
             return b"" if self._descriptor is None else data
@@ -103,5 +103,5 @@ def _descriptor_of(stream: IO[bytes] | io.RawIOBase) -> int | None:
     """Return the stream's file descriptor; None for an in-memory stream, which cannot block."""
     try:
         return stream.fileno()
-    except (AttributeError, OSError, ValueError):
+    except AttributeError, OSError, ValueError:
         return None

@@ -7,16 +7,13 @@ for one scan and WORK_S at most.
 import time
 from collections import OrderedDict, deque
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
 WORK_S = 0.01  # time budget per turn
 RESPONSE_BYTES_MAX = 32 << 20  # per turn, because responses are buffered until the turn ends
 ITEMS_IN_TURN = 64  # items per client before moving on to the next
 
-T = TypeVar("T")
 
-
-class FairQueue(Generic[T]):
+class FairQueue[T]:
     """Queues items per connection. `process` returns the approximate size of an item's response in bytes."""
 
     def __init__(self, process: Callable[[T], int], clock: Callable[[], float] = time.monotonic) -> None:

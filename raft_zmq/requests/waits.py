@@ -7,7 +7,7 @@ changes, and connections take turns. Bytes are always limited, because they load
 
 from collections import OrderedDict, deque
 from collections.abc import Callable
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 import msgspec
 
@@ -25,27 +25,24 @@ FEED_IDLE_S: Final = 10.0  # a prefix's feed is kept at least this long after it
 
 _encode: Final = msgspec.msgpack.Encoder().encode
 
-_Key = TypeVar("_Key")
-_Poll = TypeVar("_Poll", Watch, AwaitLock)
 
-
-class _Held(Generic[_Key, _Poll]):
+class _Held[Key, Poll: (Watch, AwaitLock)]:
     """Long polls, by the event that they wait for."""
 
     def __init__(self) -> None:
-        self.polls: dict[_Key, list[tuple[Pending, _Poll]]] = {}
-        self._expires_s: dict[_Key, float] = {}  # when the first of them must be answered
+        self.polls: dict[Key, list[tuple[Pending, Poll]]] = {}
+        self._expires_s: dict[Key, float] = {}  # when the first of them must be answered
 
-    def add(self, key: _Key, pending: Pending, request: _Poll) -> None:
+    def add(self, key: Key, pending: Pending, request: Poll) -> None:
         expires_s = pending.arrived_s + request.wait_s
         self.polls.setdefault(key, []).append((pending, request))
         self._expires_s[key] = min(expires_s, self._expires_s.get(key, expires_s))
 
-    def take(self, key: _Key) -> list[tuple[Pending, _Poll]]:
+    def take(self, key: Key) -> list[tuple[Pending, Poll]]:
         self._expires_s.pop(key, None)
         return self.polls.pop(key, [])
 
-    def take_expired(self, now_s: float) -> list[tuple[Pending, _Poll]]:
+    def take_expired(self, now_s: float) -> list[tuple[Pending, Poll]]:
         expired = []
         for key in [key for key, at_s in self._expires_s.items() if now_s >= at_s]:
             for pending, request in self.take(key):

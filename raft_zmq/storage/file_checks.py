@@ -18,7 +18,7 @@ from raft_zmq.storage.wal import Wal
 CHECKED_BYTES = 256 << 10  # per step of a scrub
 MISSING = "the file is missing"
 
-Scrub = Callable[[], Generator[None, None, None]]  # yields between two slices of a file
+Scrub = Callable[[], Generator[None]]  # yields between two slices of a file
 
 
 def reject_unexpected(path: Path) -> None:
@@ -58,13 +58,13 @@ def check_segment(disk: Disk, wal: Wal, segment: Segment) -> None:
     segment.checked_bytes = used_bytes
 
 
-def scrub_identity(disk: Disk, path: Path) -> Generator[None, None, None]:
+def scrub_identity(disk: Disk, path: Path) -> Generator[None]:
     """Evict the identity file from the page cache, so that the next `check_identity` reads the device."""
     _drop_cache(disk, path)
     yield
 
 
-def scrub_snapshot(snapshots: SnapshotStore, path: Path) -> Generator[None, None, None]:
+def scrub_snapshot(snapshots: SnapshotStore, path: Path) -> Generator[None]:
     newest = snapshots.newest  # a repair replaces this object, but keeps the path
     _drop_cache(snapshots.disk, path)
     with storage_errors(path), snapshots.open_file(path) as reader:
@@ -75,7 +75,7 @@ def scrub_snapshot(snapshots: SnapshotStore, path: Path) -> Generator[None, None
             yield
 
 
-def scrub_segment(disk: Disk, segment: Segment) -> Generator[None, None, None]:
+def scrub_segment(disk: Disk, segment: Segment) -> Generator[None]:
     """Check the records that are synced by now. The file is reopened for each slice, so that compaction frees it."""
     synced_bytes = segment.used_bytes
     _drop_cache(disk, segment.path, synced_bytes)

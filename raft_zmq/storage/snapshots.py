@@ -271,7 +271,7 @@ class Receiver:
             if install:
                 self._file.sync()
                 install(self._file)
-        except (PeerError, StorageError):
+        except PeerError, StorageError:
             self.abort()
             raise
 
@@ -297,7 +297,7 @@ class SnapshotReceiver(Receiver):
         self.add(message.offset, message.data, partial(self._install, entry) if message.done else None)
         return message.done
 
-    def hand_over(self) -> "SnapshotReceiver":
+    def hand_over(self) -> SnapshotReceiver:
         """Return a receiver that takes over the chunks received so far, for use in another thread."""
         other = SnapshotReceiver(self._store)
         other._file, self._file = self._file, None

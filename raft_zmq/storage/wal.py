@@ -148,7 +148,7 @@ class Wal:
         current = self._current
         try:
             is_at_path = self._disk.is_at(*current)
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             is_at_path = False
         except OSError:  # the disk is not responding, so the answer is unknown
             return False

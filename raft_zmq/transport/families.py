@@ -14,7 +14,7 @@ _CONNECT_TIMEOUT_S = 2.0  # per address
 
 _ipv6_by_address: dict[str, bool] = {}  # results of the searches in this process
 _lookup_errors: dict[str, str] = {}  # by address, if its latest lookup failed
-_searches: dict[str, "Search"] = {}  # the latest one, by address
+_searches: dict[str, Search] = {}  # the latest one, by address
 
 
 def is_name(address: str) -> bool:

@@ -8,7 +8,7 @@ only the first message after its socket was found empty, and any use of the sock
 import select
 import socket as plain
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 
 import zmq
 
@@ -17,7 +17,7 @@ from raft_zmq.transport.sockets import Socket
 if TYPE_CHECKING:  # slow import
     from asyncio import AbstractEventLoop
 
-Polled: TypeAlias = Socket | plain.socket
+type Polled = Socket | plain.socket
 
 _READABLE = int(zmq.POLLIN)
 
@@ -83,7 +83,7 @@ class Poller:
 class LoopPoller(Poller):
     """A poller that also registers its sockets with the event loop."""
 
-    def __init__(self, loop: "AbstractEventLoop", on_signal: Callable[[], None]) -> None:
+    def __init__(self, loop: AbstractEventLoop, on_signal: Callable[[], None]) -> None:
         super().__init__()
         self._loop, self._on_signal = loop, on_signal
 

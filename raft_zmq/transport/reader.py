@@ -2,7 +2,6 @@
 
 import time
 from collections.abc import Callable, Iterator
-from typing import TypeAlias
 
 import zmq
 
@@ -11,8 +10,8 @@ from raft_zmq.transport.sockets import Socket, is_readable
 _READ_S = 0.002  # maximum time per call, because heartbeats wait meanwhile; invalid messages take longest
 _DONTWAIT = int(zmq.DONTWAIT)
 
-Frame: TypeAlias = zmq.Frame
-Message: TypeAlias = tuple[bytes, list[Frame]]  # routing ID and frames
+type Frame = zmq.Frame
+type Message = tuple[bytes, list[Frame]]  # routing ID and frames
 
 
 class MessageReader:
@@ -56,5 +55,5 @@ def user_key(frame: Frame) -> str:
     """Return the sender's public key, which the ZAP handler sets as user ID; "" without CURVE."""
     try:
         return str(frame.get("User-Id"))
-    except (zmq.ZMQError, UnicodeDecodeError):  # without CURVE the sender chooses these bytes
+    except zmq.ZMQError, UnicodeDecodeError:  # without CURVE the sender chooses these bytes
         return ""

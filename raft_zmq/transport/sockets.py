@@ -10,7 +10,6 @@ import resource
 import sys
 import time
 from collections.abc import Mapping
-from typing import TypeAlias
 
 import zmq
 
@@ -20,8 +19,8 @@ from raft_zmq.keys.pairs import KeyPair
 from raft_zmq.transport import families
 from raft_zmq.wire.frames import FRAME_BYTES_MAX
 
-Socket: TypeAlias = zmq.Socket[bytes]
-Context: TypeAlias = zmq.Context[Socket]
+type Socket = zmq.Socket[bytes]
+type Context = zmq.Context[Socket]
 
 LOOKUP_THREADS = 6
 # Plain integers, because `|` on pyzmq's enums costs more than sending a frame.

@@ -5,7 +5,7 @@ of requests or responses follows the ClientHeader. A ROUTER socket also puts its
 """
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Annotated, TypeVar
+from typing import Annotated
 
 import msgspec
 
@@ -27,7 +27,6 @@ CLIENT_BATCH_MAX = 4096  # requests or responses in one frame
 FRAME_BYTES_MAX = 20 << 20  # the node closes a connection that sends a larger frame
 COMMAND_BYTES_MAX = FRAME_BYTES_MAX - (64 << 10)  # a command must fit into a frame between nodes
 
-_T = TypeVar("_T")
 
 ClusterId = Annotated[str, msgspec.Meta(min_length=1, max_length=63)]
 Address = Annotated[str, msgspec.Meta(max_length=300)]  # "host:port"
@@ -72,9 +71,9 @@ class ClientHeader(msgspec.Struct, frozen=True, array_like=True, gc=False):
     cluster_id: ClusterId
 
 
-def batches(
-    items: Sequence[_T], size_of: Callable[[_T], int], count_max: int, bytes_max: int
-) -> Iterator[Sequence[_T]]:
+def batches[T](
+    items: Sequence[T], size_of: Callable[[T], int], count_max: int, bytes_max: int
+) -> Iterator[Sequence[T]]:
     """Split requests or responses into messages that are not too large. One item may be larger."""
     first, size_bytes = 0, 0
     for number, item in enumerate(items):

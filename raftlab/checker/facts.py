@@ -5,7 +5,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path
-from typing import Any, Literal, Self, TypeVar
+from typing import Any, Literal, Self
 
 import msgspec
 
@@ -25,8 +25,6 @@ from raftlab.checker.linearizability.final_state import (
 from raftlab.checker.safety_tests import SafetyTests
 from raftlab.checker.verdict import Violation
 from raftlab.history import Operation
-
-E = TypeVar("E", bound=Event)
 
 Model = Literal["register", "counter", "set"]
 
@@ -342,6 +340,6 @@ class Run(msgspec.Struct):
             return False
         return bool(self.histories.operations) and not self.logs and self.client is None and self.simulated is None
 
-    def of(self, kind: type[E]) -> Iterator[Line[E]]:
+    def of[E: Event](self, kind: type[E]) -> Iterator[Line[E]]:
         """Return all nodes' lines that contain this kind of event."""
         return (line for log in self.logs for line in log.events if has(line, kind))

@@ -194,5 +194,5 @@ def load_state(directory: Path) -> DrillState:
     """Read the saved state. Raises SettingsError."""
     try:
         return msgspec.json.decode((directory / STATE).read_bytes(), type=DrillState)
-    except (OSError, msgspec.DecodeError):
+    except OSError, msgspec.DecodeError:
         raise SettingsError(f"No drill in {directory}. Start one with: raftlab drill start NAME") from None

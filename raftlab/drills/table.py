@@ -6,7 +6,7 @@ and `kubernetes.py`.
 
 import time
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -25,11 +25,12 @@ RESTART_WAIT_S = 2.0
 MEMORY_SHARE_MAX = 0.65  # as in the alert
 
 Problems = Iterator[str]
-Place = TypeVar("Place", bound=DrillCluster)  # DrillCluster itself for a drill that runs on every platform
 
 
-class Drill(msgspec.Struct, Generic[Place], frozen=True, kw_only=True):
+class Drill[Place: DrillCluster](msgspec.Struct, frozen=True, kw_only=True):
     """An exercise for an operator: how to break the cluster, and how to check the repair.
+
+    `Place` is DrillCluster itself for a drill that runs on every platform.
 
     `sees` is all that the operator is told. `ways` holds a short solution for each supported platform.
     """

@@ -162,7 +162,7 @@ def _timestamp(time: str, zero_s: float, margin_s: float) -> str:
         time_of_day = datetime.time.fromisoformat(time)
         apart_s = to_unix_s(f"1970-01-02T{time_of_day}{'' if time_of_day.tzinfo else 'Z'}") - zero_s
         return utc(zero_s + (apart_s + DAY_S / 2) % DAY_S - DAY_S / 2 + margin_s)
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         raise SettingsError(
             f"{time!r} is not a time. Use seconds as in the report, such as 22.5, or UTC, such as 12:03:41.2."
         ) from None

@@ -198,8 +198,7 @@ def possible_jobs(cores: int) -> int:
     if not cores:
         return 1
 
-    available = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    idle = round(available - os.getloadavg()[0])
+    idle = round((os.process_cpu_count() or 1) - os.getloadavg()[0])
     return max(1, min(JOBS_MAX, idle // cores))
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from statistics import median
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -24,8 +24,6 @@ from raftlab.fault_scenario.situations import Situation
 from raftlab.fault_scenario.stall import Statuses, find_stall
 from raftlab.fault_scenario.watch import BrokenError, Watch
 from raftlab.rules import Rule
-
-T = TypeVar("T")
 
 POLL_S = 0.1
 LOGS_S = 3.0  # pause between reading the logs during a recovery, from which their checks would take CPU time
@@ -259,7 +257,7 @@ class Driver:
 
     # -- waiting -------------------------------------------------------------------------------------------------------
 
-    def wait_for(self, otherwise: str, condition: Callable[[], T | None]) -> T:
+    def wait_for[T](self, otherwise: str, condition: Callable[[], T | None]) -> T:
         """Return the first true value of the condition. Raises MissedError with `otherwise` as the reason."""
         began_s = self.cluster.now_s()
         while not (found := condition()):
@@ -268,7 +266,7 @@ class Driver:
             self.cluster.wait_until(self.cluster.now_s() + POLL_S)
         return found
 
-    def _insist(self, otherwise: str, attempt: Callable[[], T], timeout_s: float = RECOVERY_S) -> T:
+    def _insist[T](self, otherwise: str, attempt: Callable[[], T], timeout_s: float = RECOVERY_S) -> T:
         """Repeat the attempt while it raises _NotYetError. Raises BrokenError."""
         return self._repeat(otherwise, attempt, timeout_s, self.logs)  # the logs may already show the cause
 
@@ -295,7 +293,9 @@ class Driver:
             self.scenario.violations.append(of(rules.MAJORITY_COMMITS, replace(stall, ts=utc(self.cluster.now_s()))))
             raise BrokenError(stall.what) from None
 
-    def _repeat(self, otherwise: str, attempt: Callable[[], T], timeout_s: float, observe: Callable[[], object]) -> T:
+    def _repeat[T](
+        self, otherwise: str, attempt: Callable[[], T], timeout_s: float, observe: Callable[[], object]
+    ) -> T:
         until_s = self.cluster.now_s() + timeout_s
         observe_at_s = self.cluster.now_s() + LOGS_S
         while True:

@@ -52,7 +52,7 @@ class Cluster:
         self._processes: dict[str, int] = {}
         self.start_s = 0.0  # the server's startup time
 
-    def __enter__(self) -> "Cluster":
+    def __enter__(self) -> Cluster:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -123,7 +123,7 @@ def _copy_local_files(directory: Path, file: Path) -> None:
             with suppress(SettingsError):  # without cluster.yaml, the nodes' files are still worth a copy
                 stopped = cluster.down(directory)
             archive.add(directory.resolve(), directory.name)
-    except (OSError, tarfile.TarError):
+    except OSError, tarfile.TarError:
         if stopped:
             start = shlex.join(["raftctl", "local", "up", "--dir", str(directory)])
             click.echo(f"The nodes were stopped for a copy, and keep their data. `{start}` starts them.", err=True)

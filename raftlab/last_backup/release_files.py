@@ -86,7 +86,7 @@ def _exported_metadata(file: Path) -> Document:
         secret = _load(file)
         metadata: Document = secret["metadata"]
         is_exported = ("uid" in metadata or _is_from_our_chart(metadata)) and "cluster.secret" in secret["data"]
-    except (SettingsError, OSError, KeyError, TypeError, AttributeError):
+    except SettingsError, OSError, KeyError, TypeError, AttributeError:
         return {}
     return metadata if is_exported else {}
 

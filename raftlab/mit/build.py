@@ -23,7 +23,8 @@ Program = Literal["server", "lessons"]
 GO = Path(__file__).with_name("go")
 COURSE = GO / "course"  # stand-ins for the course's own files
 COURSE_PACKAGES = ("labrpc", "labgob", "raftapi", "tester1")
-GO_MINOR_MIN: dict[Program, int] = {"server": 21, "lessons": 25}  # testing/synctest is new in Go 1.25
+GO_MINOR_MIN = 27
+LANGUAGE_MINOR_MIN = 21  # the last version of the language in which a loop shares its variables
 BUILD_S_MAX = 300.0  # the first build also compiles Go's standard library
 
 IMPORTS = re.compile(r'^import\s*(?:\((?://.*|[^)])*\)|[^"\n]*"[^"\n]+")', re.MULTILINE)
@@ -39,7 +40,7 @@ def build(solution: Solution, program: Program, output: Path, environment: Mappi
     """Write the executable `output`. Raises SettingsError with the compiler's messages."""
     variables = {**environment, "GOWORK": "off", "GO111MODULE": "on", "CGO_ENABLED": "0"}
     with tempfile.TemporaryDirectory(prefix="raftlab-") as folder:
-        _check_go(solution, GO_MINOR_MIN[program], folder)
+        _check_go(solution, folder)
         _Module(solution, Path(folder), simulated=program == "lessons").write()
         for package in ("labrpc", "peer", "simsync", program):
             shutil.copytree(GO / package, Path(folder, package), copy_function=shutil.copyfile)
@@ -57,13 +58,13 @@ def _with_original_paths(said: str, folder: str) -> str:
     return re.sub(r"^\.\./[^:\n]+", lambda found: os.path.normpath(Path(folder, found[0])), said, flags=re.MULTILINE)
 
 
-def _check_go(solution: Solution, minor_min: int, folder: str) -> None:
-    needed = f"Go 1.{minor_min}"
+def _check_go(solution: Solution, folder: str) -> None:
+    needed = f"Go 1.{GO_MINOR_MIN}"
     if shutil.which("go") is None:
         raise SettingsError(Text("Cannot build {0}: `{1}` is not on PATH. Install {2}.", solution.file, "go", needed))
     version, _ = run(["go", "env", "GOVERSION"], BUILD_S_MAX, cwd=folder)
     found = re.search(r"go1\.(\d+)", version)
-    if found and int(found[1]) < minor_min:
+    if found and int(found[1]) < GO_MINOR_MIN:
         raise SettingsError(Text("Cannot build {0} with {1}. Install {2} or newer.", solution.file, version, needed))
 
 
@@ -91,7 +92,7 @@ class _Module:
         original = read_go(go_mod) if go_mod else ""
         found = GO_VERSION.search(original)
         since_2025 = (self._root / "raftapi").exists()
-        minor = max(int(found[1]) if found else 22 * since_2025, GO_MINOR_MIN["server"])
+        minor = max(int(found[1]) if found else 22 * since_2025, LANGUAGE_MINOR_MIN)
         text = f"module lab\ngo 1.{minor}\n"
         if go_mod and self._has_dependencies:
             text += re.sub(r"^(module|go|toolchain)\s.*", "", original, flags=re.MULTILINE)

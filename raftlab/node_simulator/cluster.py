@@ -17,7 +17,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from random import Random
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.client import DEFAULT_TIMEOUT_S, RaftClient
@@ -42,9 +42,6 @@ WAIT_S = 10.0  # default timeout for all waits: 20 maximum election timeouts
 CHECK_S = 0.01  # polling interval for conditions
 RETRY_S = 0.05  # delay before a client's next step after an error
 CLIENTS = "clients"  # name of the clients' machine
-
-_T = TypeVar("_T")
-_W = TypeVar("_W", bound=Workload)
 
 
 class SimulatedCluster:
@@ -125,9 +122,9 @@ class SimulatedCluster:
     def run_for(self, seconds: float) -> None:
         self.scheduler.run_for(seconds)
 
-    def run_until(
-        self, condition: Callable[[], _T | None], what: str = "the condition", within_s: float = WAIT_S
-    ) -> _T:
+    def run_until[T](
+        self, condition: Callable[[], T | None], what: str = "the condition", within_s: float = WAIT_S
+    ) -> T:
         """Return the first true value of `condition`. Raises TooSlowError after `within_s` simulated seconds."""
         until_s = self.now_s + within_s
         while not (value := condition()):
@@ -211,7 +208,7 @@ class SimulatedCluster:
         """A real client in its own process, configured as by `client_config`."""
         return RaftClient(self.client_config(*names), timeout_s=timeout_s, host=self.client_host())
 
-    def start_workload(self, workload: _W) -> _W:
+    def start_workload[W: Workload](self, workload: W) -> W:
         """Run the workload's clients in the background until `stop_workloads` or `check`."""
         self.workloads[workload] = [self.client_host() for _ in range(workload.clients)]
         for number, host in enumerate(self.workloads[workload], 1):

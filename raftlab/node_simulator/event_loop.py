@@ -5,12 +5,10 @@ import math
 import sys
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
-from typing import Any, TypeVar
+from typing import Any
 
 from raftlab.node_simulator import zeromq
 from raftlab.node_simulator.processes import Process, Wakeup
-
-_T = TypeVar("_T")
 
 
 class EventLoop(asyncio.BaseEventLoop):
@@ -24,7 +22,7 @@ class EventLoop(asyncio.BaseEventLoop):
         self._wakeup = Wakeup()
         self._outer_hooks = sys.get_asyncgen_hooks()
 
-    def run(self, main: Coroutine[Any, Any, _T]) -> _T:
+    def run[T](self, main: Coroutine[Any, Any, T]) -> T:
         """Like `asyncio.run`, which would also install a signal handler."""
         try:
             return self.run_until_complete(main)

@@ -58,7 +58,7 @@ class Network:
     def passes(self, sender: Machine, receiver: Machine) -> bool:
         return sender.powered and receiver.powered and (sender.name, receiver.name) not in self.blocked
 
-    def connect(self, machine: Machine, address: str) -> "Stream | None":
+    def connect(self, machine: Machine, address: str) -> Stream | None:
         """Connect to "ip:port". Returns the outgoing stream, or None if the connection fails."""
         ip, _, port = address.rpartition(":")
         chosen_ip = self.balancers[ip]() if ip in self.balancers else ip
@@ -96,13 +96,13 @@ class _Link:
         self._updated_s = 0.0
         self._timer = 0  # only the newest timer counts
 
-    def transmit(self, stream: "Stream", size_bytes: int) -> None:
+    def transmit(self, stream: Stream, size_bytes: int) -> None:
         """Call `stream.transmitted` when the last byte has left the sender."""
         self._advance()
         self._left_bytes[stream] = size_bytes
         self._set_timer()
 
-    def cancel(self, stream: "Stream") -> None:
+    def cancel(self, stream: Stream) -> None:
         self._advance()
         self._left_bytes.pop(stream, None)
         self._set_timer()
@@ -126,7 +126,7 @@ class _Link:
             delay_s = max(0.0, left[first]) * len(left) / self._bytes_per_s
             self._scheduler.at(delay_s, self._finish, first, self._timer)
 
-    def _finish(self, stream: "Stream", timer: int) -> None:
+    def _finish(self, stream: Stream, timer: int) -> None:
         if timer == self._timer:
             self.cancel(stream)
             stream.transmitted()
@@ -144,7 +144,7 @@ class Stream:
     The sender sets `on_close`, and `on_receive` for messages from `reverse`. A listener also sets its `process`.
     """
 
-    reverse: "Stream"
+    reverse: Stream
     process: Process
     on_receive: Callable[[Message], None]
     on_close: Callable[[], None]

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 from random import Random
-from typing import Any, TypeVar
+from typing import Any
 
 from greenlet import getcurrent, greenlet
 
@@ -28,8 +28,6 @@ from raftlab.node_simulator.network import Machine, Network
 CLIENT_PORT = 6000
 PEER_PORT = 6001
 RESTART_S = 0.3  # how long a node takes to restart itself
-
-_E = TypeVar("_E", bound=events.Event)
 
 
 class SimulatedNode:
@@ -101,7 +99,7 @@ class SimulatedNode:
         assert self.node is not None, f"{self.name} is not running: {self.error}"
         return self.node.parts.replica
 
-    def logged(self, kind: type[_E]) -> list[_E]:
+    def logged[E: events.Event](self, kind: type[E]) -> list[E]:
         """All log events of this kind so far, across restarts."""
         return [event for event in self._events if isinstance(event, kind)]
 

@@ -108,7 +108,7 @@ class Registry(Workload):
         except OperationError:
             operation.output = REFUSED
             self.reached[situations.KEY_OF_LOCK] += 1
-        except (NotDoneError, RejectedError):
+        except NotDoneError, RejectedError:
             self.history.remove(operation)
             raise
         operation.return_s = client.host.now_s()

@@ -133,7 +133,7 @@ class Writes(Workload):
         unknown.append(number)
         try:
             client.put(key, self._value(number))
-        except (NotDoneError, RejectedError):
+        except NotDoneError, RejectedError:
             unknown.pop()
             raise
         self._acknowledged[key] = unknown.pop()
@@ -191,7 +191,7 @@ class ConcurrentWrites(Workload):
             return
         except OperationError as error:
             raise InvariantError(f"a concurrent write failed: {error}") from error
-        except (NotDoneError, RejectedError):
+        except NotDoneError, RejectedError:
             pass
         self._unknown.remove(part)
 

@@ -41,7 +41,7 @@ class Context:
         self.received_bytes = 0
         self.on_receive: Callable[[], object] = lambda: None
 
-    def socket(self, kind: int) -> "Socket":
+    def socket(self, kind: int) -> Socket:
         classes = {zmq.ROUTER: Router, zmq.DEALER: Dealer, zmq.PAIR: Monitor}
         socket = classes[zmq.SocketType(kind)](self)
         self.sockets[socket] = None

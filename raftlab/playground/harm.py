@@ -5,7 +5,7 @@ from itertools import combinations
 
 from raft_zmq.core.interface import Role
 from raftlab.checker.verdict import Violation
-from raftlab.simulator.checker import Arguments, InvariantChecker, ViolationError
+from raftlab.simulator.checker import InvariantChecker, ViolationError
 from raftlab.simulator.server import Server
 from raftlab.simulator.world import World
 from raftlab.texts import Text
@@ -16,7 +16,7 @@ class FirstViolation(InvariantChecker):
 
     violation: Violation | None = None
 
-    def _check(
+    def _check[**Arguments](
         self, invariant: Callable[Arguments, Iterator[str]], *arguments: Arguments.args, **named: Arguments.kwargs
     ) -> None:
         if self.violation is None:

@@ -186,7 +186,7 @@ class Playground:
         if self.now_s > until_s:
             self._run_until(self.now_s)
 
-    def copy(self) -> "Playground":
+    def copy(self) -> Playground:
         """A replica of this run so far, for trying out what would happen next."""
         copy = Playground(self.plan, self.make_raft)
         copy.advance(self.now_s)

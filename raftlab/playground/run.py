@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable
 from random import Random
-from typing import Any, TypeVar
+from typing import Any
 
 from raft_zmq.core.interface import RaftFactory, Role
 from raft_zmq.core.raft import Raft
@@ -15,8 +15,6 @@ LEADER_S = 5.0  # a correct Raft elects a leader within this time
 AGREEMENT_S = 0.5  # enough to replicate entries to all servers and announce the commit
 ELECTION_S = 0.15  # from an election timeout until the votes arrive
 TIMER_CALLS_MAX = 200  # some classes set a short timer repeatedly until the election timeout expires
-
-Choice = TypeVar("Choice")
 
 
 class NoLeaderError(Exception):
@@ -31,14 +29,14 @@ class Run:
         self._random = random
 
     @classmethod
-    def start(cls, random: Random, make_raft: RaftFactory = Raft) -> "Run":
+    def start(cls, random: Random, make_raft: RaftFactory = Raft) -> Run:
         """Start a cluster with a random seed."""
         return cls(Playground(Plan(seed=random.randrange(1 << 30)), make_raft), random)
 
-    def copy(self) -> "Run":
+    def copy(self) -> Run:
         return Run(self.cluster.copy(), self._random)
 
-    def choose(self, *choices: Choice) -> Choice:
+    def choose[Choice](self, *choices: Choice) -> Choice:
         """Pick one of the choices."""
         return self._random.choice(choices) if self._random else choices[0]
 

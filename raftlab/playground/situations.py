@@ -30,7 +30,7 @@ class QuizQuestion:
         self.prepare()
 
     @classmethod
-    def for_course(cls) -> "QuizQuestion":
+    def for_course(cls) -> QuizQuestion:
         """The question with the built-in Raft, which is deterministic."""
         return cls(Run(Playground(Plan(servers=cls.servers))))
 

@@ -17,12 +17,12 @@ from raftlab import steady_clock
 PYTHON = (sys.executable, "-P")  # -P: the user's files may shadow modules
 
 
-def start_process(module: Any, config: object, python: Sequence[str] = PYTHON) -> "Connection":
+def start_process(module: Any, config: object, python: Sequence[str] = PYTHON) -> Connection:
     """Run a module in a new process. `config` is its first input line."""
     return open_calls([*python, "-m", module.__name__], config)
 
 
-def open_calls(command: Sequence[str], config: object) -> "Connection":
+def open_calls(command: Sequence[str], config: object) -> Connection:
     """Start a process that serves calls (calls.py)."""
     text = config if isinstance(config, str) else msgspec.json.encode(config).decode()
     return Connection(command, text, {})
@@ -31,7 +31,7 @@ def open_calls(command: Sequence[str], config: object) -> "Connection":
 class Broadcast:
     """Broadcasts each call to several processes concurrently. Each handles the part that concerns it."""
 
-    def __init__(self, connections: Sequence["Connection"]) -> None:
+    def __init__(self, connections: Sequence[Connection]) -> None:
         self._connections = connections
 
     def __getattr__(self, name: str) -> Callable[..., Any]:

@@ -13,7 +13,7 @@ _CAPTURE_S = 60.0
 BUILD_LINES_MAX = 40
 
 
-def run(command: Sequence[str], **options: Any) -> "subprocess.CompletedProcess[str]":
+def run(command: Sequence[str], **options: Any) -> subprocess.CompletedProcess[str]:
     """Run a program and capture its output. Raises SettingsError if it is not installed."""
     try:
         return subprocess.run(command, capture_output=True, text=True, **options)

@@ -19,5 +19,5 @@ def read(folder: Path) -> Tried:
     """Return the run's experiment. Runs of `make lab` and of earlier versions have none."""
     try:
         return msgspec.json.decode((folder / FILE).read_bytes(), type=Tried)
-    except (OSError, msgspec.DecodeError):
+    except OSError, msgspec.DecodeError:
         return Tried()

@@ -96,7 +96,7 @@ def _unguarded() -> Iterator[Scenario]:
 def _run_engine(run: Callable[[], object]) -> None:
     try:
         guarded(run)
-    except (ViolationError, NotReachedError):
+    except ViolationError, NotReachedError:
         raise
     except Exception as error:  # noqa: BLE001 - the user may have edited the engine
         raise crashed(error) from None

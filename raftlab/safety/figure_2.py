@@ -66,7 +66,7 @@ class Stage:
             peers.elect(rival)
         return peers
 
-    def play(self, script: Callable[["Stage"], None]) -> None:
+    def play(self, script: Callable[[Stage], None]) -> None:
         """Run the script, and add its events to a violation."""
         try:
             script(self)

@@ -81,7 +81,7 @@ def guarded(run: Callable[[], object]) -> None:
     """
     try:
         run()
-    except (ViolationError, StuckError):
+    except ViolationError, StuckError:
         raise
     except EXCUSES as error:
         raise NotReachedError(str(error)) from None

@@ -3,7 +3,7 @@
 import hashlib
 from collections.abc import Callable, Iterator, Sequence
 from itertools import chain, takewhile
-from typing import ParamSpec, Protocol
+from typing import Protocol
 
 from raft_zmq.core.config import KEPT_LOGS
 from raft_zmq.core.inputs import CoreInput, Received, SnapshotWritten
@@ -22,7 +22,6 @@ from raftlab.simulator.disk import Disk, Log, Snapshot
 from raftlab.simulator.invariants import LEADER, Seen, View
 from raftlab.simulator.options import Options
 
-Arguments = ParamSpec("Arguments")
 Memberships = list[tuple[int, Membership]]  # (index it was appended at, membership), the newest last
 
 
@@ -310,7 +309,7 @@ class InvariantChecker:
         state = hashlib.sha256(snapshot.data).hexdigest()
         self._check(invariants.equal_states, self.seen.snapshots, node_id, snapshot.index, state)
 
-    def _check(
+    def _check[**Arguments](
         self, invariant: Callable[Arguments, Iterator[str]], *arguments: Arguments.args, **named: Arguments.kwargs
     ) -> None:
         """Raise ViolationError if the invariant yields a violation."""

@@ -2,7 +2,6 @@
 
 import random
 from collections.abc import Generator
-from typing import TypeVar
 
 import msgspec
 
@@ -18,8 +17,7 @@ STRAY = 0.15  # probability of sending a request to a random server instead of t
 OPERATION_S = 3.0  # operation timeout, after which the outcome is unknown
 OPERATIONS: tuple[OperationName, ...] = ("get", "get", "put", "append", "cas", "cas", "incr", "delete")
 
-Returned = TypeVar("Returned")
-Steps = Generator[float, None, Returned]  # yields how many seconds to wait
+type Steps[Returned] = Generator[float, None, Returned]  # yields how many seconds to wait
 
 _encode = msgspec.msgpack.Encoder().encode
 _decode_outcome = msgspec.msgpack.Decoder(Outcome).decode

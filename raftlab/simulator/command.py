@@ -4,7 +4,6 @@ import time
 from collections import Counter
 from collections.abc import Callable
 from multiprocessing import Pool
-from typing import TypeVar
 
 import click
 
@@ -15,14 +14,12 @@ from raftlab.simulator.run import Result, run_plan, run_seed
 from raftlab.simulator.shrink import shrink
 from raftlab.simulator.trace import as_text
 
-T = TypeVar("T")
-
 LAST_EVENTS = 60  # number of trace lines printed for a failed seed
 FAILURES_SHOWN = 5
 LARGE_BATCH = 2000  # in a batch of this size, every kind of fault must occur
 
 
-def run_seeds(run: Callable[[int], T], seeds: range, jobs: int) -> list[T]:
+def run_seeds[T](run: Callable[[int], T], seeds: range, jobs: int) -> list[T]:
     """Run either simulator once for each seed, in `jobs` processes."""
     if jobs == 1:
         return list(map(run, seeds))

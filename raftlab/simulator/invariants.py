@@ -6,7 +6,6 @@ changes in the round, and not on the length of the run.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TypeVar
 
 import msgspec
 
@@ -21,11 +20,10 @@ from raftlab.texts import Text
 CANDIDATE = "candidate"
 LEADER = "leader"
 
-Invariant = TypeVar("Invariant", bound=Callable[..., Iterator[str]])
 RULES: dict[Callable[..., Iterator[str]], Rule] = {}  # what each function checks
 
 
-def checks(rule: Rule) -> Callable[[Invariant], Invariant]:
+def checks[Invariant: Callable[..., Iterator[str]]](rule: Rule) -> Callable[[Invariant], Invariant]:
     """Register the rule that the decorated function checks."""
 
     def note(invariant: Invariant) -> Invariant:

@@ -36,7 +36,7 @@ from raftlab.simulator.scripts import (
     late_replies_to_an_old_leader,
     read_during_a_transfer,
 )
-from raftlab.simulator.server import Inject, Part
+from raftlab.simulator.server import Inject
 
 CAUGHT = "InvariantError: "  # prefix of failures detected by an invariant or the history check
 DOCUMENT = Path(__file__).parents[2] / "docs" / "develop" / "known-bugs.md"
@@ -57,7 +57,7 @@ class Bug(msgspec.Struct, frozen=True):
     scenario: Callable[[int, Inject], None] | None = None  # replaces the plan if random faults rarely trigger the bug
     reports: tuple[str, ...] = ()  # reports of this bug in real systems, as GitHub references
 
-    def inject(self, part: Part) -> Part:
+    def inject[Part](self, part: Part) -> Part:
         """Return a private copy of the class that has this bug, or the class itself if the bug is elsewhere."""
         package = part.__module__.rpartition(".")[0]
         if not self.replaces.startswith(f"{package}."):

@@ -4,7 +4,7 @@ import math
 import random
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 import msgspec
 
@@ -45,16 +45,14 @@ STAGES = ("ready", "sent", "written", "synced", "half_promised", "promised", "ap
 
 TICK_S_MIN = 1e-4  # minimum delay of a tick, so that simulated time always advances
 
-Part = TypeVar("Part")
-
 
 class Inject(Protocol):
     """Given a class of raft_zmq, returns the class that a run uses instead. See `known_bugs.Bug.inject`."""
 
-    def __call__(self, part: Part) -> Part: ...
+    def __call__[Part](self, part: Part) -> Part: ...
 
 
-def no_bug(part: Part) -> Part:
+def no_bug[Part](part: Part) -> Part:
     return part
 
 

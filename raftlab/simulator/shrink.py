@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 import msgspec
 
@@ -10,8 +9,6 @@ from raftlab.simulator.faults import Fault
 from raftlab.simulator.options import Options
 from raftlab.simulator.plan import Plan
 from raftlab.simulator.run import run_plan
-
-Item = TypeVar("Item")
 
 
 def kind_of(failure: str) -> str:
@@ -38,7 +35,7 @@ def shrink(plan: Plan) -> Plan:
     return with_faults(fewest(plan.faults, lambda faults: fails(with_faults(faults))))
 
 
-def fewest(faults: Sequence[Item], fails: Callable[[Sequence[Item]], bool]) -> Sequence[Item]:
+def fewest[Item](faults: Sequence[Item], fails: Callable[[Sequence[Item]], bool]) -> Sequence[Item]:
     """Remove ever smaller chunks of the faults, as long as the rest still fail (delta debugging)."""
     size = len(faults)
     while size:

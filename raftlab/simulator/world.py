@@ -47,7 +47,7 @@ class World(Cluster):
         make_raft: RaftFactory = Raft,
         inject: Inject = no_bug,
         **options: Any,
-    ) -> "World":
+    ) -> World:
         """Create and start a cluster of n1 … n<servers>. `options` are the fields of `Options`."""
         world = cls(seed, Options(servers=servers, **options), make_raft, inject)
         world.start()

@@ -100,7 +100,7 @@ def _run(command: Sequence[str], folder: Path | None = None) -> None:
     try:
         subprocess.run(command, cwd=folder, check=True, capture_output=True, text=True)
     except FileNotFoundError:
-        raise SettingsError(f"Cannot find {command[0]}. Install Node.js 20 or newer.") from None
+        raise SettingsError(f"Cannot find {command[0]}. Install Node.js 26 or newer.") from None
     except subprocess.CalledProcessError as error:
         lines = [shortened(line, LINE_MAX) for line in (error.stderr or error.stdout).splitlines() if line.strip()]
         raise SettingsError(f"{command[0]} failed while building the site:\n{end_of_build_log(lines)}") from None

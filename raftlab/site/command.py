@@ -41,7 +41,7 @@ def site(folder: Path, build_only: bool, port: int, course: Path | None) -> None
     """Serve the lab as a web page on this machine. Visitors run and write Raft in their browser.
 
     The site is built into FOLDER unless it is already up to date, and any static host can serve it from there. Building
-    requires Node.js 20 or newer and downloads packages from the internet.
+    requires Node.js 26 or newer and downloads packages from the internet.
     """
     chosen = as_line(read_course(course)) if course else ""
     if not is_current(folder, chosen):

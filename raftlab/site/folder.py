@@ -58,7 +58,7 @@ def _listed(folder: Path) -> Mapping[str, str]:
     try:
         found = re.search(r"^const FILES = (.*);$", (folder / LIST).read_text(encoding="utf-8"), re.MULTILINE)
         files = msgspec.json.decode(found[1] if found else "[]", type=dict[str, str] | list[str])
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return {}
     listed = files if isinstance(files, dict) else dict.fromkeys(files, "")
     inside = {name: digest for name, digest in listed.items() if ".." not in Path(name).parts and name[0] != "/"}

@@ -27,7 +27,7 @@ class Text(str):
     template: str
     parts: dict[str, str]
 
-    def __new__(cls, template: str, /, *parts: object, **named: object) -> "Text":
+    def __new__(cls, template: str, /, *parts: object, **named: object) -> Text:
         all_parts = {str(place): part for place, part in enumerate(parts)} | named
         texts = {name: part if isinstance(part, str) else _as_text(part) for name, part in all_parts.items()}
         text = super().__new__(cls, _fill(template, texts))

@@ -52,7 +52,7 @@ class HistoryWriter:
         except OSError as error:
             raise SettingsError(f"--history: cannot write {path}: {error.strerror}. Choose another file.") from error
 
-    def __enter__(self) -> "HistoryWriter":
+    def __enter__(self) -> HistoryWriter:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -6,7 +6,7 @@ A client is a generator. It yields either a request, and then receives the compl
 import math
 from collections.abc import Callable, Generator, Iterable
 from functools import partial
-from typing import Any, TypeAlias, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -17,8 +17,7 @@ from raft_zmq.client.session import Session, opening
 from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RaftLabError, RejectedError
 from raft_zmq.wire.commands import Operation, Query
 
-T = TypeVar("T")
-Steps: TypeAlias = Generator[Callable[[OnEnd], object] | float, Any, T]
+type Steps[T] = Generator[Callable[[OnEnd], object] | float, Any, T]
 
 _encode = msgspec.msgpack.Encoder().encode
 

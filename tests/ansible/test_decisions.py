@@ -28,11 +28,11 @@ def deleted(lab):
 
 
 def test_oldest_accepted_ansible(monkeypatch):
-    monkeypatch.setattr(release, "__version__", "2.19.0")
+    monkeypatch.setattr(release, "__version__", "2.22.0")
     VarsModule().get_vars(DataLoader(), "", [])
 
-    monkeypatch.setattr(release, "__version__", "2.18.9")
-    with pytest.raises(AnsibleError, match=r"needs ansible-core 2\.19 or newer"):
+    monkeypatch.setattr(release, "__version__", "2.21.9")
+    with pytest.raises(AnsibleError, match=r"needs ansible-core 2\.22 or newer"):
         VarsModule().get_vars(DataLoader(), "", [])
 
 

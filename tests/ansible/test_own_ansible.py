@@ -11,7 +11,6 @@ import uv
 
 from tests.ansible.conftest import ROOT
 from tests.ansible.deciding import FITTING, RELEASE
-from tests.machines.conftest import installed_pythons
 from tests.sampling import nightly
 
 HIDE = "import sys; sys.modules.update(dict.fromkeys('raftlab raft_zmq rich click msgspec zmq'.split()))"
@@ -57,8 +56,8 @@ def bare_ansible(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def old_ansible(tmp_path_factory):
-    """The version of Debian 12. With rich, the lab's output would replace build/ansible.log."""
-    return install(tmp_path_factory.mktemp("old"), installed_pythons()[0], "ansible-core==2.14.18", "rich")
+    """The Ansible and Python of Debian 12. With rich, the lab's output would replace build/ansible.log."""
+    return install(tmp_path_factory.mktemp("old"), "3.11", "ansible-core==2.14.18", "rich")
 
 
 @pytest.fixture

@@ -36,7 +36,7 @@ SOLUTIONS = {
 }
 
 
-def run(*command: str, folder: Path) -> "subprocess.CompletedProcess[str]":
+def run(*command: str, folder: Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, capture_output=True, text=True, timeout=120, cwd=folder)
 
 

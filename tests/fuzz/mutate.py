@@ -36,7 +36,7 @@ def mutate_message(data: bytes, rng: random.Random) -> bytes | None:
     """Change one value of a MessagePack message. Return None for other data."""
     try:
         return msgspec.msgpack.encode(_change(msgspec.msgpack.decode(data), rng))
-    except (msgspec.MsgspecError, UnicodeError, RecursionError, TypeError, OverflowError):
+    except msgspec.MsgspecError, UnicodeError, RecursionError, TypeError, OverflowError:
         return None
 
 

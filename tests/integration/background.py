@@ -41,7 +41,7 @@ class Background:
         self._error: Exception | None = None
         self._thread = threading.Thread(target=self._run, name="workload", daemon=True)
 
-    def __enter__(self) -> "Background":
+    def __enter__(self) -> Background:
         self._thread.start()
         self.wait_for_operations(1)
         return self

@@ -58,7 +58,7 @@ class RunningCluster:
     def client(self, *, timeout_s: float = TIMEOUT_S) -> RaftClient:
         return RaftClient(config.load(self.config_file), timeout_s=timeout_s)
 
-    def raftctl(self, *arguments: str) -> "subprocess.CompletedProcess[str]":
+    def raftctl(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         """Run raftctl. It waits long for a result; tests of failures set a shorter `--timeout-s`."""
         defaults = [f"--config={self.config_file}", f"--timeout-s={TIMEOUT_S / 2}"]
         command = [sys.executable, "-m", "raft_zmq.cli.ctl", *defaults, *arguments]

@@ -90,7 +90,7 @@ class UnauthenticatedClient:
             dealer.send_multipart(message, zmq.DONTWAIT)
         self._keep(dealer)
 
-    def _keep(self, connection: "zmq.Socket[bytes] | socket.socket") -> None:
+    def _keep(self, connection: zmq.Socket[bytes] | socket.socket) -> None:
         self._open.append(connection)
         if len(self._open) > OPEN_MAX:
             self._close_oldest()
@@ -145,7 +145,7 @@ class InvalidMessages:
     def close(self) -> None:
         self._context.destroy(linger=0)
 
-    def _connect(self) -> "zmq.Socket[bytes]":
+    def _connect(self) -> zmq.Socket[bytes]:
         dealer = sockets.new_socket(self._context, zmq.DEALER)
         dealer.set(zmq.HEARTBEAT_IVL, 0)  # libzmq 4.3.5 would abort this process if the node disconnects
         sockets.use_curve(dealer, self._keys.own, self._keys.servers[0])

@@ -44,7 +44,7 @@ def client_named(cluster: RunningCluster, name: str) -> RaftClient:
 def is_accepted(client: RaftClient) -> bool:
     try:
         client.get(b"key", timeout_s=1.0)
-    except (RejectedError, NotDoneError, OutcomeUnknownError):
+    except RejectedError, NotDoneError, OutcomeUnknownError:
         return False
     return True
 

@@ -48,7 +48,7 @@ def settings_of(folder: Path, node: str) -> dict[str, object]:
     return yaml.safe_load((folder / f"{node}.yaml").read_text())
 
 
-def raftctl_local(*arguments: str, environment: Mapping[str, str]) -> "subprocess.CompletedProcess[str]":
+def raftctl_local(*arguments: str, environment: Mapping[str, str]) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-m", "raft_zmq.cli.ctl", "local", *arguments]
     return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S, env={**os.environ, **environment})
 

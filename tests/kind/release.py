@@ -80,7 +80,7 @@ class Release:
         print(done.output)
         return done
 
-    def in_pod(self, *command: str, pod: str = "raft-0") -> "subprocess.CompletedProcess[str]":
+    def in_pod(self, *command: str, pod: str = "raft-0") -> subprocess.CompletedProcess[str]:
         """Run a command that may fail."""
         command = (*self.kubectl_command(), "exec", pod, "--", *command)
         return subprocess.run(command, capture_output=True, text=True, timeout=60)

@@ -68,7 +68,7 @@ class Drill:
         self.namespace = namespace
         self._environment = os.environ | {"N": namespace, "D": str(self.folder), "PATH": f"{BIN}:{os.environ['PATH']}"}
 
-    def run(self, *command: str) -> "subprocess.CompletedProcess[str]":
+    def run(self, *command: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
             command, capture_output=True, text=True, timeout=600, cwd=self.folder.parent, env=self._environment
         )
@@ -79,7 +79,7 @@ class Drill:
         assert started.returncode == 0, started
         assert "{" not in started.stdout
 
-    def check(self) -> "subprocess.CompletedProcess[str]":
+    def check(self) -> subprocess.CompletedProcess[str]:
         return self.run("raftlab", "drill", "check", f"--dir={self.folder}")
 
     def solve(self, commands: str) -> None:

@@ -20,7 +20,7 @@ kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 kubeadmConfigPatches: ["{kind: KubeletConfiguration, failCgroupV1: false}"]
 """
-BASE = "FROM python:3.13-slim\nCOPY . /index\nENV PIP_INDEX_URL=file:///index\n"
+BASE = "FROM python:3.14-slim\nCOPY . /index\nENV PIP_INDEX_URL=file:///index\n"
 WITH_BASE = f'docker() {{ command docker "$@" --build-arg=BASE_IMAGE={NAME}; }}\n'
 
 

@@ -53,7 +53,7 @@ def test_server_of_a_course_runs_from_its_folder(tmp_path, run_in_cluster):
 
 
 DOCKERFILE = """
-FROM python:3.13-slim
+FROM python:3.14-slim
 RUN useradd --uid 1234 somebody
 WORKDIR /srv/kv
 COPY small_raft.py bin/kv.py

@@ -21,7 +21,7 @@ pytestmark = [pytest.mark.servers, pytest.mark.nightly, pytest.mark.databases, p
 EXAMPLES = Path(__file__).parents[2] / "examples" / "databases"
 IMAGE = "raft-test-databases:1"
 DOCKERFILE = """
-FROM python:3.13-slim
+FROM python:3.14-slim
 COPY root /
 RUN ldconfig && useradd --uid 10001 postgres && ln -s /usr/lib/postgresql/*/bin /usr/lib/postgresql/bin
 ENV PYTHONPATH=/patroni PATH=/patroni/bin:$PATH
@@ -56,7 +56,7 @@ def image(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     folder = tmp_path_factory.mktemp("image")
     copy_programs(folder / "root")
     patroni = folder / "root" / "patroni"
-    wheels = ("--only-binary=:all:", "--python-version=3.13", "--no-compile", "patroni[kubernetes,psycopg3]")
+    wheels = ("--only-binary=:all:", "--python-version=3.14", "--no-compile", "patroni[kubernetes,psycopg3]")
     run(sys.executable, "-m", "pip", "install", f"--target={patroni}", *wheels, timeout_s=START_S)
     for script in (patroni / "bin").iterdir():
         script.write_text("#!/usr/bin/env python\n" + script.read_text().partition("\n")[2])

@@ -14,8 +14,7 @@ from tests.ansible.processes import processes_in
 from tests.conftest import succeeds
 from tests.infra.named_tests import ROOT, tracked
 
-PYTHONS = ("3.11", "3.12", "3.13", "3.14", "3.15")  # all supported versions
-SYSTEM_PYTHON = "/usr/bin/python3"
+PYTHONS = ("3.14", "3.15")  # all supported versions
 LIKE_MACOS = {"PYTHONPATH": str(Path(__file__).with_name("like_macos"))} if sys.platform == "linux" else {}
 OWN_SETTINGS = {
     "ANSIBLE_INVENTORY": "/etc/ansible/hosts",
@@ -31,10 +30,6 @@ def installed_pythons() -> list[str]:
     """The supported Pythons on PATH, oldest first."""
     names = [f"python{version}" for version in PYTHONS]
     return [str(shutil.which(name)) for name in names if succeeds(name, "--version")] or [sys.executable]
-
-
-def has_system_python() -> bool:
-    return succeeds(SYSTEM_PYTHON, "-c", "import ensurepip, sys; assert sys.version_info >= (3, 11)")
 
 
 @pytest.fixture(scope="session")

@@ -11,9 +11,7 @@ from tests.machines.conftest import (
     LIKE_MACOS,
     OWN_SETTINGS,
     PYTHONS,
-    SYSTEM_PYTHON,
     check_passed_run,
-    has_system_python,
     installed_pythons,
     shell,
 )
@@ -84,13 +82,6 @@ def check_own_server(folder: Path) -> None:
     (folder / "node.py").write_text(node.replace(own_address, 'os.environ["LISTEN"].split(":")'))
     (folder / "server.yaml").write_text(SAME_LIST)
     run("raftlab server check server.yaml", folder)
-
-
-def test_system_python_is_among_those_tested() -> None:
-    """With CI=true, the skip is a failure."""
-    if not has_system_python():
-        pytest.skip(f"needs {SYSTEM_PYTHON}, version 3.11 or newer, with venv; test_readme.py uses this Python instead")
-    assert shell("command -v python3", ROOT, PATH="/usr/bin:/bin").strip() == SYSTEM_PYTHON
 
 
 def test_newest_python_is_among_those_tested() -> None:

@@ -115,8 +115,8 @@ def install(folder: Path, pythons: dict[str, str], *options: str) -> str:
     ("pythons", "options", "expected"),
     [
         *(({"python3": NEXT_PYTHON, f"python{tested}": tested}, [], tested) for tested in PYTHONS),
-        ({"python3": "3.12", "python3.14": "3.14"}, [], "3.12"),
-        ({"python3": "3.9", "python3.14": "3.14"}, [], "3.14"),
+        ({"python3": "3.14", "python3.15": "3.15"}, [], "3.14"),
+        ({"python3": "3.13", "python3.14": "3.14"}, [], "3.14"),
         ({"python3": NEXT_PYTHON, "python3.14": "3.14"}, ["PYTHON=python3"], NEXT_PYTHON),
     ],
 )

@@ -10,15 +10,16 @@ from pathlib import Path
 
 import pytest
 
-from tests.machines.conftest import LIKE_MACOS, OWN_SETTINGS, check_passed_run, clone, has_system_python, shell
+from tests.machines.conftest import LIKE_MACOS, OWN_SETTINGS, check_passed_run, clone, shell
 from tests.machines.readme import COMMANDS, README, STEPS, TUTORIAL, TUTORIAL_COMMANDS, Terminal, commands
 
 pytestmark = pytest.mark.docs
 
-HAS_SYSTEM_PYTHON = has_system_python()  # any other Python, and its pip settings, may be in a private home folder
-READER = 65534 if os.geteuid() == 0 and HAS_SYSTEM_PYTHON else None  # nobody, or else the user who runs the tests
+PYTHON = Path(sys.executable).resolve()
+IS_PUBLIC = not PYTHON.is_relative_to(Path.home())  # otherwise, only its owner can use this Python and its pip settings
+READER = 65534 if os.geteuid() == 0 and IS_PUBLIC else None  # nobody, or else the user who runs the tests
 ODD_SETTINGS = {**OWN_SETTINGS, "PIP_TARGET": "/proc/none", "LANG": "xx_XX.UTF-8"}
-if HAS_SYSTEM_PYTHON:
+if IS_PUBLIC:
     ODD_SETTINGS["HOME"] = "/proc/none"
 OFFLINE = {
     **dict.fromkeys(("http_proxy", "https_proxy", "HTTP_PROXY", "HTTPS_PROXY"), "http://127.0.0.1:9"),
@@ -52,8 +53,7 @@ def home() -> Iterator[Path]:
         programs = Path(place, "bin")
         programs.mkdir()
         (programs / "docker").symlink_to(str(shutil.which("false")))
-        if not HAS_SYSTEM_PYTHON:
-            (programs / "python3").symlink_to(Path(sys.executable).resolve())
+        (programs / PYTHON.name).symlink_to(PYTHON)
         yield Path(place)
 
 
@@ -80,7 +80,7 @@ def offline_terminal(home: Path, odd_checkout: Path) -> Iterator[Terminal]:
 @pytest.mark.nightly
 @pytest.mark.timeout(1200)
 def test_readme_and_tutorial_without_docker(home: Path, odd_checkout: Path, offline_terminal: Terminal) -> None:
-    """With the system's Python. Only the installation needs the network."""
+    """The system's python3 may be too old. Only the installation needs the network."""
     settings = {**ODD_SETTINGS, "PATH": f"{home}/bin:/usr/bin:/bin"}
     assert "install.sh create" in shell("make --dry-run lab", odd_checkout, READER, **settings)
     shell("make .venv", odd_checkout, READER, **settings)

@@ -31,7 +31,7 @@ def test_every_requirement_has_a_wheel(platform, python):
 
 
 def test_missing_wheel_is_noticed():
-    assert "cryptography" in resolve(["cryptography==50.0.2"], "x86_64-apple-darwin", "3.11").stderr
+    assert "cryptography" in resolve(["cryptography==50.0.2"], "x86_64-apple-darwin", PYTHONS[0]).stderr
 
 
 def test_lab_needs_no_test_tool():

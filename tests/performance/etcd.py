@@ -32,7 +32,7 @@ def missing(*programs: str) -> list[str]:
 
 
 @contextlib.contextmanager
-def running_etcd() -> Iterator["Etcd"]:
+def running_etcd() -> Iterator[Etcd]:
     """Run a new cluster on the same disk as ours."""
     etcd = Etcd(FOLDER / "etcd")
     shutil.rmtree(etcd.folder, ignore_errors=True)

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -18,8 +18,6 @@ from tests.performance.cluster import Cluster
 ROOT = Path(__file__).parents[2]
 FOLDER = ROOT / "build" / "performance"  # clusters and etcd store their data here, on the same disk
 
-_T = TypeVar("_T")
-
 
 class Plan(msgspec.Struct, frozen=True):
     """The options of a run, for every row."""
@@ -27,7 +25,7 @@ class Plan(msgspec.Struct, frozen=True):
     quick: bool
     match: str = ""  # selects features by their name
 
-    def choose(self, full: _T, quick: _T) -> _T:
+    def choose[T](self, full: T, quick: T) -> T:
         """Return the value for a full or for a quick run."""
         return quick if self.quick else full
 

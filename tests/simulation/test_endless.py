@@ -14,11 +14,7 @@ from raftlab.site.bridge import Bridge
 from raftlab.texts import Text, from_json
 from tests.simulation.mistakes import EXAMPLE
 
-pytestmark = [
-    pytest.mark.grader,
-    pytest.mark.site,
-    pytest.mark.skipif(sys.version_info < (3, 12), reason="the browser's Python has sys.monitoring"),
-]
+pytestmark = [pytest.mark.grader, pytest.mark.site]
 
 FIRST_LINE = "        self.role = "  # of the constructor
 LOOPS = [

@@ -329,7 +329,7 @@ def test_majorities_overlap(old, new, safe):
 
 def test_every_invariant_has_a_rule_and_test():
     functions = inspect.getmembers(invariants, inspect.isfunction)
-    checks = {function for _, function in functions if function.__annotations__["return"] == Iterator[str]}
+    checks = {function for _, function in functions if function.__annotations__.get("return") == Iterator[str]}
     assert checks == set(invariants.RULES)
     in_table = {invariant for invariant, _, _ in ONE_STEP}
     for function in checks - in_table:

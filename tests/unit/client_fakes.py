@@ -36,7 +36,7 @@ from tests.unit.node_status import STATUS
 Responder = Callable[[Request], Response | None]
 
 
-def config(*nodes: "FakeNode") -> ClientConfig:
+def config(*nodes: FakeNode) -> ClientConfig:
     endpoints = tuple(Endpoint(node.node_id, node.address) for node in nodes)
     return ClientConfig(cluster_id="raft", endpoints=endpoints, keys=None)
 
@@ -116,7 +116,7 @@ class LoopbackFakeNode(FakeNode):
                 self._respond()
 
 
-def status(node_id: str, role: str = "follower", term: int = 1, leader: "FakeNode | None" = None) -> NodeStatus:
+def status(node_id: str, role: str = "follower", term: int = 1, leader: FakeNode | None = None) -> NodeStatus:
     leader_id, leader_address = (leader.node_id, leader.address) if leader else ("", "")
     own = {"node_id": node_id, "role": role, "term": term, "leader_id": leader_id, "leader_address": leader_address}
     return msgspec.structs.replace(STATUS, **own, first_log_index=1, voters=("a", "b", "c"), peers=())

@@ -196,7 +196,7 @@ class ClosingPort:
         self.connections = 0
         self.address = f"127.0.0.1:{free_port()}"
 
-    def __enter__(self) -> "ClosingPort":
+    def __enter__(self) -> ClosingPort:
         host, _, port = self.address.rpartition(":")
         self._server = socket.create_server((host, int(port)))
         self._thread = threading.Thread(target=self._close_connections)

@@ -26,7 +26,7 @@ class Writer:
         self.seconds = 0.0
         self.lines: list[Line] = []
 
-    def at(self, seconds: float) -> "Writer":
+    def at(self, seconds: float) -> Writer:
         self.seconds = seconds
         return self
 

@@ -25,8 +25,8 @@ lab_registry: ""
 lab_registry_port: 5001
 
 # Base of both images, and its version of Python
-lab_base_image: python:3.13-slim
-lab_base_python: "3.13"
+lab_base_image: python:3.14-slim
+lab_base_python: "3.14"
 
 # Values for the chart, as in chart/values.yaml, or the path of a file with them
 lab_chart_values: {}

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from itertools import chain, groupby, pairwise
-from typing import TypeVar
 
 import msgspec
 
@@ -25,7 +24,6 @@ from raftlab.checker.verdict import Checked, Violation, of
 from raftlab.checker.words import clock, counted, entry, listed, violation
 from raftlab.rules import COMMIT_INDEX_NEVER_GOES_BACK
 
-T = TypeVar("T")
 Applying = Line[Checkpoint]  # contains the digest of all applied entries
 
 
@@ -120,7 +118,7 @@ def _conflicting(line: Line[CommittedEntryConflict]) -> Violation:
     )
 
 
-def _compare(run: Run, place_of: Callable[[Applying], T]) -> tuple[list[T], list[tuple[Applying, Applying]]]:
+def _compare[T](run: Run, place_of: Callable[[Applying], T]) -> tuple[list[T], list[tuple[Applying, Applying]]]:
     """Compare the digest and term at each position with the first ones seen there.
 
     Returns the positions that appear in several process runs, and the pairs that differ.

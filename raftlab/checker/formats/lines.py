@@ -108,6 +108,6 @@ def json_object(text: str) -> dict[str, Any] | None:
     """Decode the line; None if it is not a JSON object, is not in UTF-8, or is nested too deeply."""
     try:
         found = msgspec.json.decode(text)
-    except (msgspec.DecodeError, UnicodeEncodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeEncodeError, RecursionError:
         return None
     return found if isinstance(found, dict) else None

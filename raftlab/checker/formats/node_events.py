@@ -1,15 +1,12 @@
 """Parse node log lines into events (raft_zmq/events.py)."""
 
-from typing import Any, Generic, TypeGuard, TypeVar
+from typing import Any, TypeGuard
 
 import msgspec
 
 from raft_zmq.events import EVENTS, Event, event_name
 from raftlab.checker.formats.lines import json_object
 from raftlab.checker.formats.timestamps import in_utc
-
-E = TypeVar("E", bound=Event)
-E_co = TypeVar("E_co", bound=Event, covariant=True)
 
 
 class _Head(msgspec.Struct):
@@ -21,7 +18,7 @@ class _Head(msgspec.Struct):
     event: str
 
 
-class Line(msgspec.Struct, Generic[E_co]):
+class Line[E: Event](msgspec.Struct, frozen=True):
     """A log line. `place` is its file name and line number, `ts` is in UTC, and `raw` has all fields as logged.
 
     `process` numbers the node's processes from 1; it is 0 if the log starts after the process did. `incarnation` is the
@@ -31,14 +28,14 @@ class Line(msgspec.Struct, Generic[E_co]):
     ts: str
     node: str
     term: int
-    event: E_co
+    event: E
     raw: dict[str, Any]
     place: str = ""
     process: int = 0
     incarnation: str = ""
 
 
-def has(line: Line[Event], kind: type[E]) -> TypeGuard[Line[E]]:
+def has[E: Event](line: Line[Event], kind: type[E]) -> TypeGuard[Line[E]]:
     return isinstance(line.event, kind)
 
 

@@ -40,7 +40,7 @@ class Standing(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         groups = [self.voters, self.outgoing or self.voters]
         return all(2 * sum(voter in nodes for voter in group) > len(group) for group in groups)
 
-    def follows(self, leader: "Standing") -> bool:
+    def follows(self, leader: Standing) -> bool:
         """Whether this node and the leader are in contact. A leader follows itself."""
         is_in_contact = self.node not in leader.unheard and leader.node not in self.unheard
         return self.state == "running" and (self.term, self.leader) == (leader.term, leader.node) and is_in_contact

@@ -14,7 +14,7 @@ def in_utc(ts: str) -> str:
     try:
         moment = datetime.datetime.fromisoformat(ts)
         moment = moment.replace(tzinfo=None) - (moment.utcoffset() or datetime.timedelta())
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return ts
     return f"{moment.isoformat(timespec='microseconds')}Z"
 

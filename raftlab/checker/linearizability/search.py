@@ -49,7 +49,7 @@ class Placed(NamedTuple):
     used: int
     state: State
 
-    def with_required(self, number: int, used: int, state: State) -> "Placed":
+    def with_required(self, number: int, used: int, state: State) -> Placed:
         """Return the order with required operation `number` appended."""
         ahead = self.ahead | 1 << (number - self.base)
         leading = (~ahead & (ahead + 1)).bit_length() - 1  # consecutive placed operations from `base` on

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -22,8 +22,6 @@ from raftlab.checker.formats.timestamps import in_utc, with_times_in_utc
 from raftlab.checker.reading.history_files import HISTORY as HISTORY  # the names of all files are here
 from raftlab.checker.reading.history_files import find_histories, read_histories, reject_misplaced
 from raftlab.checker.safety_tests import SAFETY_TESTS_FILE, SafetyTests
-
-Kind = TypeVar("Kind", bound=msgspec.Struct)
 
 CLIENT_LOG = "client.log"
 _CLIENT_TEXT = "client.txt"
@@ -214,10 +212,7 @@ def read_node_log(node: str, lines: Iterable[TextLine], container_starts: Collec
             incarnation = line.event.incarnation
         repaired = isinstance(line.event, StorageRepaired)  # a process logs this before node_started
 
-        line.place = place
-        line.process = process
-        line.incarnation = incarnation
-        log.events.append(line)
+        log.events.append(msgspec.structs.replace(line, place=place, process=process, incarnation=incarnation))
         log.last_other_text = ""
     return log
 
@@ -227,7 +222,9 @@ def read_faults(folder: Path) -> list[Fault]:
     return sorted(_decode_lines(folder / FAULTS_FILE, Fault, with_times_in_utc), key=lambda fault: fault.ts)
 
 
-def _decode_lines(path: Path, kind: type[Kind], prepare: Callable[[str], str] = str) -> list[Kind]:
+def _decode_lines[Kind: msgspec.Struct](
+    path: Path, kind: type[Kind], prepare: Callable[[str], str] = str
+) -> list[Kind]:
     """Decode each line; empty if the file does not exist. Raises SettingsError."""
     found = []
     for place, text in read_lines(path) if path.exists() else []:

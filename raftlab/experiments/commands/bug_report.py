@@ -41,7 +41,7 @@ TITLES = {  # by failure, most serious first
     "write_gap_below": "Writes are unavailable for an extended period",
 }
 SCRIPT = """#!/bin/sh
-# Reproduces the failure on this machine. Requires Python 3.11 or newer and the programs used in {server}.
+# Reproduces the failure on this machine. Requires Python 3.14 or newer and the programs used in {server}.
 # Installs raftlab into .venv in this directory.
 set -e
 cd "$(dirname "$0")"

@@ -174,7 +174,7 @@ class RunningDatabase(Deployment):
         self._means: Means = cuts if no_privileges else "machines"
 
     def _plan_guests(self, home: Path, like: Object) -> Guests:
-        modules = self._database.installed if self._database else ()
+        modules = self._database.modules if self._database else ()
         if not self._file.manifests:
             return Guests(self._release, like, self._file.image, modules)
 

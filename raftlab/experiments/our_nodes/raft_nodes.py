@@ -49,7 +49,7 @@ CHANGE_S = 30.0  # timeout for a membership change
 LOGGED_S = 1.0  # time allowed for a node to log the end of a fault
 
 
-def connect(command: Sequence[str], config: str) -> "Control":
+def connect(command: Sequence[str], config: str) -> Control:
     """Start the control process, and return a stub for its Control. `config` is the contents of a client.yaml."""
     return cast("Control", Connection(command, config, _RESULTS, str | None))
 
@@ -59,9 +59,7 @@ class NodeFaults:
 
     actions: ClassVar[frozenset[str]] = frozenset((*NETWORK_FAULTS, *DISK_FAULTS, *PROCESS_FAULTS, *REQUESTS))
 
-    def __init__(
-        self, control: "Control", add_node: Callable[[str], str], stopped: Callable[[], set[str]] = set
-    ) -> None:
+    def __init__(self, control: Control, add_node: Callable[[str], str], stopped: Callable[[], set[str]] = set) -> None:
         # `stopped` returns the nodes that the lab has stopped from outside, which cannot receive a request.
         self._control = control
         self._add_node = add_node
@@ -161,7 +159,7 @@ class RaftNodes(LivePlatform):
     actions = NodeFaults.actions
     time_factor = 3.0
     limits = LIMITS
-    control: "Control"
+    control: Control
     _voters = 0
 
     @abstractmethod

@@ -69,7 +69,7 @@ class Charts:
             self._helm.kill()
             self._helm.communicate()
 
-    def _start(self, chart: Manifest) -> "subprocess.Popen[bytes]":
+    def _start(self, chart: Manifest) -> subprocess.Popen[bytes]:
         # No --wait: Helm would hold back a post-install Job until the nodes are ready, and they may need that Job.
         options = (f"--timeout={HOOK_S:g}s", f"--labels={BY_THE_LAB}")
         command = helm.command(self._release, "install", *options, *chart.helm_arguments)

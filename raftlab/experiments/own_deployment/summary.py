@@ -55,7 +55,7 @@ def _story_of(folder: Path) -> tuple[situations.Story, float] | None:
     """A stage's story, and the time displayed as 0 s. None if it has nothing to show."""
     try:
         verdict = msgspec.json.decode((folder / VERDICT_FILE).read_bytes(), type=Verdict)
-    except (OSError, msgspec.DecodeError):
+    except OSError, msgspec.DecodeError:
         return None
 
     run = gather(folder)

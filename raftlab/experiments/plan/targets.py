@@ -29,7 +29,7 @@ class Effect(msgspec.Struct, frozen=True):
     def __str__(self) -> str:
         return {"skipped": NO_EFFECT, "unknown": "unknown effect: "}.get(self.state, "") + self.what
 
-    def __add__(self, more: "Effect") -> "Effect":
+    def __add__(self, more: Effect) -> Effect:
         """Combine two effects. The fault counts as installed only if both do."""
         state = next(state for state in ("skipped", "unknown", "installed") if state in (self.state, more.state))
         return Effect(state, "; ".join(filter(None, (self.what, "" if more.what in self.what else more.what))))

@@ -15,7 +15,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.13"
+          python-version: "3.14"
       - name: Allow user namespaces  # Ubuntu restricts them, and a server with fixed ports needs one for each node
         run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
         if: runner.environment == 'github-hosted'

@@ -42,7 +42,7 @@ def _node_service(file: Path) -> tuple[str, Object]:
     """The first of the services that share the most common build or image. Those that are built come first."""
     try:
         listed = field_of(yaml.safe_load(text_of(file)), "services")
-    except (yaml.YAMLError, ValueError):
+    except yaml.YAMLError, ValueError:
         listed = None
     entries = listed.items() if isinstance(listed, dict) else ()
     services = {name: service for name, service in entries if isinstance(service, dict)}

@@ -53,7 +53,7 @@ class Network(Conditions):
 class Stream:
     """One direction of a connection."""
 
-    def __init__(self, network: Network, sender: str, receiver: str, source: "Endpoint", sink: "Endpoint") -> None:
+    def __init__(self, network: Network, sender: str, receiver: str, source: Endpoint, sink: Endpoint) -> None:
         self._network, self._sender, self._receiver = network, sender, receiver
         self._source, self._sink = source, sink
         self._held: deque[tuple[float, bytes]] = deque()  # arrival time and data
@@ -117,7 +117,7 @@ class Endpoint(asyncio.Protocol):
         self._early: list[bytes] = []  # received before the other end was connected
         self._has_ended = False  # it has sent EOF
 
-    def join(self, stream: Stream, other: "Endpoint") -> None:
+    def join(self, stream: Stream, other: Endpoint) -> None:
         """Attach the other end once it is connected."""
         self.stream, self.other = stream, other
         self.resume()

@@ -41,14 +41,14 @@ class Pod(NamedTuple):
     settings: Object
     container: Object
 
-    def restricted(self) -> "Pod":
+    def restricted(self) -> Pod:
         """Adapt the pod to the `restricted` Pod Security level. The user's manifest can override the user ID."""
         return self._replace(
             settings=_with_defaults(self.settings, RESTRICTED_POD),
             container=_with_defaults(self.container, RESTRICTED_CONTAINER),
         )
 
-    def with_cpu_request(self) -> "Pod":
+    def with_cpu_request(self) -> Pod:
         """Return the pod with a default CPU request, unless it has its own request or limit.
 
         Without a CPU request, a server starves on a busy machine, and cannot keep a leader.

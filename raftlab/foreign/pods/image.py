@@ -24,7 +24,7 @@ from raftlab.remote import programs
 from raftlab.remote.kubernetes.release import lab_context
 
 NAME = "raft-zmq-own-server"  # `make destroy` removes images with this prefix
-DOCKERFILE = b"FROM python:3.13-slim\nWORKDIR /server\nCOPY . .\n"
+DOCKERFILE = b"FROM python:3.14-slim\nWORKDIR /server\nCOPY . .\n"
 LEFT_OUT = ("artifacts", "node_modules", "__pycache__")  # besides hidden files
 PLATFORM = "DOCKER_DEFAULT_PLATFORM"
 BUILDER = {

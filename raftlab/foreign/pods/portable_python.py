@@ -21,9 +21,7 @@ PROGRAMS = ("raftlab.foreign.clients.workload", "raftlab.foreign.pods.node_proce
 UNUSED = (
     "ensurepip",
     "idlelib",
-    "lib2to3",
     "pydoc_data",
-    "distutils",
     "site-packages",
     "sitecustomize.py",
     "test",

@@ -49,22 +49,15 @@ class Database(NamedTuple):
     modules: tuple[str, ...]
     variables: Sequence[tuple[str, str]]  # (Secret key, variable); for duplicate variables, the last one wins
 
-    @property
-    def installed(self) -> list[str]:
-        """The modules that are installed. Some are needed only on older Python versions."""
-        return [name for name in self.modules if find_spec(name)]
-
 
 DATABASES = {
     "postgres": Database(
         5432,
         "psycopg[binary]",
-        ("psycopg", "psycopg_binary", "typing_extensions"),
+        ("psycopg", "psycopg_binary"),
         (("user", "PGUSER"), ("username", "PGUSER"), ("password", "PGPASSWORD"), ("dbname", "PGDATABASE")),
     ),
-    "redis": Database(
-        6379, "redis", ("redis", "async_timeout"), (("username", "REDISCLI_USER"), ("password", "REDISCLI_AUTH"))
-    ),
+    "redis": Database(6379, "redis", ("redis",), (("username", "REDISCLI_USER"), ("password", "REDISCLI_AUTH"))),
 }
 # For user-supplied client programs
 VARIABLES = (("user", "DB_USER"), ("username", "DB_USER"), ("password", "DB_PASSWORD"))
@@ -83,7 +76,7 @@ def database_of(server: RunningServer) -> Database | None:
     """The database, if the lab has a client program for it. Raises SettingsError if its library is not installed."""
     name = server.client if isinstance(server.client, str) else ""
     database = DATABASES.get(SAME.get(name, name))
-    if database and not find_spec(database.modules[0]):
+    if database and not all(map(find_spec, database.modules)):
         raise SettingsError(
             f"client: {name} needs a library that is not installed. Run: pip install '{database.library}'"
         )

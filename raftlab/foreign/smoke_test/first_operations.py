@@ -69,7 +69,7 @@ class WrongNamesError(RaftLabError):
     """The nodes reject a name in the client's requests, so neither more time nor another network can help."""
 
 
-def begin(cluster: Cluster, folder: Path) -> "Trial":
+def begin(cluster: Cluster, folder: Path) -> Trial:
     """Start the nodes and run the smoke test, storing the evidence in `folder`. Raises RaftLabError."""
     limit_s = cluster.behavior.start_timeout_s
     if isinstance(cluster, LocalCluster) and cluster.network.is_tentative:
@@ -89,7 +89,7 @@ def begin(cluster: Cluster, folder: Path) -> "Trial":
     return _begin(cluster, folder, limit_s)
 
 
-def _begin(cluster: Cluster, folder: Path, limit_s: float) -> "Trial":
+def _begin(cluster: Cluster, folder: Path, limit_s: float) -> Trial:
     folder = folder.resolve()
     tag = f"{os.urandom(2).hex()}-"
     began_s = time.monotonic()

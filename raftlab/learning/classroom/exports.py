@@ -180,7 +180,7 @@ class _Reader:
             submissions += [entry for entry in entries if is_archive(entry)]
         return len(submissions) > 1
 
-    def _add(self, students: "dict[Path, _Part]") -> None:
+    def _add(self, students: dict[Path, _Part]) -> None:
         """Group the files by student, keeping only the latest attempt."""
         by_student = defaultdict(list)
         for path, part in students.items():

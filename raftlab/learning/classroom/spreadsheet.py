@@ -25,9 +25,7 @@ EXCEL = ".xlsx"
 Cells = list[list[str]]
 
 
-def read_sheet(
-    file: Path, header: Iterable[str], encoding: str, *, calculated: bool = False
-) -> "TextSheet | ExcelSheet":
+def read_sheet(file: Path, header: Iterable[str], encoding: str, *, calculated: bool = False) -> TextSheet | ExcelSheet:
     """Read a table, which need not exist yet. Raises SettingsError.
 
     `header` lists lowercase words expected in the header row. `encoding` is the value of --encoding, or "". With

@@ -8,20 +8,18 @@ import threading
 from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from concurrent.futures.process import BrokenProcessPool
-from typing import TypeVar
 
 from raft_zmq.errors import SettingsError
-
-Item = TypeVar("Item")
-Outcome = TypeVar("Outcome")
 
 
 def cores() -> int:
     """The number of cores that this process may use."""
-    return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+    return os.process_cpu_count() or 1
 
 
-def in_order(function: Callable[[Item], Outcome], items: Sequence[Item], jobs: int) -> Generator[Outcome, None, None]:
+def in_order[Item, Outcome](
+    function: Callable[[Item], Outcome], items: Sequence[Item], jobs: int
+) -> Generator[Outcome]:
     """Yield the results in input order. Closing the generator terminates all workers. Raises SettingsError."""
     jobs = min(jobs, len(items))
     if jobs <= 1:

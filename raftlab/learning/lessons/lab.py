@@ -48,7 +48,7 @@ class Scenario(msgspec.Struct, frozen=True):
     name: str
     rule: str  # the paper's rule, with its section
     hint: str
-    run: Callable[["Lab"], None]
+    run: Callable[[Lab], None]
     seed: int = 0
     secret: str = ""  # disguises what a single server sees; clusters ignore it, so that luck decides no grade
     helped: frozenset[int] = frozenset()  # earlier failed lessons that the node compensates for

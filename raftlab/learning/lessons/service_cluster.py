@@ -21,7 +21,7 @@ class Services:
         self._numbers: dict[str, int] = {}
         self._mark = str(Random(secret).randint(1, 1000)) if secret else ""  # makes the requests unpredictable
 
-    def start(self, name: str, snapshot: str = "", applied: int = 0) -> "ServiceReplica":
+    def start(self, name: str, snapshot: str = "", applied: int = 0) -> ServiceReplica:
         """Start a server, or restart it from a snapshot."""
         if applied:
             self.note("__init__", Text("{0} starts from a snapshot up to entry {1}", name, applied))

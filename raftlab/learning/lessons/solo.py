@@ -495,7 +495,7 @@ class Solo:
             self.is_now("all servers have voted for n1", role="leader")
         self._won_term = self.raft.current_term
 
-    def lead(self, *peers: str) -> "Solo":
+    def lead(self, *peers: str) -> Solo:
         """Make the server a leader that has committed an entry from its own term."""
         self.elect()
         self.command()

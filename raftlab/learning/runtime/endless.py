@@ -1,7 +1,7 @@
 """Interrupt infinite loops in a student's file in the browser, where signals are unavailable.
 
-`host.py` uses a signal instead. This needs Python 3.12 or newer (sys.monitoring). This module cannot interrupt a loop
-in a library or a built-in function, such as sum(iter(int, 1)). The page can, and `on_line` tells it the line.
+`host.py` uses a signal instead. This module cannot interrupt a loop in a library or a built-in function, such as
+sum(iter(int, 1)). The page can, and `on_line` tells it the line.
 """
 
 import sys
@@ -10,7 +10,7 @@ import traceback
 from collections import Counter
 from time import monotonic
 from types import CodeType
-from typing import Any, NoReturn, Self
+from typing import NoReturn, Self
 
 from raftlab.learning.runtime.limits import CALL_S_MAX, FAILURES_MAX
 from raftlab.learning.runtime.program import ProgramError
@@ -52,10 +52,8 @@ class _Limit:
         """Apply the limit to this module and to all functions in it."""
         self._file = code.co_filename
         self._visits.clear()
-        monitoring: Any = getattr(sys, "monitoring", None)
-        if monitoring is None:  # Python 3.11, so never in the browser
-            return
 
+        monitoring = sys.monitoring
         tool, events = monitoring.DEBUGGER_ID, monitoring.events
         if monitoring.get_tool(tool) is None:
             monitoring.use_tool_id(tool, TOOL)

@@ -55,7 +55,7 @@ class InProcessHost:
         with LIMIT.of(IMPORT_S_MAX), Printing(len):
             return class_in(self._code, self._file, RAFT.method)
 
-    def _start_server(self, watched: bool, report: Print) -> "_Server":
+    def _start_server(self, watched: bool, report: Print) -> _Server:
         if self._gives_up:
             check_failures(self.failures, NAME)
         return _Server(self, Here(partial(Guest, self._import(), str(self._file)), watched, report))

@@ -33,7 +33,7 @@ class Language(msgspec.Struct, frozen=True):
     """`command` builds the program in the source folder. `launch` runs the result if it needs a runtime."""
 
     compiler: str  # the program that must be installed
-    version: str  # the oldest version that can build the template
+    version: str  # the oldest supported version
     main: re.Pattern[bytes]  # matches the entry point
     command: Callable[[Path, Path], Command]
     launch: Callable[[Path, Path], Command] | None = None
@@ -84,7 +84,7 @@ def _javac(source: Path, program: Path) -> Command:
     memory = (f"-J{option}" for option in JAVA_MEMORY)
     folders: Command = ["-sourcepath", _java_root(source), "-d", program.parent]
     # With -g, `can_reuse_jvm` also sees the types of local variables.
-    return ["javac", *memory, "-g", "-encoding", "UTF-8", *folders, copy, LAUNCHER_SOURCE]
+    return ["javac", *memory, "-g", *folders, copy, LAUNCHER_SOURCE]
 
 
 # The default heap size depends on the machine's memory and can exceed the process's limit.
@@ -94,7 +94,7 @@ JAVA_MEMORY = ("-Xms16m", "-Xmx512m")
 def _java(source: Path, program: Path) -> Command:
     """Most servers run only briefly, so startup time matters more than peak performance."""
     text, package = _java_text(source)
-    options = [*JAVA_MEMORY, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dfile.encoding=UTF-8"]
+    options = [*JAVA_MEMORY, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
     java = 'exec java "-Duser.home=$HOME" "-Djava.io.tmpdir=${TMPDIR:-/tmp}" "$@"'  # Java ignores both variables
     return [
         "/bin/sh",
@@ -140,17 +140,17 @@ GO_MAIN_PACKAGE = re.compile(rb"^package main\b", re.MULTILINE)
 TYPESCRIPT = Path(__file__).with_name("typescript.mjs")
 
 LANGUAGES = {
-    ".go": Language("go", "Go 1.21", GO_MAIN, _go, root=_go_root),
+    ".go": Language("go", "Go 1.27", GO_MAIN, _go, root=_go_root),
     ".rs": Language(
         "rustc",
-        "Rust 1.70",
+        "Rust 1.100",
         re.compile(rb"^(pub )?fn main\(", re.MULTILINE),
-        lambda source, program: ["rustc", "--edition=2021", "-O", "-o", program, source.name],
+        lambda source, program: ["rustc", "--edition=2024", "-O", "-o", program, source.name],
     ),
-    ".java": Language("javac", "Java 17", re.compile(rb"\bvoid main\("), _javac, _java, _java_root, _reusable_java),
+    ".java": Language("javac", "Java 25", re.compile(rb"\bvoid main\("), _javac, _java, _java_root, _reusable_java),
     ".ts": Language(
         "node",
-        "Node.js 22.18",
+        "Node.js 26",
         re.compile(rb"\bstdin\b"),
         lambda source, _: ["node", "--no-warnings", "--expose-internals", TYPESCRIPT, "check", source],
         lambda source, _: ["node", "--no-warnings", "--expose-internals", TYPESCRIPT, "run", source],

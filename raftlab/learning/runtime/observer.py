@@ -132,7 +132,7 @@ def role_of(raft: LearnerRaft) -> Role:
     """The class's role. Raises RuleBrokenError if it is not one of the paper's three roles."""
     try:
         return _ROLES[role_name(raft.role)]
-    except (KeyError, TypeError):
+    except KeyError, TypeError:
         raise RuleBrokenError(
             Text("role is {0}; expected follower, candidate or leader.", repr(raft.role)), "role"
         ) from None

@@ -21,7 +21,7 @@ from collections.abc import Collection
 from functools import partial
 from itertools import islice
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -57,8 +57,6 @@ NUMBER_BYTES = 4
 PRINTED_BYTES_MAX = 1 << 16  # in one event
 READ_BYTES = 1 << 16  # a pipe's capacity; each read would map and unmap a larger buffer
 END_OF_SERVER = b"\0"  # see ReusedJvm.java
-
-Process = TypeVar("Process", bound="ServerProcess")
 
 
 class Loaded(msgspec.Struct):
@@ -164,7 +162,7 @@ class Host:
         new_process = ClassProcess if self.is_class else ProgramProcess
         return ServerInProcess(self._start_process(new_process, watched).ask, report)
 
-    def _start_process(self, new_process: type[Process], watched: bool) -> Process:
+    def _start_process[Process: ServerProcess](self, new_process: type[Process], watched: bool) -> Process:
         if len(self._servers) >= PROCESSES_MAX:
             gc.collect()
         (their_events, events), (responses, their_responses) = os.pipe(), os.pipe()
@@ -213,7 +211,7 @@ class Host:
 
 
 def _end(
-    process: "subprocess.Popen[bytes]", control: socket.socket, home: tempfile.TemporaryDirectory[str] | None
+    process: subprocess.Popen[bytes], control: socket.socket, home: tempfile.TemporaryDirectory[str] | None
 ) -> None:
     """Kill all processes that the program has started, and delete its home directory."""
     control.close()

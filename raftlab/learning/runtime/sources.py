@@ -52,7 +52,7 @@ def imports_of(file: Path) -> Iterator[tuple[int, str]]:
     """The number of leading dots and the dotted name of everything that the file imports."""
     try:
         tree = ast.parse(file.read_bytes())
-    except (SyntaxError, ValueError):  # the import reports it
+    except SyntaxError, ValueError:  # the import reports it
         return
 
     for node in ast.walk(tree):

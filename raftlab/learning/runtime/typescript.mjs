@@ -8,22 +8,16 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 
 function toJavaScript(path) {
   const source = readFileSync(path, "utf8");
-  const url = pathToFileURL(path).href;
   try {
     return stripTypeScriptTypes(source); // preserves line numbers
   } catch (error) {
     if (error.code !== "ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX") throw error;
-    try {
-      return stripTypeScriptTypes(source, { mode: "transform", sourceMap: true, sourceUrl: url });
-    } catch (second) {
-      if (second.code !== "ERR_INVALID_ARG_VALUE") throw second;
-      return transformWithAmaro(source, url, error);
-    }
+    return transformWithAmaro(source, pathToFileURL(path).href, error);
   }
 }
 
-// Node.js 26 removed the "transform" mode from its API, but not from Amaro, the compiler that it bundles. That module is
-// internal, so if it changes, the student gets the original error, which shows the unsupported syntax.
+// The API of Node.js only strips types, but Amaro, the compiler that it bundles, can do more. That module is internal,
+// so if it changes, the student gets the original error, which shows the unsupported syntax.
 function transformWithAmaro(source, url, unsupportedSyntax) {
   try {
     const amaro = createRequire(import.meta.url)("internal/deps/amaro/dist/index");

@@ -20,7 +20,7 @@ class Load(msgspec.Struct, frozen=True):
     On each connection, each task repeats `step`. `scarce` is what that uses up, if anything.
     """
 
-    step: Callable[["Load", CostlyCluster, AsyncClient], Awaitable[None]]
+    step: Callable[[Load, CostlyCluster, AsyncClient], Awaitable[None]]
     connections: int = 1
     tasks: int = 1
     pause_s: float = 0.0  # on average, before each step

@@ -43,7 +43,7 @@ class PodProxy:
                 connection.request("GET", f"{path}?{urlencode(query)}")
                 response = connection.getresponse()
                 text = response.read().decode(errors="replace")
-            except (OSError, HTTPException):
+            except OSError, HTTPException:
                 return None
 
         # These are the line ends that `subprocess` gives to the output of kubectl.

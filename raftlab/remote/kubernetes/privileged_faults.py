@@ -15,7 +15,6 @@ import sys
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import TypeVar
 
 from raft_zmq.processes import PROC, running
 from raftlab.remote.calls import open_input, serve
@@ -24,8 +23,6 @@ from raftlab.remote.linux import routes, sockets
 NEW_NETWORK = 0x40000000  # CLONE_NEWNET in linux/sched.h
 SANDBOX = "pause"  # the process that holds a pod's network namespace
 MONITOR = "crio-conmon-"  # CRI-O can run its own processes in a pod's cgroup, but in the host's network
-
-T = TypeVar("T")
 
 
 class Machine:
@@ -121,7 +118,7 @@ def _first(pod: str) -> int:
     return next((pid for pid, _ in _processes(pod)), 0)
 
 
-def _inside(network: int, act: Callable[[], T]) -> T:
+def _inside[T](network: int, act: Callable[[], T]) -> T:
     """Run the function in this network namespace. A dedicated thread enters it, so other threads are unaffected."""
     results: list[T] = []
     errors: list[OSError] = []

@@ -17,7 +17,6 @@ from contextlib import suppress
 from errno import EIO, ENOSYS
 from pathlib import Path
 from threading import Event, Lock, Thread
-from typing import TypeVar
 
 import msgspec
 
@@ -25,8 +24,6 @@ from raftlab import steady_clock
 from raftlab.remote.linux import system_calls
 from raftlab.remote.linux.synced_file import SyncedFile
 from raftlab.remote.linux.system_calls import Call, Condition, NotAllowedError
-
-T = TypeVar("T")
 
 SYNCS = ("fsync", "fdatasync", "sync_file_range", "msync", "sync", "syncfs")
 EACH_WRITE_SYNCS = 0x1000  # O_DSYNC, which is also part of O_SYNC
@@ -79,7 +76,7 @@ class Disk:
         self.syncs = 0  # total so far
         self.refused_io_uring = False
 
-    def start(self, start: Callable[[], T]) -> T:
+    def start[T](self, start: Callable[[], T]) -> T:
         """Call the function that starts the node, and intercept the syncs of all its processes from then on.
 
         The function must not wait for the node, because syncs are handled only after it returns.
@@ -172,7 +169,7 @@ class Disk:
         with self._lock:
             try:
                 self._apply(call)
-            except (FileNotFoundError, ProcessLookupError):  # the system call will fail, or the process was killed
+            except FileNotFoundError, ProcessLookupError:  # the system call will fail, or the process was killed
                 return None
             except OSError as error:
                 self.problem = _cannot_copy(error)

@@ -7,7 +7,6 @@ host. Programs in the hub reach every node, but the kernel forwards nothing betw
 The namespaces have no names, so Linux deletes them with their last process.
 """
 
-import ctypes
 import os
 import shlex
 import shutil
@@ -30,7 +29,6 @@ DEVICE = "eth0"  # in a node's namespace; the other end has the node's name
 MAC = bytes.fromhex("020000000001")
 PACKET = 17  # the socket family that the switch needs; `socket` defines it only on Linux
 NOBODY = 65534
-NEW_USER, NEW_NETWORK = 0x10000000, 0x40000000  # linux/sched.h
 LINK_MAC, LINK_NAME, LINK_INFO, LINK_NAMESPACE = 1, 3, 18, 28  # linux/if_link.h
 INFO_KIND, INFO_DATA, VETH_PEER = 1, 2, 1
 REMOTE, LOCAL = 1, 2  # linux/if_addr.h
@@ -74,7 +72,7 @@ def create(hosts: Mapping[str, str]) -> dict[str, list[str]]:
         networks[name] = _new_network()
         _add_link(name, networks[HUB])
         _configure(DEVICE, host, host, PREFIX_BITS)
-        _call("setns", networks[HUB], NEW_NETWORK)
+        os.setns(networks[HUB], os.CLONE_NEWNET)  # type: ignore[attr-defined]  # mypy checks for macOS
         _configure(name, HUB_ADDRESS, host, 32)
     own = f"/proc/{os.getpid()}"
     # HTTP libraries bypass a web proxy for 127.0.0.1, but not for these addresses.
@@ -89,7 +87,7 @@ def _new_user_namespace() -> None:
     Databases refuse to run as root, and other users lose their capabilities with `exec`.
     """
     user, group = os.geteuid(), os.getegid()
-    _call("unshare", NEW_USER)
+    os.unshare(os.CLONE_NEWUSER)  # type: ignore[attr-defined]  # mypy checks for macOS
     files = {"setgroups": "deny", "uid_map": f"{user or NOBODY} {user} 1", "gid_map": f"{group or NOBODY} {group} 1"}
     for name, text in files.items():
         Path("/proc/self", name).write_text(text, encoding="utf-8")
@@ -97,7 +95,7 @@ def _new_user_namespace() -> None:
 
 def _new_network() -> int:
     """Move to a new network namespace, and return a descriptor that keeps it alive."""
-    _call("unshare", NEW_NETWORK)
+    os.unshare(os.CLONE_NEWNET)  # type: ignore[attr-defined]  # mypy checks for macOS
     bring_up("lo")
     (SETTINGS / "net/ipv4/ip_unprivileged_port_start").write_text("0", encoding="utf-8")  # for ports such as 443
     return os.open("/proc/self/ns/net", os.O_RDONLY)
@@ -118,15 +116,6 @@ def _configure(device: str, local: str, remote: str, prefix_bits: int) -> None:
     addresses = attribute(LOCAL, socket.inet_aton(local)) + attribute(REMOTE, socket.inet_aton(remote))
     request(NEW_ADDRESS, CREATE, header + addresses)
     bring_up(device, NO_ARP)
-
-
-def _call(name: str, *arguments: int) -> None:
-    """Make a system call through the C library, and raise OSError if it fails.
-
-    `os` has these system calls only since Python 3.12.
-    """
-    if getattr(ctypes.CDLL(None, use_errno=True), name)(*arguments):
-        raise OSError(ctypes.get_errno(), f"{name}: {os.strerror(ctypes.get_errno())}")
 
 
 def _try() -> int:

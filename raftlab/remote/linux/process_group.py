@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 
-def send_signal(process: "subprocess.Popen[Any]", name: signal.Signals = signal.SIGKILL) -> None:
+def send_signal(process: subprocess.Popen[Any], name: signal.Signals = signal.SIGKILL) -> None:
     """Signal the whole group, if any process is still running."""
     with contextlib.suppress(ProcessLookupError, PermissionError):  # macOS raises PermissionError if all have exited
         os.killpg(process.pid, name)

@@ -17,9 +17,7 @@ from fcntl import ioctl
 from functools import cache
 from select import POLLHUP, POLLIN, poll
 from threading import Thread
-from typing import NamedTuple, TypeVar
-
-T = TypeVar("T")
+from typing import NamedTuple
 
 
 class Processor(NamedTuple):
@@ -136,7 +134,7 @@ def problem() -> str:
     return ""
 
 
-def watch(
+def watch[T](
     start: Callable[[], T], asked: Mapping[str, Condition | None], missing: Collection[str], answer: Answer
 ) -> tuple[T, Thread]:
     """Call `start` to launch a program, and then handle the `asked` system calls of all its processes.

@@ -51,8 +51,7 @@ platform.machine = lambda: "arm64"
 for module, names in LINUX_ONLY.items():
     for name in names.split():
         vars(module).pop(name, None)
-if hasattr(os, "process_cpu_count"):  # on Linux, it uses sched_getaffinity
-    os.process_cpu_count = os.cpu_count
+os.process_cpu_count = os.cpu_count  # on Linux, it uses sched_getaffinity
 tempfile._O_TMPFILE_WORKS = False
 sys.addaudithook(audit)
 os.stat = stat

@@ -40,7 +40,7 @@ class Blocking(contextlib.AbstractAsyncContextManager):
         self._wrapped = wrapped
 
     @classmethod
-    def client(cls, config_file: Path) -> "Blocking":
+    def client(cls, config_file: Path) -> Blocking:
         return cls(RaftClient(config_file, timeout_s=TIMEOUT_S))
 
     async def __aexit__(self, *_: object) -> None:
@@ -52,7 +52,7 @@ class Blocking(contextlib.AbstractAsyncContextManager):
 
         return call
 
-    def watch(self, prefix: bytes, after: int | None = None) -> "Blocking":
+    def watch(self, prefix: bytes, after: int | None = None) -> Blocking:
         return Blocking(self._wrapped.watch(prefix, after=after))
 
     @contextlib.asynccontextmanager

@@ -23,7 +23,7 @@ class NotInstalledError(Exception):
 
 class Side(NamedTuple):
     name: str
-    measure: Callable[["Stores", int], Times]  # for a size
+    measure: Callable[[Stores, int], Times]  # for a size
 
 
 class Feature(NamedTuple):

@@ -1,3 +1,3 @@
-FROM python:3.13-slim
+FROM python:3.14-slim
 COPY small_raft.py /
 WORKDIR /data

@@ -473,18 +473,3 @@ def test_lock_decorates_only_functions_that_run_when_called(cluster):
     for function in (coroutine, generator, async_generator):
         with pytest.raises(TypeError, match="inside the function"):
             client.lock(b"job")(function)
-
-
-def test_watch_works_if_no_thread_can_start(cluster, monkeypatch):
-    """As in Python 3.12.1 after the main thread has returned."""
-    client = cluster.client()
-    watch = client.watch()
-    monkeypatch.setattr(client.host, "start_thread", Mock(side_effect=RuntimeError))
-
-    for value in (b"1", b"2"):
-        deadline_s = client.host.now_s() + 1 + PROMPT_S
-        with pytest.raises(TimeoutError):
-            watch.next(1)
-        assert client.host.now_s() < deadline_s
-        client.put(b"key", value)
-        assert watch.next(0).value == value

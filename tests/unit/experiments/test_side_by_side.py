@@ -55,7 +55,7 @@ def test_row_comes_from_the_other_process(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize(("cores", "load", "jobs"), [(2, 0.1, 1), (4, 0.3, 2), (4, 3.0, 1), (64, 0.0, 4)])
 def test_only_idle_cores_count(monkeypatch, cores, load, jobs):
-    monkeypatch.setattr(os, "sched_getaffinity", lambda _: range(cores), raising=False)
+    monkeypatch.setattr(os, "process_cpu_count", lambda: cores)
     monkeypatch.setattr(os, "getloadavg", lambda: (load, 0, 0))
     assert (possible_jobs(2), possible_jobs(0)) == (jobs, 1)
 

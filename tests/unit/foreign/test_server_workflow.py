@@ -30,7 +30,8 @@ WARNING = "::warning title=Not checked::"
     ],
 )
 def test_lack_of_time_is_only_a_warning(tmp_path, capsys, statuses, error, code, printed):
-    with contextlib.suppress(RaftLabError, KeyboardInterrupt, KeyError), json_output([*map(Row, "abc", statuses)]):
+    rows = [*map(Row, "abc", statuses, strict=False)]
+    with contextlib.suppress(RaftLabError, KeyboardInterrupt, KeyError), json_output(rows):
         if error:
             raise error
     (tmp_path / "result.json").write_text(capsys.readouterr().out)

@@ -28,7 +28,7 @@ PROGRAMS = {
 def has_python_name(name: Name) -> bool:
     try:
         value = pkgutil.resolve_name(name.name)
-    except (ImportError, AttributeError):
+    except ImportError, AttributeError:
         return is_field(name.name)
     return not name.signature or accepts(value, name.signature)
 
@@ -38,7 +38,7 @@ def is_field(path: str) -> bool:
     owner, _, field = path.rpartition(".")
     try:
         return field in inspect.get_annotations(pkgutil.resolve_name(owner))
-    except (ImportError, AttributeError, ValueError):
+    except ImportError, AttributeError, ValueError:
         return False
 
 

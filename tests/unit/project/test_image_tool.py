@@ -41,6 +41,15 @@ def test_installed_command_knows_its_version(root):
     assert release() in subprocess.check_output([sys.executable, command, "--version"], env=environment, text=True)
 
 
+def test_base_image_with_an_old_python_is_refused(tmp_path):
+    program = "import runpy, sys; sys.version_info = (3, 13, 9); runpy.run_path('tools/image.py', run_name='__main__')"
+
+    done = subprocess.run([sys.executable, "-c", program, "install", tmp_path], cwd=ROOT, capture_output=True)
+
+    assert (done.returncode, list(tmp_path.iterdir())) == (1, [])
+    assert b"needs Python 3.14 or newer" in done.stderr
+
+
 @pytest.mark.slow
 @pytest.mark.packaging
 def test_installation_has_the_files_and_entry_points_of_the_wheel(root, tmp_path):

@@ -43,7 +43,7 @@ def test_run_that_skips_every_test_fails_in_ci(tmp_path: Path) -> None:
     assert (done.returncode, "every test was skipped" in done.stdout) == (1, True), done.stdout
 
 
-@pytest.mark.parametrize(("version", "outcome"), [("go1.24.9", "1 passed, 1 skipped"), ("go1.25rc1", "2 passed")])
+@pytest.mark.parametrize(("version", "outcome"), [("go1.26.9", "1 passed, 1 skipped"), ("go1.27rc1", "2 passed")])
 def test_old_go_excuses_a_skip(tmp_path: Path, version: str, outcome: str) -> None:
     (tmp_path / "go").write_text(f"#!/bin/sh\necho {version}\n")
     (tmp_path / "go").chmod(0o755)

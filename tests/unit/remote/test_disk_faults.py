@@ -89,7 +89,7 @@ SYNCED = (
 )
 
 
-def start(disk: Disk, folder: Path, program: str, *arguments: str) -> "subprocess.Popen[str]":
+def start(disk: Disk, folder: Path, program: str, *arguments: str) -> subprocess.Popen[str]:
     command = [sys.executable, "-c", program, *arguments]
     return disk.start(lambda: subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True))
 

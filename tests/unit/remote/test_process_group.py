@@ -18,7 +18,7 @@ def runs(pid):
     """Whether the process exists, and not only its entry for a parent that has not waited for it."""
     try:
         return ") Z " not in Path(f"/proc/{pid}/stat").read_text(encoding="utf-8")
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return False
 
 

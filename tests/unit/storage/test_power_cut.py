@@ -169,11 +169,11 @@ class Model(msgspec.Struct, frozen=True):
     def last(self) -> int:
         return self.entries[-1].index if self.entries else self.snapshot[0]
 
-    def with_entries(self, first: int, entries: list[Entry]) -> "Model":
+    def with_entries(self, first: int, entries: list[Entry]) -> Model:
         kept = tuple(each for each in self.entries if each.index < first)
         return msgspec.structs.replace(self, entries=kept + tuple(entries))
 
-    def with_snapshot(self, index: int, term: int) -> "Model":
+    def with_snapshot(self, index: int, term: int) -> Model:
         kept = tuple(each for each in self.entries if each.index > index)
         return msgspec.structs.replace(self, snapshot=(index, term), entries=kept)
 

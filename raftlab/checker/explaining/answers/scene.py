@@ -1,7 +1,6 @@
 """The evidence from which a story's questions are answered."""
 
 from collections.abc import Iterable
-from typing import TypeVar
 
 from raft_zmq.events import BecameLeader, Event
 from raftlab.checker.explaining.episodes.episode import Claim, Episode
@@ -13,8 +12,6 @@ from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.times import to_unix_s, to_utc
 from raftlab.checker.verdict import Verdict
-
-E = TypeVar("E", bound=Event)
 
 
 class Record:
@@ -58,10 +55,10 @@ class Scene:
         gaps = (gap for node in record.verdict.coverage.nodes for gap in node.gaps)
         self.has_gaps = any(gap.begin < chapter.end and chapter.begin < (gap.end or NEVER) for gap in gaps)
 
-    def of(self, kind: type[E]) -> list[Line[E]]:
+    def of[E: Event](self, kind: type[E]) -> list[Line[E]]:
         return [line for line in self._lines if has(line, kind)]
 
-    def of_its_nodes(self, kind: type[E]) -> list[Line[E]]:
+    def of_its_nodes[E: Event](self, kind: type[E]) -> list[Line[E]]:
         return [line for line in self.of(kind) if line.node in self.nodes]
 
     def claims_of(self, episodes: Iterable[Episode]) -> list[Claim]:

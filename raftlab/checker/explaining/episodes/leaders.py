@@ -3,7 +3,6 @@
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
-from typing import TypeVar
 
 from raft_zmq.events import (
     BecameCandidate,
@@ -21,7 +20,6 @@ from raftlab.checker.facts import Run
 from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.words import clock, listed
 
-E = TypeVar("E", bound=Event)
 Lines = Sequence[Line[Event]]
 
 FIRST_ELECTION = "The first election"
@@ -104,9 +102,9 @@ def _lost_quorum(line: Line[SteppedDown]) -> Episode:
     return episode(f"{line.node} loses its majority", duty, [claim(text, line)])
 
 
-def _of(lines: Lines, kind: type[E]) -> list[Line[E]]:
+def _of[E: Event](lines: Lines, kind: type[E]) -> list[Line[E]]:
     return [line for line in lines if has(line, kind)]
 
 
-def _last(lines: Lines, kind: type[E], node: str) -> Line[E] | None:
+def _last[E: Event](lines: Lines, kind: type[E], node: str) -> Line[E] | None:
     return next((line for line in reversed(_of(lines, kind)) if line.node == node), None)

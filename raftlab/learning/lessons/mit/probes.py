@@ -5,7 +5,7 @@ The instances run in a separate process, so the server under test sees no elapse
 
 import contextlib
 from collections.abc import Iterator
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import msgspec
 
@@ -27,8 +27,6 @@ from raftlab.learning.runtime.failure import NotRunError
 from raftlab.texts import Text
 
 FAR = 1_000_000  # an index beyond every log
-
-Wanted = TypeVar("Wanted", Called, Replied, StateChanged)
 
 
 class Stored(NamedTuple):
@@ -137,7 +135,9 @@ class Probes:
         return self._dialect.outcome(method, self._call(instance, method, args))[1]
 
 
-def _next_event(simulation: Simulation, instance: int, kind: type[Wanted]) -> Wanted:
+def _next_event[Wanted: (Called, Replied, StateChanged)](
+    simulation: Simulation, instance: int, kind: type[Wanted]
+) -> Wanted:
     """Wait for an event, and discard those before it."""
     end_s = simulation.now_s + ELECTION_S
     while simulation.now_s < end_s:

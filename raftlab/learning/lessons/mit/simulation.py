@@ -179,7 +179,7 @@ class Simulation:
     def close(self) -> None:
         self._open.close()
 
-    def fork(self) -> "Simulation":
+    def fork(self) -> Simulation:
         """Another process that has executed the same requests, and can be examined without disturbing this one."""
         copy = Simulation(self._program, self._seed)
         with contextlib.ExitStack() as on_error:

@@ -361,7 +361,7 @@ class MitSolo(Solo):
         answer = Answer(call, AppendReply(self.raft.current_term, True, index), self.raft.log[1:])
         return deliver
 
-    def replicate_to(self, follower: "MitSolo") -> None:
+    def replicate_to(self, follower: MitSolo) -> None:
         """Have another server answer the request that carries the last entry. Each sees the other as n2."""
         call = self._take_call(LEADER, self.raft.log[-1].index)
         assert call.request is not None

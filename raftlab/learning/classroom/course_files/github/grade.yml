@@ -13,6 +13,6 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.13"
+          python-version: "3.14"
       - run: pip install "@PACKAGE@"
       - run: raftlab grade .
