@@ -20,7 +20,7 @@ function toJavaScript(path) {
 // so if it changes, the student gets the original error, which shows the unsupported syntax.
 function transformWithAmaro(source, url, unsupportedSyntax) {
   try {
-    const amaro = createRequire(import.meta.url)("internal/deps/amaro/dist/index");
+    const amaro = createRequire(import.meta.url)("internal/deps/amaro/dist/internal");
     const { code, map } = amaro.transformSync(source, { mode: "transform", sourceMap: true, filename: url });
     return `${code}\n//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString("base64")}`;
   } catch {
