@@ -78,15 +78,18 @@ def test_child_of_an_event_loop_leaves_the_lock_to_its_parent(run):
                 await raft.transact(require=[lock], put={name: b"child"})
 
         async def main():
-            async with raft, raft.lock(name, ttl_s=3600) as lock:
-                child = multiprocessing.get_context("fork").Process(target=lambda: asyncio.run(use(lock)))
-                child.start()
-                child.join()
-                if not os.fork():
-                    signal.alarm(30)
-                    sys.exit()
-                assert os.wait()[1] == 0
-                assert await raft.transact(require=[lock], expect={name: b"child"})
+            try:
+                async with raft, raft.lock(name, ttl_s=3600) as lock:
+                    child = multiprocessing.get_context("fork").Process(target=lambda: asyncio.run(use(lock)))
+                    child.start()
+                    child.join()
+                    if not os.fork():
+                        signal.alarm(30)
+                        sys.exit()
+                    assert os.wait()[1] == 0
+                    assert await raft.transact(require=[lock], expect={name: b"child"})
+            except SystemExit:  # the child has left both blocks, but asyncio cannot end a task in an inherited loop
+                os._exit(0)
 
         asyncio.run(main())
     """)

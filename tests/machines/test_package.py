@@ -20,6 +20,7 @@ FOR_CONTRIBUTORS = (  # everything else is part of the lab
     ".editorconfig",
     ".gitattributes",
     ".github",
+    ".python-version",
     ".yamllint",
     "CONTRIBUTING.md",
     "SECURITY.md",
