@@ -59,6 +59,7 @@ class CallbackModule(AnsibleOutput):
         super().__init__()
         self._screen: Screen | None = None
         self._error = ""
+        self._item_error = ""  # of the first failed item of the current loop
         self._is_check = bool(context.CLIARGS.get("check"))
         self._ran_a_task = False
         if self._display.verbosity == 0 and HAS_RICH and IS_SUPPORTED:
@@ -97,7 +98,7 @@ class CallbackModule(AnsibleOutput):
         """Yield the `msg` or the `var` of a debug task, for each item if it has a loop."""
         is_loop = result.task.loop or result.task.loop_with
         for item in result.result.get("results", []) if is_loop else [result.result]:
-            if item.get("skipped"):
+            if "skip_reason" in item:
                 continue
             if "msg" in item:
                 yield from map(str, item["msg"] if isinstance(item["msg"], list) else [item["msg"]])
@@ -106,17 +107,26 @@ class CallbackModule(AnsibleOutput):
                 self._clean_results(variable, result.task.action)
                 yield textwrap.dedent(self._dump_results(variable)).strip()
 
+    def v2_runner_item_on_failed(self, result: CallbackTaskResult) -> None:
+        """Keep the item's error, because the result of the whole loop does not say which items have failed."""
+        self._item_error = self._item_error or describe_failure(result.task, result.result)
+        super().v2_runner_item_on_failed(result)
+
     def v2_runner_on_failed(self, result: CallbackTaskResult, ignore_errors: bool = False) -> None:
         """Keep the error. A rescue section may handle it, or replace it with a better one."""
-        self._error = describe_failure(result.task, result.result)
+        self._keep_error(result)
         if ignore_errors and self._screen:  # the run goes on to collect the logs, and ends with the error
             self._screen.has_failed = True
         super().v2_runner_on_failed(result, ignore_errors)
 
     def v2_runner_on_unreachable(self, result: CallbackTaskResult) -> None:
         """Keep the error. Ansible also reports localhost as unreachable if it cannot write temporary files."""
-        self._error = describe_failure(result.task, result.result)
+        self._keep_error(result)
         super().v2_runner_on_unreachable(result)
+
+    def _keep_error(self, result: CallbackTaskResult) -> None:
+        self._error = self._item_error or describe_failure(result.task, result.result)
+        self._item_error = ""
 
     def v2_playbook_on_stats(self, stats: AggregateStats) -> None:
         """End the last step with its error, or the run with a summary."""

@@ -21,10 +21,8 @@ PULL_ADVICE = (
 )
 
 
-def describe_failure(task: Task, result: dict[str, Any]) -> str:
-    """Return the error of a task or of its first failed item. Several steps pull images, so that advice is here."""
-    items = result.get("results", [])
-    failed = next((item for item in items if item.get("failed") or item.get("unreachable")), result)
+def describe_failure(task: Task, failed: dict[str, Any]) -> str:
+    """Return the error of a task or of an item of its loop. Several steps pull images, so that advice is here."""
     error = _error_of(task, failed)
     is_pull = any(FAILED_PULL.search(str(failed.get(part))) for part in ("msg", "stderr", "stdout"))
     return f"{error}\n\n{PULL_ADVICE}" if is_pull else error
@@ -36,7 +34,7 @@ def _error_of(task: Task, failed: dict[str, Any]) -> str:
     if task.action in ("ansible.builtin.assert", "ansible.builtin.fail"):
         return message
     if message == "Error executing command.":  # Ansible does not say why
-        program = str(failed.get("cmd")).partition(" ")[0]
+        program = failed["cmd"][0]
         return f"{task.name}: {program} is not on PATH. Install it. `make tools` installs kind, helm and kubectl."
     output = str(failed.get("stderr") or failed.get("stdout") or "").splitlines()
     if len(output) > EVIDENCE_LINES:

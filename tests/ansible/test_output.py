@@ -104,6 +104,11 @@ def test_error_explains_the_failed_step() -> None:
     assert shown.endswith("\nThe output of all tasks is in build/ansible.log.\n")
 
 
+def test_error_of_a_loop_is_that_of_its_first_failed_item(tmp_path: Path) -> None:
+    task = {"ansible.builtin.assert": {"that": "item == 1", "fail_msg": "Node {{ item }} is down."}, "loop": [1, 2, 3]}
+    assert "\n  Node 2 is down.\n" in run(playbook=write_playbook(tmp_path, [task]))
+
+
 @pytest.mark.nightly
 def test_unreachable_machine_fails_the_step(tmp_path: Path) -> None:
     """Ansible calls a machine unreachable, too, if it has no folder for temporary files."""
