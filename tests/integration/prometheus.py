@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+import urllib.error
 import urllib.request
 from collections.abc import Sequence
 from pathlib import Path
@@ -41,7 +42,10 @@ class Prometheus:
         try:
             with urllib.request.urlopen(f"{self._url}/api/v1/alerts", timeout=5) as response:
                 alerts = json.load(response)["data"]["alerts"]
-        except OSError:  # it is starting
+        except urllib.error.HTTPError as not_ready:
+            not_ready.close()
+            return {"starting"}
+        except OSError:
             return {"starting"}
         return {alert["labels"]["alertname"] for alert in alerts if alert["state"] == "firing"}
 

@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from raft_zmq.local import cluster as local
-from raftlab.experiments.our_nodes import release_nodes
+from raftlab.experiments.our_nodes import kubernetes, release_nodes
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
 from tests.verdicts import assert_passes
 
@@ -36,6 +36,8 @@ match sys.argv[2:]:  # the first argument is the namespace
         print({clients!r})
     case ["exec", _, "--container=raft", "--", "raftctl", "keys", "client", "ops"]:
         print((cluster / "client.yaml").read_text())
+    case ["exec", _, "--container=raft", "--", "raftctl", *words]:
+        os.execl(sys.executable, sys.executable, "-m", "raft_zmq.cli.ctl", "--config", cluster / "client.yaml", *words)
     case ["attach", *_]:
         os.execl(sys.executable, sys.executable, "-m", "raftlab.experiments.control", pod)
     case ["logs", name, *_]:
@@ -57,6 +59,7 @@ def pod(tmp_path, monkeypatch):
     (tmp_path / "kubectl").write_text(KUBECTL.format(python=sys.executable, **values))
     (tmp_path / "kubectl").chmod(0o755)
     monkeypatch.setattr(release_nodes, "RUNS", tmp_path)
+    monkeypatch.setattr(kubernetes, "RUNS", tmp_path / "experiments")  # the backup goes beside it
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     yield pod
     local.down(cluster)
