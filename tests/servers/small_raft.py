@@ -170,7 +170,7 @@ class Raft:
             try:
                 connection.request("POST", "/vote" if role == "candidate" else "/append", body)
                 reply = json.loads(connection.getresponse().read())
-            except OSError, http.client.HTTPException, ValueError:
+            except (OSError, http.client.HTTPException, ValueError):
                 connection.close()
                 time.sleep(0.02)
                 continue

@@ -60,7 +60,7 @@ class Bridge:
         try:
             message = json.loads(line)
             receiver, body = str(message["dest"]), dict(message["body"])
-        except ValueError, LookupError, TypeError:
+        except (ValueError, LookupError, TypeError):
             stop(1, f"The node printed a line that is not a message. Log to stderr instead: {line[:200]!r}")
         is_client = receiver[:1] == "c" and receiver[1:].isdecimal()
         home = self._names[int(receiver[1:]) % len(self._names)] if is_client else receiver
