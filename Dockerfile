@@ -14,9 +14,13 @@ ARG BASE_IMAGE=python:3.14-slim
 
 # The modules that a container can need are compiled during the build. The root file system is read-only, so each process
 # would compile them again for seconds. No source changes in an image, so Python need not check them (unchecked-hash).
+# The byte code is smaller without the columns that a traceback would underline (PYTHONNODEBUGRANGES).
 FROM ${BASE_IMAGE} AS base
-RUN python -m compileall -q -j0 --invalidation-mode unchecked-hash \
-      -x '/(site-packages|config-.*|_pydecimal|_pyrepl|ensurepip|idlelib|pdb|pydoc.*|(doc|unit)?test|tkinter|turtle.*)[/.]' \
+RUN tools='bdb|ensurepip|idlelib|pdb|pickletools|pstats|pydoc.*|_pyrepl|(doc|unit)?test|venv' \
+ && fallbacks='_pydatetime|_pydecimal|_pyio' \
+ && unused='curses|dbm|(ftp|imap|plist|pop|smtp)lib|mailbox|optparse|tkinter|turtle.*|wave|xml.*' \
+ && PYTHONNODEBUGRANGES=1 python -m compileall -q -j0 --invalidation-mode unchecked-hash \
+      -x "/(site-packages|config-.*|$tools|$fallbacks|$unused)[/.]" \
       "$(python -c 'import os; print(os.path.dirname(os.__file__))')" \
  && echo 'raft:*:10001:10001::/:/usr/sbin/nologin' >> /etc/passwd \
  && echo 'raft:*:10001:' >> /etc/group \
@@ -40,10 +44,11 @@ RUN python -m venv --without-pip /opt/raft \
  && ($install -r pinned.txt --no-index 2>/dev/null \
      || $install -r pinned.txt \
      || ($install -r newer.txt --no-index && echo 'WARNING: using unpinned libraries from build/wheelhouse.')) \
+ && rm /opt/raft/bin/[Aa]ctivate* \
  && (cd /opt/raft/lib/python*/site-packages && rm -r openpyxl* et_xmlfile* pygments*) \
  && find /opt/raft -type d \( -name tests -o -name test \) -prune -exec rm -rf {} + \
  && find /opt/raft -type f \( -name '*.pyi' -o -name '*.pyx' -o -name '*.pxd' -o -name '*.[ch]' -o -name '*.[ch]pp' \) -delete \
- && python -m compileall -q -j0 --invalidation-mode unchecked-hash /opt/raft/lib
+ && PYTHONNODEBUGRANGES=1 python -m compileall -q -j0 --invalidation-mode unchecked-hash /opt/raft/lib
 
 # Our code, always from the sources, below /code. A checkout made under umask 027 has files that only their owner may read.
 FROM libraries AS code
@@ -58,7 +63,7 @@ RUN /opt/raft/bin/python image.py install /code \
  && install -D raftlab/image_programs/netstat.py /code/opt/raft/fallback/netstat \
  && find /code -type d -name tests -prune -exec rm -rf {} + \
  && chmod -R a+rX /code \
- && python -m compileall -q -j0 --invalidation-mode unchecked-hash -s /code -p / /code
+ && PYTHONNODEBUGRANGES=1 python -m compileall -q -j0 --invalidation-mode unchecked-hash -s /code -p / /code
 
 # ---------------------------------------------------------------------------------------------------------------------
 # The user is a number, because Kubernetes cannot check by name that a user is not root.
