@@ -2,7 +2,7 @@
 # Installs into .venv. The Makefile runs this script in the project's directory, and resets the user's pip settings.
 #
 #   install.sh create [PYTHON]   replace .venv, and install the lab
-#   install.sh update            install the lab into the existing .venv
+#   install.sh update [PYTHON]   install the lab into the existing .venv, or replace it if its Python is too old
 #   install.sh dev               add the test tools and linters
 #
 # macOS has bash 3.2, so this file uses nothing newer.
@@ -80,6 +80,10 @@ install_lab() {
   pip_install --no-build-isolation --editable .
   wait
 }
+
+if [ "${1-}" = update ] && ! is_recent .venv/bin/python; then
+  set -- create "${2-}"
+fi
 
 case "${1-}" in
   create)

@@ -42,8 +42,8 @@ def test_help_fits_80_columns() -> None:
 
 
 def copy_build_files(folder: Path) -> None:
-    (folder / "chart").mkdir()
-    (folder / "tools").mkdir()
+    (folder / "chart").mkdir(exist_ok=True)
+    (folder / "tools").mkdir(exist_ok=True)
     for name in ("Makefile", "requirements.txt", "pyproject.toml", "chart/Chart.yaml", "tools/install.sh"):
         shutil.copy(ROOT / name, folder / name)
 
@@ -124,6 +124,16 @@ def test_tested_python_is_preferred_unless_the_user_chooses(tmp_path: Path, pyth
     install(tmp_path, pythons, *options)
 
     assert subprocess.check_output([tmp_path / ".venv/bin/python", "--version"], text=True) == f"Python {expected}\n"
+
+
+def test_environment_with_a_python_that_is_too_old_is_replaced(tmp_path: Path) -> None:
+    install(tmp_path, {"python3": "3.14", "old": "3.13"})
+    (tmp_path / "old").replace(tmp_path / ".venv/bin/python")
+    os.utime(tmp_path / ".venv/installed", (0, 0))  # as after `git pull`
+
+    install(tmp_path, {"python3": "3.14"})
+
+    assert subprocess.check_output([tmp_path / ".venv/bin/python", "--version"], text=True) == "Python 3.14\n"
 
 
 def test_next_python_needs_no_wheel_for_the_databases(tmp_path: Path) -> None:
