@@ -200,8 +200,9 @@ def test_cautious_design_is_not_called_unsafe(file):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", sweep([*LESSON_OF, *SAFE, *variants.CAUTIOUS], "yields_after_restart+lazy_no_op"))
+@pytest.mark.parametrize("name", sweep([*by_name(UNSAFE), "example"], "yields_after_restart+lazy_no_op"))
 def test_secret_does_not_change_a_grade(name, file):
+    """A secret translates the messages of every class alike, so it is not crossed with all mistakes and designs."""
     lessons = [LESSONS[LESSON_OF[name] - 1]] if name in LESSON_OF else LESSONS
 
     assert marks(file, lessons) == marks(file, lessons, "any text") == marks(file, lessons, "c")

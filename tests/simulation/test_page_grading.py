@@ -1,4 +1,8 @@
-"""The web page, which runs all servers in one process, gives the same points as `raftlab grade`."""
+"""The web page, which runs all servers in one process, gives the same points as `raftlab grade`.
+
+Both run the same lessons, and differ only in how they load and call a class. The cases therefore vary how a file is
+written, and have only one mistake for each lesson.
+"""
 
 import json
 from pathlib import Path
@@ -14,8 +18,8 @@ from raftlab.playground import own_raft
 from raftlab.site import grading
 from raftlab.site.bridge import Bridge
 from tests.sampling import nightly
-from tests.simulation import designs, generated_designs
-from tests.simulation.mistakes import EXAMPLE, MISTAKES, ROOT
+from tests.simulation import designs
+from tests.simulation.mistakes import EXAMPLE, IN_LESSONS, ROOT
 
 pytestmark = [pytest.mark.grader, pytest.mark.site, pytest.mark.timeout(900)]  # a slow design is graded twice
 
@@ -63,23 +67,17 @@ FILES = (
     designs.SOLUTION,
     *sorted(Path(__file__).with_name("legal_designs").glob("*.py")),
 )
-DESIGNS = {
-    **{file.name: file.read_text(encoding="utf-8") for file in FILES},
-    **{name: designs.source(name) for name in designs.DESIGNS},
-    **{
-        generated_designs.name_of(each): generated_designs.source(each) for each in generated_designs.pairwise_designs()
-    },
-}
 
 
 def cases():
     for name, source in DEPENDS_ON_ITS_PROCESS.items():
         level = pytest.mark.slow if name in TELLING else pytest.mark.nightly
         yield pytest.param(source, LESSONS[:1], id=name, marks=level)
-    for name, source in DESIGNS.items():
-        yield nightly(source, LESSONS, id=name)
-    for mistake in MISTAKES:  # each in the lesson that catches it, or in all if only other tests do
-        yield nightly(mistake.source(), [LESSONS[mistake.lesson - 1]] if mistake.lesson else LESSONS, id=mistake.name)
+    for file in FILES:
+        yield nightly(file.read_text(encoding="utf-8"), LESSONS, id=file.name)
+    for lesson in LESSONS:
+        mistake = next(each for each in IN_LESSONS if each.lesson == lesson.number)
+        yield nightly(mistake.source(), [lesson], id=mistake.name)
 
 
 @pytest.fixture(autouse=True)
