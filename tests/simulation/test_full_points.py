@@ -124,6 +124,7 @@ def by_name(table):
 
 LESSON_OF = by_name(UNSAFE) | by_name(OTHER_MISTAKES) | {each.name: each.lesson for each in IN_LESSONS}
 SAFE = [*variants.SAFE, *designs.DESIGNS, "yields_after_restart"]
+SENDS_PRE_VOTES = "ignores a pre-vote from a server with a lower term"  # their term 0 must stay 0 with a secret
 
 
 @pytest.fixture
@@ -200,7 +201,9 @@ def test_cautious_design_is_not_called_unsafe(file):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", sweep([*by_name(UNSAFE), "example"], "yields_after_restart+lazy_no_op"))
+@pytest.mark.parametrize(
+    "name", sweep([*by_name(UNSAFE), "example", SENDS_PRE_VOTES], "yields_after_restart+lazy_no_op")
+)
 def test_secret_does_not_change_a_grade(name, file):
     """A secret translates the messages of every class alike, so it is not crossed with all mistakes and designs."""
     lessons = [LESSONS[LESSON_OF[name] - 1]] if name in LESSON_OF else LESSONS
