@@ -18,13 +18,14 @@ UPGRADE_TIMEOUT_S = 60  # Helm gives the rollback the same time
 ROTATION = ("security.md", "Rotate the cluster secret")
 SCALING = ("kubernetes.md", "Scale the cluster")
 RESTORE = ("recovery.md", "Restore a backup")
+VALUES = ("kubernetes.md", "Keep your values in one file")
 
 
 def install(admin: Admin, tag: str) -> None:
     """Install the chart with loaded images, schedule backups, and connect the application."""
     installation = steps("kubernetes.md", "Install on Kubernetes", "helm install", "helm install")
     admin.follow(replaced(installation, {"tag=dev": f"tag={tag}"}))
-    admin.follow(steps("kubernetes.md", "Keep your values in one file"))
+    admin.follow(steps(*VALUES))
     admin.follow(steps("kubernetes.md", "Check the installation", last="raftctl status"))
     admin.follow(steps("recovery.md", "Schedule backups"))
 
@@ -183,3 +184,4 @@ def lose_namespace(admin: Admin) -> None:
     admin.terminal.enter("cp monday.backup.values.yaml my-values.yaml")
     assert admin.values() == values, "the backup has other values"
     admin.follow(steps("recovery.md", "Recreate a lost release") + steps(*RESTORE, "raftctl restore"))
+    admin.follow(steps(*VALUES))  # the installation has changed one with --set
