@@ -7,16 +7,14 @@ from typing import BinaryIO
 
 import click
 
+from raft_zmq.cli.backup_check import check_backup
 from raft_zmq.cli.backup_files import NAMES, SNAPSHOT_S, download, save, save_to_folder
 from raft_zmq.cli.context import POLL_S, Control, check_no_terminal, pass_control, wait_for_leader
-from raft_zmq.cli.data_directory import new_replica, read_backup
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import NotDoneError, RejectedError, SettingsError
 from raft_zmq.own_files import sync_output
-from raft_zmq.settings import Settings
-from raft_zmq.state_machine.errors import SnapshotError, describe
-from raft_zmq.state_machine.replica import Replica, revoked_in
-from raft_zmq.storage.backup import InvalidBackupError, explained_damage
+from raft_zmq.state_machine.replica import revoked_in
+from raft_zmq.storage.backup import explained_damage
 from raft_zmq.storage.snapshot_file import SnapshotReader, verify
 from raft_zmq.wire.client_messages import RestoreCluster
 
@@ -190,24 +188,12 @@ def _describe(file: Path, state_machine: str) -> str:
         raise SettingsError(
             f"{file} is a directory {f'whose latest backup is {newest}' if newest else 'with no backups'}."
         )
-    with explained_damage(file):
-        replica, _ = read_backup(file, replica=new_replica(Settings(state_machine=state_machine)))
-    _check_snapshot(replica, file)
+    replica = check_backup(file, state_machine)
     keys = "" if replica.store is None else f"{len(replica.store):,} keys and "
     return (
         f"{file} can be restored: {keys}{replica.sessions:,} client sessions, up to entry "
         f"{replica.last_applied:,}, {_size(file)}."
     )
-
-
-def _check_snapshot(replica: Replica, file: Path) -> None:
-    """Raise InvalidBackupError if the snapshot that completes a restore would fail."""
-    try:
-        for _ in replica.snapshot():
-            pass
-    except Exception as error:  # of a custom state machine
-        problem = error.problem if isinstance(error, SnapshotError) else f"`snapshot` failed with {describe(error)}."
-        raise InvalidBackupError(f"{file} cannot be restored. {problem} Fix the state machine.") from error
 
 
 def _check_no_pipe(file: Path) -> None:

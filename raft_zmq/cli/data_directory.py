@@ -1,16 +1,13 @@
 """Offline operations on a stopped node's data directory: `raft-node --check-data` and `raft-node --recover`."""
 
 from collections.abc import Iterable
-from functools import partial
 from pathlib import Path
 
-import click
 import msgspec
 
 from raft_zmq.core.membership import Member, Membership, encode
 from raft_zmq.core.messages import Entry, EntryKind, HardState
 from raft_zmq.host import REAL_HOST, Host
-from raft_zmq.node.check_process import check_in_child
 from raft_zmq.node.memory_gauge import MemoryGauge
 from raft_zmq.node.trimming_load import TrimmingLoad
 from raft_zmq.requests.administration import BOOTSTRAP_ID_BYTES
@@ -34,12 +31,7 @@ LOST_ENTRIES_MAX = 1 << 40
 
 def new_replica(settings: Settings) -> Replica:
     """Create an empty replica with the configured state machine. Raises SettingsError."""
-    replica = Replica(
-        new_machine(settings.state_machine),
-        survives_errors=settings.on_apply_error == "continue",
-        run_check=check_in_child,
-        warn=partial(click.echo, err=True),
-    )
+    replica = Replica(new_machine(settings.state_machine), survives_errors=settings.on_apply_error == "continue")
     replica.history.bytes_max = 0  # no watchers
     return replica
 

@@ -3,18 +3,16 @@
 import os
 import random
 import socket
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 
 from raft_zmq.host import Host
 from raft_zmq.monotonic import monotonic_s
 from raft_zmq.node import process_faults
-from raft_zmq.node.check_process import check_in_child
 from raft_zmq.node.memory_gauge import MemoryGauge
 from raft_zmq.observability.http import HttpServer, MemberReport
 from raft_zmq.observability.log import EventLog
 from raft_zmq.settings import Settings
-from raft_zmq.state_machine.snapshot_check import Check, Problem
 from raft_zmq.storage.journal import Journal, JournalFile
 from raft_zmq.transport import sockets
 from raft_zmq.wire.client_messages import InjectFault, NodeStatus
@@ -43,9 +41,6 @@ class NodeHost(Host):
 
     def memory_gauge(self) -> MemoryGauge:
         return MemoryGauge()
-
-    def check_snapshot(self, chunks: Iterator[bytes], check: Check) -> Iterator[bytes | Problem]:
-        return check_in_child(chunks, check)
 
     def event_log(self, settings: Settings) -> EventLog:
         return EventLog(settings.node_id, settings.log_level)

@@ -46,12 +46,6 @@ class MemoryGauge:
             trim(0)
 
 
-def mapped_bytes() -> int:
-    """The size of this process's private mappings, resident or not, which is what RLIMIT_DATA limits."""
-    *_, data_pages, _ = _OWN_PAGES.read_text(encoding="utf-8").split()
-    return int(data_pages) * os.sysconf("SC_PAGE_SIZE")
-
-
 def limit_files(root: Path = CONTROL_GROUPS, own_groups: Path = _OWN_GROUPS) -> list[Path]:
     """Return the memory limit files of this process's cgroup and its ancestors.
 

@@ -80,12 +80,7 @@ class Parts:
         settings, host = self.settings, self.host
         gauge = host.memory_gauge()
         self.memory = MemoryWatch(gauge=gauge)
-        self.replica = Replica(
-            machine,
-            survives_errors=settings.on_apply_error == "continue",
-            run_check=host.check_snapshot,
-            warn=lambda text: self.mailbox.post(partial(self.log.message, "warning", text)),
-        )
+        self.replica = Replica(machine, survives_errors=settings.on_apply_error == "continue")
         self.replica.history.fit_into(self.memory.limit_bytes)
         loading = TrimmingLoad(self.replica, gauge)
 

@@ -29,13 +29,13 @@ def reason_to_refuse(request: wire.AdminRequest, core: Status, replica: Replica)
 
     The node itself must start, because it may hold, join or restore the data of an existing cluster.
     """
-    if not isinstance(request, wire.BootstrapCluster) or core.membership.voters or not replica.snapshot_check:
+    if not isinstance(request, wire.BootstrapCluster) or core.membership.voters or not replica.snapshots.saves_fields:
         return ""
     try:
-        list(replica.snapshot_check.take())
+        list(replica.snapshots.take())
     except SnapshotError as error:
         return f"{error.problem} Fix the state machine, and restart the nodes"
-    except Exception:  # noqa: BLE001  # its `snapshot` may work once it has data
+    except Exception:  # noqa: BLE001  # of a field's own class, which may work once there is data
         return ""
     return ""
 

@@ -4,7 +4,7 @@
    in every process. Do not use a clock, random numbers, `hash()` of bytes or strings, or set iteration order.
 2. `apply` must not raise on bad client input, and should instead return an outcome that describes the error. An
    exception stops every node, unless the `on_apply_error` setting is `continue`.
-3. The state is in memory only. After a restart, `restore` and the log after the snapshot rebuild it (§7).
+3. A new instance is empty, even if it uses files. After a restart, `restore` and the log rebuild the state (§7).
 
 Nodes run `KeyValueStore` unless the `state_machine` setting names another class; see examples/counter.py. A service
 need not detect retries, because `Replica` passes each client command to it only once.
@@ -32,7 +32,7 @@ class StateMachine(Protocol):
         """Return the current state as an iterator over chunks of about 64 KiB.
 
         The call itself must be fast. Another thread iterates while `apply` changes the state, and the chunks must not
-        contain those changes. The node discards a snapshot that does.
+        contain those changes. A generator function is run to its end at once, so it suits only a small state.
         """
 
     def restore(self, chunks: Iterable[bytes]) -> None:

@@ -1,10 +1,12 @@
 """A base class that provides the snapshots of a small state machine."""
 
 from collections.abc import Iterable, Iterator
+from functools import cache
 
 import msgspec
 
 from raft_zmq.errors import StorageError
+from raft_zmq.state_machine.comparison import Column, columns, difference
 from raft_zmq.state_machine.errors import SnapshotError
 
 CHUNK_BYTES = 64 << 10
@@ -22,19 +24,25 @@ class StructMachine(msgspec.Struct):
         return msgspec.json.encode(self)
 
     def snapshot(self) -> Iterator[bytes]:
-        """Encode all fields. Raises SnapshotError if one does not have its declared type."""
+        """Encode all fields. Raises SnapshotError if one does not have its declared type.
+
+        The iterator raises it too, if a field would be restored with other values or types.
+        """
         try:
             state = msgspec.msgpack.encode(self)
-            msgspec.msgpack.decode(state, type=type(self))
+            restored = msgspec.msgpack.decode(state, type=_data_type(type(self)))
         except _ENCODING_ERRORS as error:
             field = _invalid_field(self)
             reason = f"the field {field} is invalid: {error}" if field else error
             raise SnapshotError(type(self).__name__, reason, field) from error
-        return (state[start : start + CHUNK_BYTES] for start in range(0, len(state), CHUNK_BYTES))
+
+        names = self.__struct_fields__ if type(self).restore is StructMachine.restore else ()  # another may convert
+        fields = {name: columns(getattr(self, name), is_encoded=True) for name in names}
+        return _checked_chunks(state, fields, restored)
 
     def restore(self, chunks: Iterable[bytes]) -> None:
         try:
-            restored = msgspec.msgpack.decode(b"".join(chunks), type=type(self))
+            restored = msgspec.msgpack.decode(b"".join(chunks), type=_data_type(type(self)))
         except (msgspec.DecodeError, UnicodeDecodeError) as error:
             raise StorageError(
                 f"The snapshot does not match the fields of {type(self).__name__}: {error}. "
@@ -42,6 +50,21 @@ class StructMachine(msgspec.Struct):
             ) from error
         for name in self.__struct_fields__:
             setattr(self, name, getattr(restored, name))
+
+
+@cache
+def _data_type(kind: type[StructMachine]) -> type[StructMachine]:
+    """A class with the same fields and encoding, whose instances run none of the machine's code."""
+    hooks = dict.fromkeys(("__post_init__", "__del__"), lambda _self: None)
+    return type(kind.__name__, (kind,), hooks)
+
+
+def _checked_chunks(state: bytes, fields: dict[str, list[Column]], restored: StructMachine) -> Iterator[bytes]:
+    for name, original in fields.items():
+        if found := difference(original, columns(getattr(restored, name), is_encoded=True)):
+            raise SnapshotError(type(restored).__name__, f"the field {name} would be restored {found}", name)
+    for start in range(0, len(state), CHUNK_BYTES):
+        yield state[start : start + CHUNK_BYTES]
 
 
 def _invalid_field(machine: StructMachine) -> str:

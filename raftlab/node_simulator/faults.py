@@ -69,8 +69,13 @@ def _refuse_snapshot(failing_call: str, number: int, call: str, path: Path) -> N
 
 
 def _broken_chunks() -> Iterator[bytes]:
-    yield b"an incomplete state"
-    raise TypeError("the state cannot be encoded")
+    """Stand in for a state machine's `snapshot`, and fail in the thread that writes the file."""
+
+    def chunks() -> Iterator[bytes]:
+        yield b"an incomplete state"
+        raise TypeError("the state cannot be encoded")
+
+    return chunks()
 
 
 def _broken_snapshot() -> Iterator[bytes]:

@@ -3,7 +3,7 @@
 import math
 import socket
 from asyncio import AbstractEventLoop
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from random import Random
 from typing import Any, cast
 
@@ -16,7 +16,6 @@ from raft_zmq.node.host import NodeHost
 from raft_zmq.node.memory_gauge import MemoryGauge
 from raft_zmq.observability.log import EventLog
 from raft_zmq.settings import Settings
-from raft_zmq.state_machine.snapshot_check import Check, Problem, check_at_once
 from raft_zmq.transport import sockets
 from raft_zmq.transport.poller import Poller
 from raft_zmq.wire.client_messages import InjectFault
@@ -102,9 +101,6 @@ class SimulatedHost(NodeHost):
 
     def memory_gauge(self) -> MemoryGauge:
         return self.memory
-
-    def check_snapshot(self, chunks: Iterator[bytes], check: Check) -> Iterator[bytes | Problem]:
-        return check_at_once(chunks, check)
 
     def event_log(self, settings: Settings) -> EventLog:
         return _EventList(settings, self.on_event)

@@ -12,6 +12,7 @@ import pytest
 from raft_zmq.client import config
 from raft_zmq.local import cluster as local
 from tests.ports import free_port
+from tests.unit.state_machine.own_snapshots import Typo
 from tests.waiting import TIMEOUT_S
 
 pytestmark = [pytest.mark.client, pytest.mark.docs]
@@ -43,6 +44,18 @@ def test_python_examples(directory, tmp_path, code):
     done = subprocess.run([sys.executable, str(program)], timeout=TIMEOUT_S, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     assert done.stdout.splitlines() == re.findall(r"print\(.*\)  # (.*)", code)
+
+
+@pytest.mark.parametrize(("machine", "exit_code"), [("examples.counter:Counter", 0), (f"{Typo.__module__}:Typo", 1)])
+def test_example_of_a_test_fails_only_for_a_faulty_machine(tmp_path, machine, exit_code):
+    (code,) = [code for code in OTHERS if "def test_" in code]
+    (tmp_path / "test_machine.py").write_text(code.replace("counter.py:Counter", machine))
+
+    command = [sys.executable, "-m", "pytest", f"--basetemp={tmp_path / 'runs'}"]
+    environment = ENVIRONMENT | {"PYTHONPATH": str(PAGE.parents[2])}
+    done = subprocess.run(command, cwd=tmp_path, env=environment, timeout=TIMEOUT_S, capture_output=True, text=True)
+
+    assert (done.returncode, "initial state" in done.stdout) == (exit_code, bool(exit_code)), done.stdout
 
 
 def test_configuration_example(tmp_path):

@@ -1,6 +1,8 @@
 """Neither a client's mistake nor a snapshot that cannot be restored stops a cluster with a custom state machine."""
 
-from typing import get_args
+import gzip
+import itertools
+from typing import ClassVar, get_args
 
 import msgspec
 import pytest
@@ -10,6 +12,7 @@ from raft_zmq.requests import requests
 from raft_zmq.wire import commands
 from tests.simulation.nodes.programs import restore
 from tests.unit.state_machine.extended_stores import Subclass, Wrapper
+from tests.unit.state_machine.own_snapshots import Database, Pickled, Pooled, Typo
 
 OPERATIONS = (
     commands.Put(b"a", b"1"),
@@ -141,16 +144,56 @@ def test_existing_cluster_keeps_running_with_such_a_machine(simulate, monkeypatc
     assert cluster.client().execute(b"row 1") == b"taken"
 
 
-class Forgetful(Seats):
-    def restore(self, chunks):
-        self.booked = [tuple(seat) for seat in msgspec.msgpack.decode(b"".join(chunks))["booked"]][1:]
-
-
-def test_backup_check_finds_a_restore_that_changes_the_state(simulate, tmp_path):
-    cluster = simulate(1, machine=Correct)
-    for seat in (b"row 1", b"row 2"):
+def backup_of(simulate, machine, folder):
+    cluster = simulate(1, machine=machine)
+    for seat in (b"row 1", b"row 2", b"row 3"):
         cluster.client().execute(seat)
-    cluster.succeed("backup", backup := str(tmp_path / "backup"))
+    cluster.succeed("backup", backup := str(folder / "backup"))
+    return lambda kind: cluster.raftctl("backup", "check", backup, f"--state-machine={kind.__module__}:{kind.__name__}")
 
-    cluster.succeed("backup", "check", backup, f"--state-machine={__name__}:Correct")
-    assert cluster.raftctl("backup", "check", backup, f"--state-machine={__name__}:Forgetful").failed(1, "field booked")
+
+class Stamped(Pooled):
+    """No two of its snapshots are equal."""
+
+    seconds: ClassVar = itertools.count()
+
+    def snapshot(self):
+        return iter([gzip.compress(b"".join(super().snapshot()), mtime=next(self.seconds))])
+
+    def restore(self, chunks):
+        super().restore([gzip.decompress(b"".join(chunks))])
+
+
+@pytest.mark.parametrize("machine", [Correct, Stamped, Database])
+def test_backup_check_accepts_a_correct_machine(simulate, tmp_path, machine):
+    assert "can be restored" in backup_of(simulate, machine, tmp_path)(machine).output
+
+
+class Forgetful(Pickled):
+    def restore(self, chunks):
+        super().restore(chunks)
+        self.state.pop()
+
+
+class Raises(Pickled):
+    def restore(self, chunks):
+        raise KeyError("lost")
+
+
+@pytest.mark.parametrize(("machine", "reason"), [(Forgetful, "field state"), (Typo, "initial"), (Raises, "KeyError")])
+def test_backup_check_finds_a_faulty_restore(simulate, tmp_path, machine, reason):
+    assert backup_of(simulate, Pickled, tmp_path)(machine).failed(1, reason)
+
+
+def test_node_whose_restore_has_no_effect_stops_and_keeps_the_snapshot(simulate, monkeypatch):
+    cluster = simulate(1, machine=Typo)
+    cluster.client().execute(b"row 1")
+    cluster.succeed("snapshot")
+    cluster.kill("n1")
+    cluster.start("n1")
+    cluster.run_for(1.0)
+    assert "left the machine in its initial state" in str(cluster["n1"].error)
+
+    monkeypatch.delattr(Typo, "restore")
+    cluster.start("n1")
+    assert cluster.client().read() == b"row 1"

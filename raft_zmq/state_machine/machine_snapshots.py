@@ -1,0 +1,117 @@
+"""Take and restore the snapshots of a state machine, without ever running a second instance of it.
+
+A `StructMachine` checks its own fields, so it can only lose state that is outside of them. Any other class is trusted,
+unless its `restore` has no effect.
+"""
+
+import contextlib
+import copy
+import inspect
+from annotationlib import Format, get_annotations
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from itertools import chain
+from typing import Final
+
+from raft_zmq.errors import StorageError
+from raft_zmq.state_machine.comparison import columns, difference, own_attributes
+from raft_zmq.state_machine.errors import SnapshotError
+from raft_zmq.state_machine.interface import StateMachine
+from raft_zmq.state_machine.kv import KeyValueStore
+from raft_zmq.state_machine.struct_machine import StructMachine
+
+SAMPLE_BYTES: Final = 256 << 10  # of a snapshot, to tell it from that of the initial state
+_NOT_COPIED: Final = object()
+
+
+class MachineSnapshots:
+    """The snapshots of one machine. Create it while the machine has its initial state."""
+
+    def __init__(self, machine: StateMachine) -> None:
+        self._machine = machine
+        self._name = type(machine).__name__
+        self.saves_fields = isinstance(machine, StructMachine) and _uses(machine, StructMachine, "snapshot")
+        self._constants = {name: _copy(getattr(machine, name)) for name in self._unsaved_names()}
+        has_own_restore = not any(_uses(machine, kind, "restore") for kind in (StructMachine, KeyValueStore))
+        self._initial = self._current_sample() if has_own_restore else None
+
+    def take(self) -> Iterator[bytes]:
+        """Return the current state as chunks, for any thread. Both steps may raise whatever the machine raises."""
+        for name in self._unsaved_names():
+            if name not in self._constants or _has_changed(self._constants[name], getattr(self._machine, name)):
+                reason = f"the field {name} is not saved, because it has no annotation (use ClassVar for a cache)"
+                raise SnapshotError(self._name, reason, name)
+
+        chunks = self._machine.snapshot()
+        if inspect.isgeneratorfunction(self._machine.snapshot):  # it has not even begun, so it would see later changes
+            return iter(copies(chunks))
+        return chunks
+
+    def restore(self, chunks: Iterator[bytes]) -> None:
+        """Replace the machine's state. Raises StorageError if that loses all data."""
+        if self._initial is None:
+            self._machine.restore(chunks)
+            return
+
+        head = _head(chunks)
+        self._machine.restore(chain(head, chunks))
+        if _sample(head) != self._initial == self._current_sample():
+            raise StorageError(
+                f"{self._name}.restore left the machine in its initial state, although the snapshot differs from it. "
+                "The snapshot is intact, so fix `restore`. If the snapshot is of the initial state in an older "
+                "encoding, start the class that wrote it, change its state, and run `raftctl snapshot`."
+            )
+
+    def _current_sample(self) -> Counter[int] | None:
+        with contextlib.suppress(Exception):  # a custom `snapshot` may work only once it has data
+            return _sample(_head(iter(self._machine.snapshot())))
+        return None
+
+    def _unsaved_names(self) -> list[str]:
+        """The attributes of a `StructMachine` that are neither fields nor a ClassVar. They may be state by mistake."""
+        if not self.saves_fields:
+            return []
+        kind = type(self._machine)
+        bases = [base for base in kind.__mro__ if base not in StructMachine.__mro__]
+        shared = {name for base in bases for name, value in vars(base).items() if not hasattr(value, "__get__")}
+        annotated = {name for base in bases for name in get_annotations(base, format=Format.FORWARDREF)}
+        names = shared.union(own_attributes(kind, [self._machine])) - annotated
+        return sorted(name for name in names if not name.startswith("__"))
+
+
+def copies(chunks: Iterable[bytes]) -> list[bytes]:
+    return [b"".join([chunk]) for chunk in chunks]  # the machine may reuse a buffer
+
+
+def _uses(machine: StateMachine, kind: type, name: str) -> bool:
+    """Whether the machine's method is that of this class, by inheritance or from an instance that it wraps."""
+    return getattr(getattr(machine, name), "__func__", None) is getattr(kind, name)
+
+
+def _copy(value: object) -> object:
+    with contextlib.suppress(Exception):  # such as a lock or a decoder
+        return copy.deepcopy(value)
+    return _NOT_COPIED
+
+
+def _has_changed(initial: object, value: object) -> bool:
+    """Whether an attribute differs from its copy. Its own `==` may ignore a cache, as that of a path does."""
+    if initial is _NOT_COPIED or initial is value:
+        return False
+    return bool(difference(columns(initial), columns(value))) and initial != value
+
+
+def _head(chunks: Iterator[bytes]) -> list[bytes]:
+    """Take chunks until there are SAMPLE_BYTES."""
+    head, size_bytes = [], 0
+    for chunk in chunks:
+        head += copies([chunk])
+        size_bytes += len(chunk)
+        if size_bytes >= SAMPLE_BYTES:
+            break
+    return head
+
+
+def _sample(head: list[bytes]) -> Counter[int]:
+    """Count the first bytes of a snapshot. Their order says nothing, because each process orders a set differently."""
+    return Counter(b"".join(head)[:SAMPLE_BYTES])
