@@ -104,7 +104,8 @@ class Compaction(msgspec.Struct, eq=False):
     def check(self, now_s: float) -> None:
         """Delete old entries, and start a snapshot if one is due. Call this several times per second."""
         self._log_bytes_before = max(0, self._log_bytes_before - self.kept_log.trim(is_writing=self._writing))
-        is_urgent = self.memory.tight and now_s >= self._failed_at_s + _TIGHT_RETRY_S
+        is_hopeless = bool(self._failed_field)  # each attempt would only stall the node for the check
+        is_urgent = self.memory.tight and not is_hopeless and now_s >= self._failed_at_s + _TIGHT_RETRY_S
         if (now_s >= self._retry_at_s or is_urgent) and self._is_due() and self.disk.may_snapshot(now_s):
             self._begin()
 

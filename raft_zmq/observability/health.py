@@ -10,6 +10,7 @@ from raft_zmq.wire.client_messages import NAME_IS_REVOKED, NodeStatus
 from raft_zmq.wire.commands import SINCE_VERSION, Revoke
 from raft_zmq.wire.frames import FIRST_RELEASES
 
+_GROWS = "grows until writes fail with memory_full"
 _LEADER_BOTTLENECKS = {
     "disk": "its disk is slow",
     "cpu": "its process stalls or is short of CPU",
@@ -275,11 +276,11 @@ def _failed_snapshots(statuses: Sequence[NodeStatus]) -> Iterator[str]:
         if status.unrestorable_field:
             yield (
                 f"{status.node_id}: a snapshot would not restore the field {status.unrestorable_field}, "
-                "so the Raft log keeps growing. See the node's log, fix the state machine, and restart the nodes."
+                f"so the Raft log {_GROWS}. See the node's log, fix the state machine, and restart the nodes."
             )
         elif status.snapshot_failed:
             yield (
-                f"{status.node_id}: its last snapshot failed, so its Raft log keeps growing. See the node's log for "
+                f"{status.node_id}: its last snapshot failed, so its Raft log {_GROWS}. See the node's log for "
                 f"the error. The node retries by itself; to retry now, run `raftctl snapshot {status.node_id}`."
             )
 
@@ -293,7 +294,7 @@ def _full(statuses: Sequence[NodeStatus]) -> Iterator[str]:
                 "receives no new entries. Raise its memory limit, or delete keys and then restart it with an empty "
                 "data directory."
             )
-        elif status.memory == "full":
+        elif status.memory == "full" and not status.snapshot_failed:  # otherwise, deleting keys would not help
             yield (
                 f"{status.node_id}: memory is full ({used} of {limit} MiB in use). If it is the leader, it rejects "
                 "writes. Delete keys, or raise the memory limit of all nodes."

@@ -4,6 +4,7 @@ import time
 from collections import deque
 from collections.abc import Callable
 from operator import attrgetter
+from typing import NamedTuple
 
 import msgspec
 
@@ -30,6 +31,13 @@ from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 _OPENING_BYTES = 128  # fits any valid OpenSession; urgent commands have no limit in bytes
 
 command_of: Callable[[Pending], bytes] = attrgetter("request.command")  # of a write that `Writes.add` has accepted
+
+
+class MemoryShortage(NamedTuple):
+    """Why the leader rejects writes. With deletes, it also accepts the commands of sessions and locks."""
+
+    reason: str
+    allows_deletes: bool = True
 
 
 class Writes:
@@ -76,8 +84,8 @@ class Writes:
         window, connections = self.window, self.turns.connections
         return connections > 0 and window.room_writes >= 1 and window.room_bytes > 0 and window.room_us(connections) > 0
 
-    def add(self, pending: Pending, command: bytes, memory_full: str) -> None:
-        """Queue a write for the next proposal. `memory_full`: why only deletes are accepted, or ""."""
+    def add(self, pending: Pending, command: bytes, memory_full: MemoryShortage | None) -> None:
+        """Queue a write for the next proposal, or reject it."""
         decoded = decode_client_command(command)
         operation = None
         if self._is_store and type(decoded) is SessionCommand and len(command) <= COMMAND_BYTES_MAX:
@@ -95,8 +103,8 @@ class Writes:
         elif len(command) > COMMAND_BYTES_MAX:
             message = f"expected a command of at most {COMMAND_BYTES_MAX} bytes, found {len(command)}"
             self._responses.reject(pending, "invalid", message)
-        elif memory_full and not frees_memory(decoded):
-            self._responses.reject(pending, "memory_full", memory_full)
+        elif memory_full and not (memory_full.allows_deletes and frees_memory(decoded)):
+            self._responses.reject(pending, "memory_full", memory_full.reason)
         elif kind is ClaimLock or kind is ReleaseLock or (kind is OpenSession and len(command) <= _OPENING_BYTES):
             self._urgent.append(pending)
         elif self.turns.is_waiting(pending):  # the client has resent it, and one response will do

@@ -85,7 +85,7 @@ def copies(chunks: Iterable[bytes]) -> list[bytes]:
 
 def _uses(machine: StateMachine, kind: type, name: str) -> bool:
     """Whether the machine's method is that of this class, by inheritance or from an instance that it wraps."""
-    return getattr(getattr(machine, name), "__func__", None) is getattr(kind, name)
+    return getattr(getattr(machine, name, None), "__func__", None) is getattr(kind, name)
 
 
 def _copy(value: object) -> object:

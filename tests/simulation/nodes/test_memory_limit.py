@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_zmq import events
+from raft_zmq import StructMachine, events
 from raft_zmq.errors import InvariantError, RejectedError
 from raft_zmq.observability.health import health
 from raftlab.node_simulator.memory import SimulatedMemory
@@ -244,3 +244,42 @@ def test_restart_returns_freed_memory_before_the_limit(simulate, monkeypatch, ha
     node.memory_limit_bytes = LIMIT_BYTES
     cluster.start(node.name)
     assert LIMIT_BYTES / 2 < max(resident) < LIMIT_BYTES
+
+
+class Unrestorable(StructMachine):
+    values: list = []  # noqa: RUF012
+
+    def apply(self, operation):
+        self.values.append((operation,))
+        return b""
+
+
+def fill_log(write):
+    with pytest.raises(RejectedError, match=r"memory full: .* snapshots fail"):
+        [write() for _ in range(2 * LIMIT_BYTES // len(VALUE))]
+
+
+def test_failing_snapshots_end_writes_before_any_memory_is_full(simulate):
+    cluster = simulate(machine=Unrestorable, memory_limit_bytes=LIMIT_BYTES, **SIZES)
+    client = cluster.client()
+    fill_log(lambda: client.execute(VALUE))
+    cluster.kill(*cluster.nodes)
+    cluster.start(*cluster.nodes)
+    cluster.run_for(1.0)
+    fill_log(lambda: client.execute(VALUE))
+
+    assert not any(node.logged(events.MemoryStateChanged) or node.logged(events.SnapshotTaken) for node in cluster)
+    assert "until writes fail" in cluster.raftctl("status").output
+
+
+def test_deletes_cannot_fill_a_log_that_no_snapshot_frees(simulate):
+    """Lock renewals, which are also accepted when memory is full, would do the same more slowly."""
+    cluster = simulate(1, memory_limit_bytes=LIMIT_BYTES, **SIZES)
+    cluster["n1"].state_machine.snapshot = None
+    client, keys = cluster.client(), [b"%4096d" % number for number in range(16)]
+    fill_log(lambda: client.transact(delete=keys))
+    assert cluster["n1"].status.memory == "full"
+
+    del cluster["n1"].state_machine.snapshot
+    cluster.run_until(lambda: cluster["n1"].status.memory == "good")
+    client.put(b"key", VALUE)

@@ -87,7 +87,7 @@ class Node(Server):
         for item in (*self.requests.begin_turn(), *self.requests.take_upgrade()):
             self.step(item)
 
-    def submit(self, *requests, connection=b"client", memory_full=""):
+    def submit(self, *requests, connection=b"client", memory_full=None):
         """Receive requests and take one turn, in which no follower replies."""
         self.requests.receive([(connection, "client", list(requests))], self.now_s, memory_full)
         self.turn()

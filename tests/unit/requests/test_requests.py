@@ -17,7 +17,7 @@ from raft_zmq.requests import requests
 from raft_zmq.requests.reads import QUERY_BYTES_MAX
 from raft_zmq.requests.requests import Requests
 from raft_zmq.requests.responses import OVERLOADED_RETRY_S, Admission, Pending, Responses
-from raft_zmq.requests.writes import Writes
+from raft_zmq.requests.writes import MemoryShortage, Writes
 from raft_zmq.state_machine.replica import SESSION_EXPIRED
 from raft_zmq.wire.client_messages import (
     Busy,
@@ -63,13 +63,13 @@ class World:
             raft, self.responses, self.measures, lambda query: b"found " + query, waiting_bytes_max
         )
 
-    def receive(self, *requests, memory_full=""):
+    def receive(self, *requests, memory_full=None):
         self.others += self.requests.receive([(CLIENT, "client", list(requests))], NOW_S, memory_full)
 
     def begin_turn(self):
         self.stepped += self.requests.begin_turn()
 
-    def ask(self, *requests, memory_full=""):
+    def ask(self, *requests, memory_full=None):
         """Returns the tickets of the newest inputs."""
         self.receive(*requests, memory_full=memory_full)
         self.begin_turn()
@@ -126,7 +126,7 @@ def command(operation: Operation) -> bytes:
 
 def test_full_memory_rejects_growing_writes_only(world):
     world.state.role = Role.LEADER
-    full = "the leader's memory is full"
+    full = MemoryShortage("the leader's memory is full")
     world.ask(
         Write(1, command(Put(b"k", b"v"))), Write(2, command(Increment(b"k", 1))), Read(3, b"key"), memory_full=full
     )
@@ -141,7 +141,7 @@ def test_full_memory_rejects_growing_writes_only(world):
 
 def test_follower_with_full_memory_redirects_writes(world):
     """another node may have a higher limit"""
-    (ticket,) = world.ask(Write(1, command(Put(b"k", b"v"))), memory_full="the memory is full")
+    (ticket,) = world.ask(Write(1, command(Put(b"k", b"v"))), memory_full=MemoryShortage("the memory is full"))
     world.reject(ticket, "not_leader")
     assert [type(response) for response in world.take_responses()] == [Redirect]
 
