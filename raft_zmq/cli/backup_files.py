@@ -47,12 +47,11 @@ def save(
             copy = receive(client, node, partial(_write, new, make_space))
             with explained_damage(new, f"The new copy of {file}"):
                 meta = verify(new)
-            total_bytes = new.stat().st_size
     except OSError as error:
         fix = "Free up some space, or choose another disk." if is_out_of_space(error) else "Choose another file."
         raise SettingsError(f"Cannot write {file}: {str(error.strerror).lower()}. {fix}") from error
 
-    confirm_saved(client, copy, total_bytes)
+    confirm_saved(client, copy)
     return meta
 
 
@@ -81,9 +80,8 @@ def download(client: RaftClient, node: str = "") -> Iterator[SnapshotPart]:
     counts as saved when the caller asks for more after the last part.
     """
     copy = receive(client, node, lambda parts: deque(parts, maxlen=0))
-    for part in verified_parts(client, copy):
-        yield part
-    confirm_saved(client, copy, part.total_bytes)
+    yield from verified_parts(client, copy)
+    confirm_saved(client, copy)
 
 
 def _write(file: Path, make_space: MakeSpace, parts: Iterable[SnapshotPart]) -> None:

@@ -13,7 +13,8 @@ from raft_zmq.client.calls import Call
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.engine import Engine
 from raft_zmq.errors import NotDoneError, OutcomeUnknownError, PeerError, RaftLabError, RejectedError
-from raft_zmq.storage.snapshot_stream import StreamCheck
+from raft_zmq.state_machine.replica import without_history
+from raft_zmq.storage.snapshot_stream import StreamCopy
 from raft_zmq.waiting import wait
 from raft_zmq.wire.client_messages import CopyData, NodeStatus, ReadSnapshot, SnapshotPart, Status, TakeSnapshot
 
@@ -30,11 +31,12 @@ RETRY_PAUSE_S = 0.5
 _WITHOUT_LEADER = "To back up a single node without a leader, use `raftctl backup --node NODE FILE`."
 
 
-class Copy(NamedTuple):
+class Copy(msgspec.Struct):
     """A snapshot that is ready to be read from a node."""
 
     address: str
     last_index: int
+    total_bytes: int = 0  # on the node; known once it has been read
 
 
 class _Source(NamedTuple):
@@ -87,24 +89,25 @@ def _summary(problems: dict[str, str]) -> str:
     )
 
 
-def confirm_saved(client: RaftClient, copy: Copy, total_bytes: int) -> None:
+def confirm_saved(client: RaftClient, copy: Copy) -> None:
     """Let the node count the backup in its metric. The backup is good even if the node is gone by now."""
     with suppress(RaftLabError):
-        client.ask(partial(ReadSnapshot, index=copy.last_index, offset=total_bytes), SnapshotPart, copy.address)
+        client.ask(partial(ReadSnapshot, index=copy.last_index, offset=copy.total_bytes), SnapshotPart, copy.address)
 
 
 def verified_parts(client: RaftClient, copy: Copy) -> Iterator[SnapshotPart]:
-    """Yield the parts of the file. Raises PeerError before the last one if the file is damaged."""
-    check = StreamCheck()
+    """Yield the parts of the backup. Raises PeerError before the last one if the file is damaged."""
+    stream = StreamCopy(without_history)
     offset = 0
     is_last = False
     while not is_last:
         read = partial(ReadSnapshot, index=copy.last_index, offset=offset, confirms=True)
         part = client.ask(read, SnapshotPart, copy.address)
         offset += len(part.data)
+        copy.total_bytes = part.total_bytes
         is_last = offset >= part.total_bytes or not part.data
-        check.add(part.data, is_last)
-        yield part
+        if data := stream.add(part.data, is_last):
+            yield SnapshotPart(part.total_bytes - stream.dropped_bytes, data)
 
 
 def _copy_of(call: Call, acknowledged: int) -> Copy:

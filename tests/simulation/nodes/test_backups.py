@@ -157,3 +157,24 @@ def test_other_nodes_are_asked_again_while_one_hangs(simulate, tmp_path):
 @pytest.mark.slow
 def test_backup_does_not_wait_for_a_node_that_was_down_when_its_turn_came():
     assert not run_seed(73864).failure
+
+
+@pytest.mark.parametrize("back_up", [save, stream])
+def test_backup_omits_the_old_values_that_the_node_keeps_for_watches(simulate, tmp_path, back_up):
+    cluster = simulate(1)
+    client = cluster.client()
+    after = client.get_prefix(b"").revision
+    for key in (b"deleted", b"overwritten"):
+        client.put(key, b"old secret" * 10_000)
+    client.delete(b"deleted")
+    client.put(b"overwritten", b"new")
+
+    back_up(client, file := tmp_path / "backup")
+
+    assert b"old secret" not in file.read_bytes()
+    assert len(read_backup(file)[0].store) == 1
+    assert cluster["n1"].node.parts.measures.backup_at_s
+    cluster.kill("n1")
+    cluster.start("n1")
+    with client.watch(b"deleted", after=after) as watch:
+        assert watch.next(timeout_s=5).value.startswith(b"old secret")

@@ -25,7 +25,7 @@ from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.backup import InvalidBackupError, accept
 from raft_zmq.storage.disk import Disk
-from raft_zmq.storage.snapshot_stream import StreamCheck
+from raft_zmq.storage.snapshot_stream import StreamCopy
 from raft_zmq.storage.storage import Storage
 from raft_zmq.wire.client_messages import NodeStatus, SnapshotPart
 from raft_zmq.wire.codec import encode
@@ -207,12 +207,12 @@ def send(monkeypatch: pytest.MonkeyPatch, content: bytes) -> None:
 
 def test_each_changed_or_missing_byte_of_a_stream_is_detected(backup: Path) -> None:
     content = backup.read_bytes()
-    StreamCheck().add(content, is_last=True)
+    assert StreamCopy(bytes).add(content, is_last=True) == content
     for offset, byte in enumerate(content):
         changed = content[:offset] + bytes([byte ^ 1]) + content[offset + 1 :]
         for damaged in (changed, content[:offset]):
             with pytest.raises(PeerError):
-                StreamCheck().add(damaged, is_last=True)
+                StreamCopy(bytes).add(damaged, is_last=True)
 
 
 def test_backup_is_saved_through_a_link(backup: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
