@@ -80,7 +80,7 @@ class Parts:
         settings, host = self.settings, self.host
         gauge = host.memory_gauge()
         self.memory = MemoryWatch(gauge=gauge)
-        self.replica = Replica(machine, survives_errors=settings.on_apply_error == "continue")
+        self.replica = Replica(machine, survives_errors=settings.on_apply_error == "continue", sleep=host.sleep)
         self.replica.history.fit_into(self.memory.limit_bytes)
         loading = TrimmingLoad(self.replica, gauge)
 

@@ -9,7 +9,7 @@ import copy
 import inspect
 from annotationlib import Format, get_annotations
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from itertools import chain
 from typing import Final
 
@@ -21,14 +21,16 @@ from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.struct_machine import StructMachine
 
 SAMPLE_BYTES: Final = 256 << 10  # of a snapshot, to tell it from that of the initial state
+TIMESTAMP_S: Final = 2.0  # the resolution of a ZIP file; that of gzip and tar is 1 s
 _NOT_COPIED: Final = object()
 
 
 class MachineSnapshots:
     """The snapshots of one machine. Create it while the machine has its initial state."""
 
-    def __init__(self, machine: StateMachine) -> None:
+    def __init__(self, machine: StateMachine, sleep: Callable[[float], None]) -> None:
         self._machine = machine
+        self._sleep = sleep
         self._name = type(machine).__name__
         self.saves_fields = isinstance(machine, StructMachine) and _uses(machine, StructMachine, "snapshot")
         self._constants = {name: _copy(getattr(machine, name)) for name in self._unsaved_names()}
@@ -55,12 +57,19 @@ class MachineSnapshots:
 
         head = _head(chunks)
         self._machine.restore(chain(head, chunks))
-        if _sample(head) != self._initial == self._current_sample():
+        if _sample(head) != self._initial and self._stays_initial():
             raise StorageError(
                 f"{self._name}.restore left the machine in its initial state, although the snapshot differs from it. "
                 "The snapshot is intact, so fix `restore`. If the snapshot is of the initial state in an older "
                 "encoding, start the class that wrote it, change its state, and run `raftctl snapshot`."
             )
+
+    def _stays_initial(self) -> bool:
+        """Whether the machine writes its initial snapshot, now and later. One with the time in it proves nothing."""
+        if self._current_sample() != self._initial:
+            return False
+        self._sleep(TIMESTAMP_S)
+        return self._current_sample() == self._initial
 
     def _current_sample(self) -> Counter[int] | None:
         with contextlib.suppress(Exception):  # a custom `snapshot` may work only once it has data

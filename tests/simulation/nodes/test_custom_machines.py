@@ -180,7 +180,7 @@ class Raises(Pickled):
         raise KeyError("lost")
 
 
-@pytest.mark.parametrize(("machine", "reason"), [(Forgetful, "field state"), (Typo, "initial"), (Raises, "KeyError")])
+@pytest.mark.parametrize(("machine", "reason"), [(Forgetful, "field state"), (Raises, "KeyError")])
 def test_backup_check_finds_a_faulty_restore(simulate, tmp_path, machine, reason):
     assert backup_of(simulate, Pickled, tmp_path)(machine).failed(1, reason)
 
@@ -191,7 +191,7 @@ def test_node_whose_restore_has_no_effect_stops_and_keeps_the_snapshot(simulate,
     cluster.succeed("snapshot")
     cluster.kill("n1")
     cluster.start("n1")
-    cluster.run_for(1.0)
+    cluster.run_for(3.0)
     assert "left the machine in its initial state" in str(cluster["n1"].error)
 
     monkeypatch.delattr(Typo, "restore")

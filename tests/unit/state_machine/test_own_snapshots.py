@@ -1,5 +1,6 @@
 """A class with its own `snapshot` and `restore` is trusted, unless a restore loses all its data."""
 
+import gzip
 import json
 from concurrent.futures import ThreadPoolExecutor
 
@@ -19,7 +20,7 @@ def snapshot(machine, *operations):
 
 
 def restored(machine, chunks):
-    Replica(machine).restore(chunks)
+    Replica(machine, sleep=lambda _seconds: None).restore(chunks)
     return machine.query(b"")
 
 
@@ -75,6 +76,25 @@ def test_initial_state_in_another_order_is_not_data():
 
     Replica(machine := Seats("AB")).restore(snapshot(Seats("BA")))
     assert machine.free == {"A", "B"}
+
+
+def test_initial_state_with_another_timestamp_is_not_data():
+    class Compressed(Pickled):
+        def __init__(self, now_s):
+            self.state, self.now_s = [], now_s
+
+        def sleep(self, seconds):
+            self.now_s += seconds
+
+        def snapshot(self):
+            return iter([gzip.compress(next(super().snapshot()), mtime=self.now_s)])
+
+        def restore(self, chunks):
+            super().restore([gzip.decompress(b"".join(chunks))])
+
+    machine = Compressed(now_s=100)
+    Replica(machine, sleep=machine.sleep).restore(snapshot(Compressed(now_s=7)))
+    assert machine.state == []
 
 
 def test_snapshot_may_work_only_with_data():
