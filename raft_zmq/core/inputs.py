@@ -31,6 +31,7 @@ class Propose(Input, frozen=True):
 
     ticket: int
     commands: list[bytes]
+    uses_reserve: bool = False  # exempt from backpressure, so the caller must keep such commands few and small
 
 
 class Read(Input, frozen=True):

@@ -9,15 +9,15 @@ from raft_zmq.core.state import State
 from raft_zmq.events import PeerReincarnated, SnapshotSent
 
 
-def propose(state: State, ticket: int, commands: list[bytes]) -> None:
+def propose(state: State, ticket: int, commands: list[bytes], uses_reserve: bool) -> None:
     """Append the client's commands, or reject them (§5.3)."""
     if state.role is not Role.LEADER:
         state.reject(ticket, "not_leader")
     elif state.transfer is not None:
         state.reject(ticket, "transferring")
-    elif state.uncommitted_bytes > state.config.uncommitted_bytes_max:
+    elif not uses_reserve and state.uncommitted_bytes > state.config.uncommitted_bytes_max:
         state.reject(ticket, "busy")
-    elif full := _full_disks(state):
+    elif not uses_reserve and (full := _full_disks(state)):
         detail = f"the disk cannot accept more data on {full}; `raftctl status` shows why"
         state.reject(ticket, "disk_full", detail)
     else:

@@ -71,7 +71,7 @@ class Raft:
                     self._learn_from(item)
                     self._receive(item.sender, item.incarnation, item.message)
             case inputs.Propose():
-                leading.propose(state, item.ticket, item.commands)
+                leading.propose(state, item.ticket, item.commands, item.uses_reserve)
             case inputs.Read():
                 reads.request(state, item.ticket)
             case inputs.Tick():

@@ -1,7 +1,8 @@
 """Monitor the disk: notify the core when it is full, and transfer leadership to a node with a healthier disk.
 
 The disk counts as full when the next log segment cannot be allocated. About half of the current segment is still free
-at that point, which is enough to take part in elections and to store a new leader's first entries.
+at that point. This reserve is for elections, a new leader's first entries, and the steps of the cluster's clock. The
+steps end by themselves, because nobody can renew a lock or a session on a full disk.
 
 If the data directory is deleted, the node's data exists only in memory. The node stops accepting writes but keeps
 running, because it may hold the only copy.
@@ -25,6 +26,7 @@ PEAK_HALF_LIFE_S = 10.0  # decay of a follower's slowest sync; on a shared disk,
 RETRY_S = 1.0  # interval between allocation attempts
 SNAPSHOT_RETRY_S = 10.0  # delay after a snapshot ran out of space
 TRANSFER_RETRY_S = 10.0  # minimum interval between leadership transfers
+ELECTION_BYTES = 64 << 10  # the end of the reserve, which the clock leaves alone
 _EVENTS: Final = {"usable": events.DiskUsable, "full": events.DiskFull, "deleted": events.DataDeleted}
 
 
@@ -100,6 +102,11 @@ class DiskWatch:
     def full(self) -> bool:
         """Whether the log cannot grow, because the disk is full or the data directory was deleted."""
         return self.state != "usable"
+
+    @property
+    def has_reserve(self) -> bool:
+        """Whether a step of the clock fits into the log, even if the disk is full."""
+        return not self.awaits_space and (not self.full or self._wal.free_bytes > ELECTION_BYTES)
 
     def snapshot_found_no_space(self, now_s: float, *, received: bool = False) -> None:
         """Free some space and pause snapshots for SNAPSHOT_RETRY_S, after a snapshot could not be stored.

@@ -9,8 +9,9 @@ _FIRST_STEP_MS = 100
 class ClusterClock:
     """Advances cluster time in steps of a tenth of the shortest time-to-live, while there are sessions or locks.
 
-    Cluster time never runs faster than real time, so nothing expires early. A long gap, such as a process pause or an
-    election, counts for very little, because clients could not renew anything during it.
+    Each step adds the real time since the previous one of this term, even if that is not applied yet. So nothing
+    expires early, and slow commits lose no time. A long gap, such as a process pause, counts for at most a tenth of
+    the sessions' time-to-live, because clients could not use their sessions during it.
 
     The time after a leader's last step is lost. While there are locks, a new leader therefore starts with short steps
     and doubles them, so that even short terms count.
@@ -21,15 +22,12 @@ class ClusterClock:
         self._step_ms = self._ttl_ms // STEPS_PER_TTL
         self._stepped_s = -self._step_ms / 1000  # time of the last step, by the caller's monotonic clock
         self._elected_s = self._stepped_s
-
-    @property
-    def next_s(self) -> float:
-        """The time of the next step if there are no locks."""
-        return self._stepped_s + self._step_ms / 1000
+        self._proposed_ms = 0  # cluster time of the last step
 
     def restart(self, now_s: float) -> None:
         """Schedule the next step; called when the node becomes leader."""
         self._stepped_s = self._elected_s = now_s
+        self._proposed_ms = 0  # another leader may have replaced the steps of an earlier term
 
     def due(
         self, now_s: float, cluster_time_ms: int, sessions: int, lock_ttl_ms: int | None = None
@@ -47,5 +45,6 @@ class ClusterClock:
         self._stepped_s = now_s
         if sessions == 0 and lock_ttl_ms is None:
             return None
-        step_ms = min(elapsed_ms, 2 * interval_ms, self._step_ms)
-        return AdvanceClock(cluster_time_ms=cluster_time_ms + step_ms, session_ttl_ms=self._ttl_ms)
+        self._proposed_ms = max(self._proposed_ms, cluster_time_ms) + min(elapsed_ms, self._step_ms)
+        # A session's idle time counts from the step before its last use, so up to one step of it has not passed.
+        return AdvanceClock(self._proposed_ms, session_ttl_ms=self._ttl_ms + self._step_ms - 1)

@@ -59,6 +59,14 @@ def test_full_disk_is_reported_once_and_leadership_transferred(world):
     assert world.events == ["DiskFull", "DiskTransferStarted", "DiskUsable"]
 
 
+def test_clock_waits_behind_a_record_that_does_not_fit(world):
+    world.wal.disk_full, world.wal.free_bytes = True, 1 << 20
+    world.watch.check(0.0)
+    assert world.watch.has_reserve
+    world.watch.awaits_space = True
+    assert not world.watch.has_reserve
+
+
 def test_three_slow_syncs_of_five_transfer_leadership(world):
     world.sync(SLOW_S, FAST_S, FAST_S, SLOW_S, FAST_S, FAST_S)
     assert world.stepped == []

@@ -66,15 +66,17 @@ def test_waiter_that_does_not_renew_leaves_the_queue(log):
     assert claim(log, b"c") > 0
 
 
-@given(st.floats(0, 100), st.lists(st.floats(0.001, 3), min_size=1, max_size=100))
-def test_lock_lasts_at_least_its_ttl_in_real_time(claimed_s, pauses_s):
-    log, clock, now_s = AppliedLog(), ClusterClock(900), claimed_s
+@given(st.floats(0, 100), st.lists(st.floats(0.001, 3), min_size=1, max_size=100), st.integers(0, 5))
+def test_lock_lasts_at_least_its_ttl_in_real_time(claimed_s, pauses_s, in_flight_max):
+    log, clock, now_s, in_flight = AppliedLog(), ClusterClock(900), claimed_s, []
     clock.restart(0.0)
     claim(log, b"a")
     for pause_s in pauses_s:
         now_s += pause_s
         if step := clock.due(now_s, log.replica.cluster_time_ms, 0, log.replica.locks.shortest_ttl_ms()):
-            log.add(step)
+            in_flight.append(step)
+        if len(in_flight) > in_flight_max:
+            log.add(in_flight.pop(0))
         assert len(log.replica.locks) or now_s - claimed_s > TTL_MS / 1000 - 1e-6
 
 

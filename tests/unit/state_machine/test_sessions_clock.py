@@ -1,6 +1,6 @@
 """The leader's hand on cluster time (thesis 6.3)."""
 
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from raft_zmq.state_machine.clock import ClusterClock
@@ -12,9 +12,8 @@ def test_clock_advances_ten_times_per_session_ttl():
     clock = ClusterClock(session_ttl_s=10.0)
     clock.restart(now_s=100.0)
     assert clock.due(100.9, cluster_time_ms=5, sessions=1) is None
-    assert clock.due(101.0, cluster_time_ms=5, sessions=1) == AdvanceClock(cluster_time_ms=1005, session_ttl_ms=10_000)
+    assert clock.due(101.0, cluster_time_ms=5, sessions=1) == AdvanceClock(cluster_time_ms=1005, session_ttl_ms=10_999)
     assert clock.due(101.9, cluster_time_ms=1005, sessions=1) is None
-    assert clock.next_s == 102.0
 
 
 def test_without_sessions_nothing_is_proposed():
@@ -34,15 +33,17 @@ def test_a_gap_counts_for_one_step():
     ttl_s=st.floats(0.1, 3600),
     used_s=st.floats(0, 1000),
     polls_s=st.lists(st.floats(0.001, 400), min_size=1, max_size=200),
+    lock_ttl_ms=st.sampled_from([None, 1000]),
 )
-def test_session_lasts_at_least_its_ttl(ttl_s, used_s, polls_s):
+@example(ttl_s=10.0, used_s=0.9, polls_s=[0.125] * 100, lock_ttl_ms=1000)  # a long step, and then short ones
+def test_session_lasts_at_least_its_ttl(ttl_s, used_s, polls_s, lock_ttl_ms):
     clock, sessions = ClusterClock(ttl_s), Sessions()
     clock.restart(0.0)
     now_s = used_s
     sessions.open(b"nonce", index=1)
     for wait_s in polls_s:
         now_s += wait_s
-        step = clock.due(now_s, sessions.cluster_time_ms, len(sessions))
+        step = clock.due(now_s, sessions.cluster_time_ms, len(sessions), lock_ttl_ms)
         if step is not None:
             sessions.advance_clock(step.cluster_time_ms, step.session_ttl_ms)
         if not len(sessions):
@@ -64,7 +65,7 @@ def test_an_idle_session_does_end():
 
 
 def steps(clock, polls_s, lock_ttl_ms):
-    """The size of the step at each of these times, or None. There are no sessions."""
+    """The cluster time of the step at each of these times, or None. No step is applied, and there are no sessions."""
     due = [clock.due(now_s, 0, 0, lock_ttl_ms) for now_s in polls_s]
     return [step and step.cluster_time_ms for step in due]
 
@@ -75,23 +76,23 @@ def test_a_new_leader_doubles_its_steps_up_to_a_tenth_of_the_shortest_lock_ttl()
     clock.restart(100.0)
 
     polls_s = [100.0625, 100.125, 100.1875, 100.25, 100.375, 100.5, 101.0, 101.25, 101.5]
-    assert steps(clock, polls_s, lock_ttl_ms=5000) == [None, 125, None, 125, None, 250, 500, None, 500]
+    assert steps(clock, polls_s, lock_ttl_ms=5000) == [None, 125, None, 250, None, 500, 1000, None, 1500]
 
 
 def test_a_step_is_never_early_and_never_longer_than_the_time_that_has_passed():
     clock = ClusterClock(session_ttl_s=900)
     clock.restart(0.0)
-    steps(clock, [1000.0], lock_ttl_ms=100_000)
-    assert steps(clock, [1009.995, 1015.0], lock_ttl_ms=100_000) == [None, 15_000]
+    assert steps(clock, [50.0, 59.995, 65.0], lock_ttl_ms=100_000) == [50_000, None, 65_000]
 
 
-def test_a_late_step_counts_for_at_most_two():
-    """Holders could not renew their locks during a pause."""
+def test_a_new_term_forgets_the_steps_that_were_not_applied():
+    """Another leader has replaced them, and may have started a lock's time-to-live at a lower cluster time."""
     clock = ClusterClock(session_ttl_s=900)
     clock.restart(0.0)
-    assert steps(clock, [50.0, 100.0], lock_ttl_ms=1000) == [200, 200]
+    assert steps(clock, [50.0], lock_ttl_ms=1000) == [50_000]
+    clock.restart(60.0)
+    assert steps(clock, [60.5], lock_ttl_ms=1000) == [500]
 
 
 def test_a_clock_that_was_never_restarted_is_due_at_once():
-    clock = ClusterClock(session_ttl_s=10.0)
-    assert (clock.next_s, clock.due(0.0, cluster_time_ms=0, sessions=1)) == (0.0, AdvanceClock(1000, 10_000))
+    assert steps(ClusterClock(session_ttl_s=10.0), [0.0], lock_ttl_ms=10_000) == [1000]
