@@ -5,6 +5,7 @@ import errno
 import fcntl
 import os
 import shutil
+import stat
 import struct
 import sys
 from collections.abc import Iterator
@@ -25,7 +26,7 @@ class Disk:
 
     def open_file(self, path: Path, flags: int) -> int:
         """Open a file with the flags of `os.open`, and return its descriptor."""
-        return os.open(path, flags, 0o644)
+        return os.open(path, flags, 0o640)
 
     def close_file(self, descriptor: int) -> None:
         os.close(descriptor)
@@ -89,7 +90,11 @@ class Disk:
 
     def make_directory(self, directory: Path) -> None:
         """Create the directory and its parents, unless it exists."""
-        directory.mkdir(parents=True, exist_ok=True)
+        directory.mkdir(0o770, parents=True, exist_ok=True)
+
+    def hide_from_others(self, path: Path) -> None:
+        """Remove the permissions of users outside the file's group."""
+        path.chmod(stat.S_IMODE(path.stat().st_mode) & ~stat.S_IRWXO)
 
     def free_bytes(self, directory: Path) -> int:
         return shutil.disk_usage(directory).free

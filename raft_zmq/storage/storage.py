@@ -33,6 +33,7 @@ OUTDATED_FILE = "OUTDATED"  # holds the ID of the cluster that was recovered fro
 COPY_FILE = "copy.tmp"
 DISCARDED_FILE = "DISCARDED"  # if it exists, the next start deletes all data files
 _DATA_NAME = re.compile(r"identity\.json|contacts\.json|wal-\d+\.log|wal\.spare|snapshot-\d+-\d+\.snap|OUTDATED|BACKUP")
+_KEPT_NAME = re.compile(r"LOCK|rotation\.json|journal|.+\.unexpected")  # these outlast the data
 
 
 class Storage(contextlib.AbstractContextManager["Storage"]):
@@ -61,7 +62,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
 
         A `replica` receives the snapshot and the committed entries while they are read (loading.py). Raises
         DataDirectoryError if the node cannot use the directory and CorruptionError if data is corrupt; both leave the
-        directory unchanged. Also raises DiskFullError and StorageError.
+        data unchanged. Also raises DiskFullError and StorageError.
         """
         self._directory = directory = Path(data_dir)
         self._disk = disk = disk or Disk()
@@ -71,6 +72,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             lock_descriptor = identities.lock(directory, disk=disk)
             resources.callback(disk.close_file, lock_descriptor)
             with storage_errors(directory):
+                _hide_files(directory, disk)
                 if disk.exists(directory / DISCARDED_FILE):
                     _empty(directory, disk)
                 identity = identities.load(directory, cluster_id, node_id, disk)
@@ -224,6 +226,14 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             start_term=replay.start_term,
             applied_index=applied_index,
         )
+
+
+def _hide_files(directory: Path, disk: Disk) -> None:
+    """Hide the node's existing files from other users. The directory keeps its mode, because it may be shared."""
+    for path in disk.files(directory):
+        if any(pattern.fullmatch(path.name) for pattern in (_DATA_NAME, TEMPORARY_NAME, _KEPT_NAME)):
+            with contextlib.suppress(OSError):  # the file has another owner, or its file system has no modes
+                disk.hide_from_others(path)
 
 
 def _empty(directory: Path, disk: Disk) -> None:

@@ -296,6 +296,9 @@ class Mount(Disk):
     def make_directory(self, directory: Path) -> None:  # noqa: ARG002
         self._alive().has_directory = True
 
+    def hide_from_others(self, path: Path) -> None:
+        pass  # the machine has only one user
+
     def free_bytes(self, directory: Path) -> int:  # noqa: ARG002
         disk = self._alive()
         return 0 if disk.is_filled else int(min(disk.capacity_bytes - disk.used_bytes, sys.maxsize))
