@@ -35,6 +35,7 @@ class PageServer(ThreadingTCPServer):
 
     daemon_threads = True
     allow_reuse_address = True
+    request_queue_size = 1024  # beyond this backlog, a connection takes a second longer, and a probe fails
 
     def __init__(self, host: str, port: int, pages: Mapping[str, Page], fix: str, private: Container[str] = ()) -> None:
         """Bind the port. Host "*" means all interfaces, port 0 any free port.

@@ -4,7 +4,7 @@ import http.client
 import socket
 import threading
 import time
-from contextlib import closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 
 import msgspec
 import pytest
@@ -191,3 +191,13 @@ def test_failed_thread_start_ends_only_its_request(monkeypatch, capfd):
                         pass
         assert get(port, "/livez")[0] == 200
     assert "can't start new thread" in capfd.readouterr().err
+
+
+def test_burst_of_connections_waits_in_the_backlog():
+    """Beyond the backlog, the kernel drops a connection attempt, which is repeated only after a probe's timeout."""
+    with ExitStack() as stack:
+        server = HttpServer("127.0.0.1", 0, lambda: STATUS, bytes, list)
+        stack.callback(server.close)
+        server.shutdown()  # accepts no connection, as if it were busy
+        for _ in range(100):
+            stack.enter_context(socket.create_connection(("127.0.0.1", server.port), timeout=0.9))
