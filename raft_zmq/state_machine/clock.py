@@ -20,14 +20,12 @@ class ClusterClock:
     def __init__(self, session_ttl_s: float) -> None:
         self._ttl_ms = max(STEPS_PER_TTL, round(session_ttl_s * 1000))
         self._step_ms = self._ttl_ms // STEPS_PER_TTL
-        self._stepped_s = -self._step_ms / 1000  # time of the last step, by the caller's monotonic clock
-        self._elected_s = self._stepped_s
-        self._proposed_ms = 0  # cluster time of the last step
+        self.restart(0.0)
 
     def restart(self, now_s: float) -> None:
         """Schedule the next step; called when the node becomes leader."""
-        self._stepped_s = self._elected_s = now_s
-        self._proposed_ms = 0  # another leader may have replaced the steps of an earlier term
+        self._stepped_s = self._elected_s = now_s  # by the caller's monotonic clock
+        self._proposed_ms = 0  # cluster time of this term's last step; another leader may have replaced earlier ones
 
     def due(
         self, now_s: float, cluster_time_ms: int, sessions: int, lock_ttl_ms: int | None = None

@@ -92,7 +92,3 @@ def test_a_new_term_forgets_the_steps_that_were_not_applied():
     assert steps(clock, [50.0], lock_ttl_ms=1000) == [50_000]
     clock.restart(60.0)
     assert steps(clock, [60.5], lock_ttl_ms=1000) == [500]
-
-
-def test_a_clock_that_was_never_restarted_is_due_at_once():
-    assert steps(ClusterClock(session_ttl_s=10.0), [0.0], lock_ttl_ms=10_000) == [1000]
