@@ -20,6 +20,7 @@ from raft_zmq.client.interruption import Interruption
 from raft_zmq.errors import NotDoneError, RaftLabError
 from raft_zmq.keys.key_folder import load_admin_keys
 from raft_zmq.node import Node
+from raft_zmq.node.forks import close_in_children
 from raft_zmq.node.host import NodeHost
 from raft_zmq.observability.log import EventLog
 from raft_zmq.sentences import sentence
@@ -84,7 +85,9 @@ async def embedded_node(
     runner = _Runner(lambda: Node(loaded, machine if machine is None else checked(machine), host=host))
     threads = ThreadPoolExecutor(2, "raft-node")
     loop = asyncio.get_running_loop()
+    forget_node = close_in_children(loaded, serves_pages="http_port" in settings)
     running = loop.run_in_executor(threads, runner.run)
+    running.add_done_callback(lambda _: forget_node())
     process_id = os.getpid()
     try:
         with Interruption() as block:
