@@ -181,13 +181,12 @@ class Wal:
         """Remove this segment and the older ones from `obsolete`, after their files have been deleted."""
         self.obsolete = [segment for segment in self.obsolete if segment.number > deleted.number]
 
-    def compact(self, first_index_to_keep: int) -> int:
+    def compact(self, first_index_to_keep: int) -> None:
         """Like `retire`, but delete the obsolete segments at once. Raises StorageError."""
-        retired_bytes = self.retire(first_index_to_keep)
+        self.retire(first_index_to_keep)
         for segment in self.obsolete:
             self.delete(segment)
         self.obsolete = []
-        return retired_bytes
 
     def close(self) -> None:
         self._spare.close()

@@ -36,13 +36,11 @@ _lookup_threads: dict[str, int] = {}  # by address, in order of first connection
 
 # Never set HEARTBEAT_IVL. libzmq 4.3.5 aborts the process (`Assertion failed: !_io_error`) if it sends a PING or a PONG
 # on a connection that broke while its receive queue was full. TCP keepalive detects a dead connection instead.
-WATCHED_BY_KERNEL: Mapping[int, int] = {
-    zmq.TCP_KEEPALIVE: 1,
+_OPTIONS: Mapping[int, int] = {
+    zmq.TCP_KEEPALIVE: 1,  # a paused process keeps its connections, because its kernel still responds
     zmq.TCP_KEEPALIVE_IDLE: 2,  # s
     zmq.TCP_KEEPALIVE_INTVL: 1,  # s
     zmq.TCP_MAXRT: 5_000,  # ms; then the kernel closes the connection, and the next one resolves the address again
-}
-_OPTIONS: Mapping[int, int] = {
     zmq.LINGER: 0,  # closing never waits for a peer
     zmq.SNDHWM: QUEUED_MESSAGES_MAX,
     zmq.RCVHWM: QUEUED_MESSAGES_MAX,
@@ -135,19 +133,12 @@ def new_socket(context: Context, kind: int, io_thread: int = 0) -> Socket:
     for option, value in _OPTIONS.items():
         socket.set(option, value)
     use_io_thread(socket, io_thread)
-    watch_by_kernel(socket)
     return socket
 
 
 def use_io_thread(socket: Socket, io_thread: int) -> None:
     """Choose the I/O thread of the socket's later connections."""
     socket.set(zmq.AFFINITY, 1 << io_thread)
-
-
-def watch_by_kernel(socket: Socket) -> None:
-    """Enable TCP keepalive. A paused process keeps its connections, because its kernel still responds."""
-    for option, value in WATCHED_BY_KERNEL.items():
-        socket.set(option, value)
 
 
 def is_readable(socket: Socket) -> bool:
