@@ -23,7 +23,7 @@ from raft_zmq.wire.client_messages import Holder
 class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
     """An asyncio version of RaftClient. All tasks in one event loop share a connection, and requests are batched.
 
-    A write whose task is cancelled may still take effect.
+    Writes take effect in the order in which they were started. One whose task is cancelled may still do so.
     """
 
     def __init__(
@@ -80,7 +80,7 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         if engine.tasks:
             await asyncio.wait(engine.tasks)  # if the loop ends now, they still need the engine
         try:
-            await engine.run(engine.store.close_sessions(min(self.timeout_s, CLOSE_S)))
+            await engine.run(engine.store.close_session(min(self.timeout_s, CLOSE_S)))
         finally:
             self._reset()
             engine.close()

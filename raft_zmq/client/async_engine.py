@@ -5,6 +5,7 @@ import math
 import os
 from collections import deque
 from collections.abc import Callable, Coroutine
+from functools import partial
 from typing import Any
 from weakref import WeakSet
 
@@ -28,6 +29,8 @@ class AsyncEngine:
         self._engine = Engine(config, host, host.new_loop_poller(self.loop, self._turn))
         self.store = Store(self._engine)
         self.alarms = Alarms(self.loop, host.now_s)
+        self._new_engine = partial(AsyncEngine, config, host)
+        self._for_locks: AsyncEngine | None = None
         self._turn_is_planned = False
         self._timer: asyncio.TimerHandle | None = None
         self._timer_at_s = math.inf
@@ -36,6 +39,11 @@ class AsyncEngine:
         self.is_inherited = False  # by a forked child, which must not touch the sockets or the loop of its parent
         self.tasks: dict[asyncio.Task[None], Callable[[], object]] = {}  # each with the function that stops it
         _engines.add(self)
+
+    def for_locks(self) -> AsyncEngine:
+        """Return an engine with connections of its own, so that renewals never wait behind other requests."""
+        self._for_locks = self._for_locks or self._new_engine()
+        return self._for_locks
 
     def start(self, work: Coroutine[Any, Any, None], stop: Callable[[], None] | None = None) -> asyncio.Task[None]:
         """Run `work` in a task that is stopped and awaited when the client is closed."""
@@ -68,6 +76,7 @@ class AsyncEngine:
             if isinstance(step, Call):
                 self._engine.abandon(step)
             steps.close()
+            self._plan_turn()  # for the writes that have waited behind this one
             raise
 
     def start_step(self, step: Call | float, on_end: Callable[..., None]) -> None:
@@ -114,6 +123,8 @@ class AsyncEngine:
         if not self.loop.is_closed():
             self._engine.end_calls()
         self._engine.close()
+        if self._for_locks is not None:
+            self._for_locks.close()
 
     def disown(self) -> None:
         """In a forked child, leave the sockets and the loop to the parent."""

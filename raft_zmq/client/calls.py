@@ -21,6 +21,7 @@ _READS = (Read, *_LONG_POLLS, GetHolder, Status, LogRange)
 class CallState(Enum):
     """The state of a call."""
 
+    HELD = auto()  # until its owner releases it
     WAITING = auto()  # until a leader is known, or until the next flush
     DELAYED = auto()  # until due_at, because a node asked the client to back off
     SENT = auto()  # if no response arrives by due_at, the engine checks the connection
@@ -31,12 +32,13 @@ class Call(msgspec.Struct, eq=False):
     """An in-flight request. On completion, either `body` holds the result or `error` holds the failure."""
 
     request: DirectRequest
-    on_end: Callable[[Call], None] | None
+    on_retry: Callable[[], None] | None  # if set, the call is held instead of being sent again
     deadline_at: float
     timeout_s: float
+    on_end: Callable[[Call], None] | None = None
     address: str = ""  # a specific node; "" for the leader
     retry: bool = True  # whether the request may be sent twice
-    state: CallState = CallState.WAITING
+    state: CallState = CallState.HELD
     size_bytes: int = 0
     due_at: float = 0.0
     sent_at: float = 0.0

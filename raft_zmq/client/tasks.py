@@ -51,6 +51,7 @@ class AsyncClaim:
         scope.check_open()
         self._scope = scope
         self._engine = engine
+        self._claims = engine.for_locks()
         self._timeout_s = timeout_s
         self._lock = lock
 
@@ -106,7 +107,7 @@ class AsyncClaim:
     async def _work(self, wait_s: float) -> None:
         try:
             if not self._acquired.done():
-                await self._engine.run(locking.acquire(self._lock, self._engine.store, wait_s, self._timeout_s))
+                await self._claims.run(locking.acquire(self._lock, self._claims.store, wait_s, self._timeout_s))
                 self._acquired.set_result(None)
             await self._keep_renewing()
             self._interrupt()
@@ -133,7 +134,7 @@ class AsyncClaim:
         while self._lock.held:
             self._engine.alarms.add(self._interrupt, self._lock.expires_in_s)
             try:
-                await self._engine.run(locking.renew(self._lock, self._engine.store))
+                await self._claims.run(locking.renew(self._lock, self._claims.store))
             finally:
                 self._engine.alarms.cancel(self._interrupt)
 
@@ -155,9 +156,14 @@ class AsyncClaim:
                     await self._left.wait()
             self._interrupt()
 
+        store = self._engine.store
+        until_s = store.now_s() + self._timeout_s
         with suppress(NotDoneError):  # the engine was closed
-            if await self._engine.run(locking.release(self._lock, self._engine.store, self._timeout_s)):
-                self._engine.release_after_outage(self._lock, self._timeout_s)
+            if not self._scope.closed:  # the next holder must see the writes that were started under the lock
+                wait_s = min(self._lock.expires_in_s, self._timeout_s / 2)
+                await self._engine.run(store.wait_for_earlier_writes(store.now_s() + wait_s))
+            if await self._claims.run(locking.release(self._lock, self._claims.store, until_s - store.now_s())):
+                self._claims.release_after_outage(self._lock, self._timeout_s)
 
 
 class AsyncLockBlock(AbstractAsyncContextManager[Lock], AsyncContextDecorator):

@@ -1,126 +1,172 @@
-"""Send the writes of one engine in sessions, in the order in which they were started."""
+"""Send the writes of one engine in one session, so that they take effect in the order in which they were started.
 
+Writes are numbered in that order, and pipelined. The leader accepts each only after the one before it, or as the oldest
+that is pending (`Write.is_ordered`). So a failed attempt waits until its write is the oldest, which then takes the
+later ones with it. A write that has ended without a response cannot take effect after a later one either, because that
+one follows it in the log or acknowledges it.
+"""
+
+import copy
+import itertools
 from collections import OrderedDict
 from functools import partial
+from heapq import heappop, heappush
 
 import msgspec
 
 from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.checks import expect, output_of
 from raft_zmq.client.engine import Engine
-from raft_zmq.client.session import NONCE_BYTES, SharedSession, opening
+from raft_zmq.client.session import NONCE_BYTES, Session, opening
 from raft_zmq.client.steps import Steps
-from raft_zmq.errors import RejectedError
+from raft_zmq.errors import NotDoneError, RaftLabError, RejectedError
 from raft_zmq.wire import client_messages as wire
-from raft_zmq.wire.commands import CloseSession
+from raft_zmq.wire.commands import CloseSession, SessionCommand
+
+WRITES_MAX = 1000  # counted from the oldest pending write; nodes close a session with over 1,024 outcomes
+BYTES_MAX = 32 << 20  # in flight; more would overflow the leader's queue, and be sent again and again
 
 _encode = msgspec.msgpack.Encoder().encode
 
 
 class _Write(msgspec.Struct, eq=False):
-    session: SharedSession
-    number: int
+    place: int  # in the order of starting, which outlasts a session
     operation: bytes
     is_custom: bool
-    timeout_s: float
-    deadline_s: float
-    call: Call | None = None  # once the engine has it
+    call: Call
+    number: int = 0  # in the session; 0 until it is sent
+    has_succeeded: bool = False
 
 
 class Writer:
-    """Sends the writes of one engine in order, and opens the sessions that they need.
+    """Sends the writes of one engine in order, and opens the session that they need."""
 
-    A write waits in a queue until its own session is open, and those of all earlier writes.
-    """
-
-    def __init__(self, engine: Engine) -> None:
-        self.engine = engine  # the owner may replace it while no step runs
+    def __init__(self, engine: Engine, session: Session | None = None) -> None:
+        self.engine = engine
         self.now_s = engine.host.now_s
-        self._sessions: list[SharedSession] = []
-        self._queue: OrderedDict[_Write, None] = OrderedDict()  # a cancelled write leaves it from any position
+        self.session = session  # the owner may replace it while no step runs
+        self._places = itertools.count()
+        self._queue: list[tuple[int, _Write]] = []  # a heap of the unsent writes, and of some that have ended
+        self._sent: OrderedDict[int, _Write] = OrderedDict()  # by number
+        self._sent_bytes = 0
+        self._must_drain = False  # a sent write has failed, and the leader would reject new ones behind it
+        self._has_expired = False
+        self._opening: Call | None = None
+        self._nonce = b""  # of the next session, so that a repeated request opens no second one
 
     def apply_once(self, operation: bytes, timeout_s: float, *, is_custom: bool = False) -> Steps[bytes]:
         """Write in a session. If the session expired before the first attempt, open a new one."""
-        deadline_s = self.now_s() + timeout_s
+        place, deadline_s = next(self._places), self.now_s() + timeout_s
         while True:
-            session = self._session()
-            write = _Write(session, session.begin(), operation, is_custom, timeout_s, deadline_s)
+            left_s = max(0.0, deadline_s - self.now_s())
+            call = self.engine.hold(partial(wire.Write, command=operation), left_s, self._on_retry)
+            call.timeout_s = max(0.0, timeout_s)  # an error names the time that the caller has waited
+            write = _Write(place, operation, is_custom, call)
             try:
-                return (yield from self._send(write))
-            except RejectedError as error:
-                if error.kind != "session_expired":
-                    raise
-                self._sessions = [other for other in self._sessions if other is not session]
+                heappush(self._queue, (place, write))
+                self._advance()
+                yield call
+                if call.error is None:
+                    write.has_succeeded = True
+                    return call.body
+                if not (isinstance(call.error, RejectedError) and call.error.kind == "session_expired"):
+                    raise call.error
+                self._has_expired = True
             finally:
-                session.end(write.number)
+                self._forget(write)
 
-    def close_sessions(self, timeout_s: float) -> Steps[None]:
-        """End the sessions, if the cluster responds in time."""
-        sessions, self._sessions = self._sessions, []
-        closing = (CloseSession(session.session_id) for session in sessions if session.session_id)
-        yield from [self.engine.write(_encode(command), timeout_s) for command in closing]
+    def wait_for_earlier_writes(self, until_s: float) -> Steps[None]:
+        """Wait until the writes that were started so far have ended, or until that time."""
+        place, begun_s = next(self._places), self.now_s()
+        while self._has_write_before(place) and (now_s := self.now_s()) < until_s:
+            yield min(0.001 + (now_s - begun_s) / 10, until_s - now_s)
 
-    def _session(self) -> SharedSession:
-        for session in self._sessions:
-            if session.has_room:
-                return session
-        self._sessions.append(SharedSession(self.engine.host.random_bytes(NONCE_BYTES)))
-        return self._sessions[-1]
+    def close_session(self, timeout_s: float) -> Steps[None]:
+        """End the session, if the cluster responds in time."""
+        if self.session is not None:
+            yield self.engine.write(_encode(CloseSession(self.session.session_id)), timeout_s)
 
-    def _send(self, write: _Write) -> Steps[bytes]:
-        must_wait = self._queue or not write.session.session_id
-        call = (yield from self._submit_in_turn(write)) if must_wait else self._submit(write)
+    def _has_write_before(self, place: int) -> bool:
+        oldest = (*itertools.islice(self._sent.values(), 1), *(write for _, write in self._queue[:1]))
+        return any(write.place < place for write in oldest)
 
-        if call.state is not CallState.ENDED:
-            yield call
-        if call.error is not None:
-            raise call.error
-        return call.body
+    def _forget(self, write: _Write) -> None:
+        self.engine.abandon(write.call)
+        if self._sent.pop(write.number, None):
+            self._sent_bytes -= len(write.operation)
+        if self.session is not None and write.call.open_attempts:
+            self.session.is_in_doubt = not write.has_succeeded
+        self._advance()
 
-    def _submit_in_turn(self, write: _Write) -> Steps[Call]:
-        """Queue the write, and return its call once it has been submitted after all earlier writes.
+    def _on_retry(self) -> None:
+        self._must_drain = True
+        self._advance()
 
-        Whichever write first learns a session's ID submits the others too, so that no new write overtakes them.
-        """
-        self._queue[write] = None
-        try:
-            while True:
-                self._submit_ready()
-                if write.call is not None:
-                    return write.call
-                yield from self._open_session_for(write)
-        except BaseException:
-            self._queue.pop(write, None)
-            if write.call is not None:
-                self.engine.abandon(write.call)
-            raise
+    def _advance(self) -> None:
+        """Send whatever may be sent now."""
+        if not self._sent:
+            self._must_drain = False
+            if self._has_expired:
+                self.session, self._has_expired = None, False
+        elif self._must_drain:
+            self._resend()
 
-    def _open_session_for(self, write: _Write) -> Steps[None]:
-        """Open the write's own session, or else the one that holds up the queue.
+        while self._queue:
+            _, write = self._queue[0]
+            if write.call.state is not CallState.ENDED and not self._send_if_room(write):
+                break
+            heappop(self._queue)
 
-        Each waiting write asks, so none depends on another's timeout. The same nonce gives them the same session.
-        """
-        session = next(iter(self._queue)).session if write.session.session_id else write.session
-        call = self._ask_for(write, opening(session.nonce))
-        yield call
-
-        if write.call is not None:  # it was submitted meanwhile, so only its own outcome counts
+    def _resend(self) -> None:
+        """If the oldest write has to be sent again, send it and the failed ones that follow it without a gap."""
+        oldest = next(iter(self._sent.values()))
+        if oldest.call.state is not CallState.HELD:
             return
-        if call.error is not None:
-            raise call.error
-        session.session_id = session.session_id or expect(output_of(call.body), int)
 
-    def _submit_ready(self) -> None:
-        while self._queue and (first := next(iter(self._queue))).session.session_id:
-            del self._queue[first]
-            first.call = self._submit(first)
+        self._encode(oldest)  # it now acknowledges all earlier writes
+        for number, write in enumerate(self._sent.values(), oldest.number):
+            if write.number != number:
+                break
+            if write.call.state in (CallState.HELD, CallState.DELAYED):
+                self.engine.release(write.call)
 
-    def _submit(self, write: _Write) -> Call:
-        command = write.session.command(write.number, write.operation)
-        return self._ask_for(write, command, is_custom=write.is_custom)
+    def _send_if_room(self, write: _Write) -> bool:
+        if self.session is None:
+            self._opening = self._opening or self._open_session(write.call.deadline_at)
+            return False
 
-    def _ask_for(self, write: _Write, command: bytes, *, is_custom: bool = False) -> Call:
-        left_s = max(0.0, write.deadline_s - self.now_s())
-        call = self.engine.ask(partial(wire.Write, command=command, is_custom=is_custom), left_s)
-        call.timeout_s = max(0.0, write.timeout_s)  # an error names the time that the caller has waited
-        return call
+        number = self.session.number + 1
+        is_full = number - next(iter(self._sent), number) >= WRITES_MAX or self._sent_bytes >= BYTES_MAX
+        if is_full or self._must_drain or self._has_expired:
+            return False
+
+        write.number = self.session.number = number
+        self._sent[number] = write
+        self._sent_bytes += len(write.operation)
+        self._encode(write)
+        self.engine.release(write.call)
+        return True
+
+    def _encode(self, write: _Write) -> None:
+        assert self.session is not None
+        acknowledged = next(iter(self._sent)) - 1
+        command = _encode(SessionCommand(self.session.session_id, write.number, acknowledged, write.operation))
+        write.call.request = wire.Write(write.call.request.request_id, command, write.is_custom, is_ordered=True)
+
+    def _open_session(self, deadline_s: float) -> Call:
+        self._nonce = self._nonce or self.engine.host.random_bytes(NONCE_BYTES)
+        return self.engine.write(opening(self._nonce), deadline_s - self.now_s(), self._on_opened)
+
+    def _on_opened(self, call: Call) -> None:
+        self._opening = None
+        try:
+            if call.error is not None:
+                raise call.error
+            self.session = self.session or Session(expect(output_of(call.body), int))
+            self._nonce = b""
+        except NotDoneError:  # each write has a timeout of its own
+            pass
+        except RaftLabError as error:
+            for _, write in self._queue:
+                self.engine.fail(write.call, copy.copy(error))
+        self._advance()

@@ -197,9 +197,11 @@ class Node:
         parts = self.parts
         until_s, syncs_s = parts.now_s() + TURN_S, 0.0
         self._unfinished = parts.raft.has_ready()
-        while self._unfinished and parts.now_s() < until_s + syncs_s:
+        while self._unfinished:  # at least once, because the next proposal depends on the decision about this turn's
             syncs_s += self._run_round()
             self._unfinished = parts.raft.has_ready()
+            if parts.now_s() >= until_s + syncs_s:
+                break
 
         if parts.backlog.batches and not parts.installation.running:
             self._apply()

@@ -9,10 +9,11 @@ from typing import NamedTuple
 import msgspec
 
 from raft_zmq.requests.costs import UNKNOWN, Cost, cost_of
-from raft_zmq.requests.responses import Pending, Responses
+from raft_zmq.requests.responses import RETRY_AFTER_S, Pending, Responses
 from raft_zmq.requests.turns import Turns
 from raft_zmq.requests.window import Window
 from raft_zmq.state_machine.kv import KeyValueStore, failed
+from raft_zmq.state_machine.sessions import SESSIONS_MAX
 from raft_zmq.wire.client_messages import Write
 from raft_zmq.wire.commands import (
     SINCE_VERSION,
@@ -68,6 +69,7 @@ class Writes:
         self._urgent: deque[Pending] = deque()
         self.turns = Turns(waiting_bytes_max)
         self.window = Window(waiting_bytes_max // 2, clock)
+        self.logged_numbers: dict[int, int] = {}  # the highest of each session; clearing it only causes retries
         self._taken_sizes: list[int] = []  # of the writes at the end of the latest proposal
         self._taken_costs_us: list[int] = []
         self._taken_s = 0.0
@@ -134,8 +136,13 @@ class Writes:
         taken_bytes = taken_us = 0
 
         self.turns.begin_proposal(room_bytes)
-        while len(writes) < count and taken_bytes < room_bytes and taken_us < room_us:
+        for _ in range(count):
+            if taken_bytes >= room_bytes or taken_us >= room_us:
+                break
             write, size_bytes, cost = self.turns.pop()
+            if not self._keeps_order(write):
+                self._responses.retry_later(write, RETRY_AFTER_S)
+                continue
             write_us = self._append_us(cost, taken_bytes) if cost.copied_key else cost.fixed_us
 
             writes.append(write)
@@ -144,6 +151,21 @@ class Writes:
             taken_bytes += size_bytes
             taken_us += write_us
         return writes
+
+    def _keeps_order(self, write: Pending) -> bool:
+        """Record an ordered write as logged, unless it would overtake a pending one of its session (rule 42)."""
+        is_ordered = type(write.request) is Write and write.request.is_ordered
+        command = decode_client_command(command_of(write)) if is_ordered else None
+        if type(command) is not SessionCommand:
+            return True
+
+        last = max(command.acknowledged, self.logged_numbers.get(command.session_id, 0))
+        if command.number > last + 1:
+            return False
+        if len(self.logged_numbers) > SESSIONS_MAX:
+            self.logged_numbers.clear()
+        self.logged_numbers[command.session_id] = max(last, command.number)
+        return True
 
     def _append_us(self, cost: Cost, taken_bytes: int) -> int:
         """Estimate the microseconds that an append takes to apply, including the copy of its value.

@@ -17,10 +17,11 @@ import msgspec
 
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.engine import Engine
-from raft_zmq.client.session import SharedSession, opening
+from raft_zmq.client.session import Session, opening
 from raft_zmq.errors import RaftLabError
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire.client_messages import NodeStatus, Read, Status, Write
+from raft_zmq.wire.commands import SessionCommand
 from raft_zmq.wire.invocations import Invocation, to_wire
 from raftlab import steady_clock
 from raftlab.experiments.background import Background
@@ -48,6 +49,7 @@ class ScriptedControl(Control):
         self._keys: list[str] = []
         # For requests that must not follow the leader, and for concurrent ones
         self._direct = Engine(self._client.config, host)
+        self._session = Session(0)  # until `connect_to_leader`
         self._sending = Background(host)
 
     def close(self) -> None:
@@ -87,13 +89,12 @@ class ScriptedControl(Control):
     def connect_to_leader(self) -> str | None:
         """Prepare `write_to` and `read_from` while the leader can still accept a connection and open a session."""
         self._sending.finish()
-        self._session = SharedSession(b"")
         call = self._direct.write(opening(), OPERATION_S)
         self._direct.wait(call)
         if call.error:
             return str(call.error)
 
-        self._session.session_id = output_of_call(call)
+        self._session = Session(output_of_call(call))
         return None
 
     def write_to(self, node_id: str, count: int) -> None:
@@ -102,7 +103,9 @@ class ScriptedControl(Control):
         self._sending.start(Loop(self._direct, writers).run)
 
     def _write_once(self, node_id: str, put: Invocation) -> Steps[None]:
-        command = self._session.command(self._session.begin(), msgspec.msgpack.encode(to_wire(put)))
+        self._session.number += 1
+        operation = msgspec.msgpack.encode(to_wire(put))
+        command = msgspec.msgpack.encode(SessionCommand(self._session.session_id, self._session.number, 0, operation))
         request = partial(Write, command=command)
         with suppress(RaftLabError), self._writer.record(f"{PROBE}{node_id}", put):
             call = yield partial(self._direct.ask, request, OPERATION_S, address=self._addresses[node_id], retry=False)

@@ -22,6 +22,7 @@ from raftlab.node_simulator.observers import Observer
 from raftlab.node_simulator.promises.costly import CostlyCluster
 from raftlab.node_simulator.promises.fairness import PROMISED_CELLS, Cell, check_cell
 from raftlab.node_simulator.promises.loop_files import watch_loop_files
+from raftlab.node_simulator.promises.order import check_writes_keep_their_order
 from raftlab.node_simulator.promises.ready import check_ready_is_true
 from raftlab.node_simulator.promises.retries import check_retries_are_bounded
 from raftlab.node_simulator.registry import Registry
@@ -77,6 +78,7 @@ WRITES = {
 PROMISES = {
     "ready": check_ready_is_true,
     "retries": check_retries_are_bounded,
+    "order": check_writes_keep_their_order,
 }
 
 

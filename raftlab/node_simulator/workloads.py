@@ -182,6 +182,8 @@ class ConcurrentWrites(Workload):
             raise violated(
                 rules.LINEARIZABILITY, "a concurrent write was lost, repeated, applied after an error, or misreported"
             )
+        if parts != sorted(parts, key=lambda part: int(part[:-1])):
+            raise InvariantError("a client's concurrent writes did not take effect in the order of their start")
 
     def _append(self, store: Store, part: bytes) -> Steps[None]:
         self._unknown.add(part)

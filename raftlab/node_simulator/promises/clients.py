@@ -85,7 +85,7 @@ async def _concurrent_writes(client: AsyncClient, bounds: Bounds) -> None:
     count = round(CONCURRENT_APPLY_S_MAX / apply_s) if apply_s else CONCURRENT_WRITES
     writes = islice(cycle(_SMALL_WRITES), count)
 
-    # A session limits its pending writes, so the first round trip opens more sessions. The second carries the writes.
+    # A session limits its pending writes, so they take two round trips.
     with bounds.check(Demand(round_trips=2, writes=count)):
         await asyncio.gather(*(write(client) for write in writes))
 

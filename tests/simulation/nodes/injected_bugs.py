@@ -320,11 +320,16 @@ def unknown_write_is_repeated(original: Any, *arguments: Any, **named: Any) -> A
         return original(*arguments, **named)
 
 
-@_bug("client.session.SharedSession.command", "reset_connections", "isolate_leaders")
-def pending_writes_are_acknowledged(original: Any, session: Any, number: int, operation: bytes) -> Any:
+@_bug("client.writer.SessionCommand", "reset_connections", "isolate_leaders")
+def pending_writes_are_acknowledged(original: Any, session_id: int, number: int, _: int, operation: bytes) -> Any:
     """A write acknowledges the earlier writes of its session, although they are still pending."""
-    with patch.object(session, "_acknowledged", number - 1):
-        return original(session, number, operation)
+    return original(session_id, number, number - 1, operation)
+
+
+@_bug("requests.writes.Writes._keeps_order", "transfer", promise="order")
+def write_overtakes_rejected_one(*_: Any) -> bool:
+    """The leader accepts a write although it has rejected or missed the one before it."""
+    return True
 
 
 # -- locks, transactions and watches -----------------------------------------------------------------------------------

@@ -1,14 +1,12 @@
-"""The writes of one connection take effect in the order in which they were started, also while a session opens."""
+"""The writes of one client take effect in the order in which they were started. The simulator adds random faults."""
 
 import asyncio
 
 import pytest
 
-from raft_zmq import NotDoneError, OutcomeUnknownError
-from raft_zmq.client import session
-from raft_zmq.client.engine import Engine
-from raft_zmq.client.store import Store
-from raft_zmq.wire.commands import Put
+from raft_zmq import OutcomeUnknownError
+from raft_zmq.client import writer
+from raftlab.node_simulator.cluster import CLIENTS
 from tests.simulation.nodes.programs import Async
 
 pytestmark = pytest.mark.client
@@ -30,15 +28,19 @@ async def start_in_turn(client, pause_s):
     return tasks
 
 
-@pytest.mark.parametrize("pause_s", [0.0, 0.0002, 0.001])
-@pytest.mark.parametrize("writes_per_session", [3, session.WRITES_MAX])
-def test_no_write_overtakes_one_that_waits_for_its_session(program, monkeypatch, pause_s, writes_per_session):
-    monkeypatch.setattr(session, "WRITES_MAX", writes_per_session)
-
+def start_writes(program, pause_s):
     async def places():
         return await asyncio.gather(*await start_in_turn(program.client, pause_s))
 
-    assert program.call(places) == list(range(1, WRITES + 1))
+    return program.start(places)
+
+
+@pytest.mark.parametrize("pause_s", [0.0, 0.0002, 0.001])
+@pytest.mark.parametrize("writes_max", [3, writer.WRITES_MAX])
+def test_no_write_overtakes_one_that_waits_for_its_session(program, monkeypatch, pause_s, writes_max):
+    monkeypatch.setattr(writer, "WRITES_MAX", writes_max)
+
+    assert start_writes(program, pause_s).wait(10) == list(range(1, WRITES + 1))
 
 
 def test_cancelled_write_holds_up_no_other(program):
@@ -50,34 +52,79 @@ def test_cancelled_write_holds_up_no_other(program):
     assert program.call(places) == list(range(1, WRITES))
 
 
-@pytest.fixture
-def overtaken(simulate):
-    """A write that was submitted by a later one, and that still waits for its own request to open the session."""
+def test_handover_keeps_the_order(simulate):
+    cluster = simulate(3)
+    program = Async(cluster)
+    program.call(program.client.put, b"session", b"")
+
+    writes = start_writes(program, 0.002)
+    cluster.succeed("transfer")
+
+    assert writes.wait(2) == list(range(1, WRITES + 1))
+
+
+def test_expired_session_keeps_the_order(simulate):
+    cluster = simulate(1, session_ttl_s=2.0)
+    program = Async(cluster)
+    program.call(program.client.put, b"session", b"")
+    cluster.run_until(lambda: not cluster["n1"].status.sessions, "the session to expire")
+
+    assert start_writes(program, 0.0002).wait(2) == list(range(1, WRITES + 1))
+
+
+def test_small_write_does_not_overtake_large_ones_that_the_queue_rejects(simulate, monkeypatch):
+    monkeypatch.setattr("raft_zmq.requests.turns.Turns._has_space", lambda _, own, size: own + size < 3000)
+    program = Async(simulate(1))
+
+    async def ends():
+        return await asyncio.gather(*(program.client.append(b"key", bytes(size)) for size in [1000, 1] * 10))
+
+    assert (found := program.call(ends)) == sorted(found)
+
+
+def test_timed_out_write_of_a_thread_cannot_follow_its_next_write(simulate):
     cluster = simulate(1)
-    store = Store(Engine(cluster.client_config(), cluster.client_host()))
-    first, second = (store.write(Put(key, b"x"), 2.0) for key in (b"first", b"second"))
+    client = cluster.client()
+    client.put(b"key", b"first")
+    with client._free_store() as other:  # as if another thread were using the first connection
+        client.put(b"key", b"second")
+        cluster.network.set_bandwidth(CLIENTS, "n1", 10_000)
+        with pytest.raises(OutcomeUnknownError):
+            client.put(b"key", bytes(20_000), timeout_s=0.1)
+    assert client.engine is other.engine
 
-    opening = next(first)
-    store.engine.abandon(opening)
-    store.engine.wait(next(second))
-    return cluster, store.engine, first, opening, next(second)
+    client.put(b"key", b"last")
+    cluster.run_for(5)
 
-
-def test_cancelled_write_is_not_sent_by_another(overtaken):
-    cluster, engine, first, _, second_call = overtaken
-
-    first.close()
-    engine.wait(second_call)
-
-    assert cluster.client().scan() == [(b"second", b"x")]
+    assert client.get(b"key") == b"last"
 
 
-def test_sent_write_is_never_reported_as_not_done(overtaken):
-    _, engine, first, opening, _ = overtaken
-    engine.step()
+def test_lock_survives_bulk_writes_of_its_own_client(simulate):
+    cluster = simulate(1)
+    program = Async(cluster, timeout_s=30)
+    holder = program.claim(ttl_s=1)
+    waiter = program.claim(ttl_s=1)
+    queued_index = cluster["n1"].status.last_applied
+    cluster.network.set_bandwidth(CLIENTS, "n1", 100_000)
 
-    opening.end(NotDoneError("closed"))
-    engine.end_calls()
+    program.start(program.client.put, b"large", bytes(300_000)).wait(30)
 
-    with pytest.raises(OutcomeUnknownError):
-        next(first)
+    assert holder.lock.held
+    holder.leave = True
+    cluster.run_until(lambda: waiter.lock, "the waiter to get the lock", 0.5)
+    assert waiter.lock.token <= queued_index, "the waiter has kept its place"
+
+
+def test_release_follows_the_writes_that_were_started_under_the_lock(simulate):
+    cluster = simulate(1)
+    program, successor = Async(cluster), cluster.client()
+    cluster.network.set_bandwidth(CLIENTS, "n1", 100_000)
+
+    async def leave_early():
+        async with program.lock(b"job") as lock:
+            write = asyncio.create_task(program.client.transact(require=[lock], put={b"key": bytes(50_000)}))
+            await asyncio.sleep(0)
+        return await write
+
+    assert program.call(leave_early) is True
+    assert successor.holder(b"job") is None
