@@ -73,7 +73,7 @@ def import_(control: Control, file: BinaryIO) -> None:
     """Put the keys that `raftctl --json scan` has printed.
 
     Reads FILE, or standard input. Existing keys are overwritten, and others stay. Keys that belonged to a lock are
-    skipped, because they would outlive it. An import is not atomic. After an error, it says how far it got.
+    skipped, because they would outlive it. An import is not atomic. After an error or Ctrl-C, it says how far it got.
     """
     check_no_terminal(file, "raftctl import < FILE")
     client = control.client()
@@ -91,6 +91,9 @@ def import_(control: Control, file: BinaryIO) -> None:
         )
         stopped.exit_code = error.exit_code
         raise stopped from error
+    except KeyboardInterrupt as error:
+        error.add_note(f"At least the first {imported + skipped} items were imported. Import the file again.")
+        raise
 
     text = f"imported {imported}" + (f", skipped {skipped} that belonged to a lock" if skipped else "")
     control.show({"imported": imported, "skipped": skipped}, text)

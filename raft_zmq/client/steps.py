@@ -29,6 +29,9 @@ def run[T](engine: Engine, steps: Steps[T]) -> T:
     except StopIteration as stop:
         result: T = stop.value
         return result
+    except KeyboardInterrupt as error:
+        steps.throw(error)  # so that they can note how far they got
+        raise
     finally:
         steps.close()
 

@@ -2,6 +2,8 @@
 
 import io
 import json
+import re
+import sys
 import tracemalloc
 
 import pytest
@@ -12,6 +14,7 @@ from raft_zmq.cli import saved_pairs
 from raft_zmq.cli.ctl import raftctl
 from raft_zmq.cli.escapes import one_line
 from raft_zmq.cli.saved_pairs import SavedPairs
+from raft_zmq.client.engine import Engine
 from raft_zmq.wire.client_messages import Rejected, Write
 from raft_zmq.wire.commands import VALUE_BYTES_MAX, ClaimLock, Put, PutWhileHeld
 from tests.unit.applied_log import AppliedLog
@@ -155,6 +158,52 @@ def test_a_rejected_batch_says_how_far_the_import_got(load, leader):
 
     leader.responders[Write] = respond
     assert load(numbered(2500)) == (1, "", "raftctl: memory full: No room. The import stopped after item 1000.\n")
+
+
+@pytest.fixture
+def interrupt_at_keys(leader, monkeypatch):
+    """Press Ctrl-C while the client waits for a response, once the store has this many keys."""
+    turn = Engine.turn
+
+    def arm(count):
+        def interrupt_once(engine, timeout_s):
+            if len(leader.replica.store) != count:
+                return turn(engine, timeout_s)
+            monkeypatch.setattr(Engine, "turn", turn)
+            raise KeyboardInterrupt
+
+        monkeypatch.setattr(Engine, "turn", interrupt_once)
+
+    return arm
+
+
+def test_an_interrupted_import_says_how_far_it_got(load, interrupt_at_keys):
+    interrupt_at_keys(2000)
+    code, _, error = load(numbered(5000))
+
+    assert code == 130
+    assert re.fullmatch(r"raftctl: Interrupted\. At least the first [12]000 items were imported\. [^\n]+\n", error)
+
+
+def test_an_interrupted_deletion_says_how_far_it_got(run, load, interrupt_at_keys):
+    load(numbered(5000))
+    interrupt_at_keys(3000)
+    code, _, error = run("delete", "--prefix", "00")
+
+    assert code == 130
+    assert re.fullmatch(r"raftctl: Interrupted\. At least [12]000 keys were deleted, [^\n]+\n", error)
+
+
+@pytest.mark.parametrize("command", ["import", "put k -", "append k -", "cas --absent k -", "init"])
+def test_closed_input_is_one_error(run, monkeypatch, command):
+    monkeypatch.setattr(sys, "stdin", None)
+    monkeypatch.setattr(sys, "__stdin__", None)
+
+    code, _, error = run(*command.split())
+    sys.stdin.close()
+
+    assert (code, error.count("\n")) == (2, 1)
+    assert "Cannot read standard input, because it is closed" in error
 
 
 def test_reading_takes_constant_memory(monkeypatch):
