@@ -70,7 +70,7 @@ class RotatingNodes:
         if names := _with_old_keys(self._poll(_with_old_keys, timeout_s, label)):
             raise RaftLabError(
                 f"These clients still use an old key: {', '.join(names)}. Nothing was changed. Give them new "
-                "configurations and restart them, or add --force to lock them out."
+                "configurations, or add --force to lock them out. A running client reads its file again."
             )
 
     def _poll(self, awaited: Callable[[Nodes], list[str]], timeout_s: float, label: str) -> Nodes:

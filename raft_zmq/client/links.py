@@ -8,6 +8,7 @@ from collections.abc import Sequence
 import zmq
 
 from raft_zmq.client.config import ClientConfig
+from raft_zmq.client.key_file import KeyFile
 from raft_zmq.client.race import Race
 from raft_zmq.errors import OutcomeUnknownError
 from raft_zmq.host import REAL_HOST, Host
@@ -31,7 +32,8 @@ class Links:
 
     def __init__(self, config: ClientConfig, host: Host = REAL_HOST, poller: Poller | None = None) -> None:
         self._host = host
-        self._config = config
+        self._cluster_id = config.cluster_id
+        self.key_file = KeyFile(config.keys)
         self._links: dict[str, OnDemandConnection] = {}
         self.races: dict[str, Race] = {}  # by address
         self._spares: dict[str, int] = {}  # opened since the last response, by address; it outlasts a replaced link
@@ -169,10 +171,11 @@ class Links:
             self.end_race(address)
             self._close(self._links.pop(address))
 
-    def close(self) -> None:
-        if not self.is_inherited:
-            for address in list(self._links):
-                self.drop([address])
+    def close(self) -> list[OnDemandConnection]:
+        """Close all links, and return them. `get` opens new ones."""
+        links = [] if self.is_inherited else list(self._links.values())
+        self.drop([link.address for link in links])
+        return links
 
     def _check_process(self) -> None:
         """A green thread survives a fork, so it can wake up in the child from any wait."""
@@ -201,7 +204,10 @@ class Links:
     def _read_changes(self, link: OnDemandConnection, now: float) -> list[Changed]:
         """Return the changes of a link. A spare reports only STOPPED, and sends its probe once it is connected."""
         self._poller.recheck(link.monitor.socket)
+        broken_at = link.monitor.broken_at
         changes = link.changes()
+        if Change.REJECTED in changes or link.monitor.broken_at != broken_at:
+            self.key_file.note_failure()
         if link is self._links.get(link.address):
             self._update_missing(link, now)
             return [(link, change) for change in changes]
@@ -232,8 +238,8 @@ class Links:
         return [(link, Change.LOST)]
 
     def _open(self, address: str, ip_address: str = "") -> OnDemandConnection:
-        config, host = self._config, self._host
-        link = OnDemandConnection(address, config.keys, config.cluster_id, host.context(), host.now_s, ip_address)
+        keys, host = self.key_file.keys, self._host
+        link = OnDemandConnection(address, keys, self._cluster_id, host.context(), host.now_s, ip_address)
         self._process_id = os.getpid()
         for socket in (link.socket, link.monitor.socket):
             self._by_socket[socket] = link

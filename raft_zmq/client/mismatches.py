@@ -3,7 +3,6 @@
 from raft_zmq.client.config import Endpoint
 from raft_zmq.client.leader import CANNOT_CONNECT, ClusterView
 from raft_zmq.errors import SAME_KEYS
-from raft_zmq.wire.client_messages import NAME_IS_REVOKED
 
 
 def mismatches(view: ClusterView) -> dict[str, str]:
@@ -28,7 +27,7 @@ def _rejection(view: ClusterView, endpoint: Endpoint) -> str:
     """Explain a missing status. A node with different keys cannot respond, but its peers notice it."""
     statuses = [status for status in view.surveyed.values() if status]
     reason = view.rejection_by(endpoint.address)
-    if reason.startswith(CANNOT_CONNECT) or f"{reason}.".endswith(NAME_IS_REVOKED):
+    if reason.startswith(CANNOT_CONNECT):
         return f"{endpoint}: {reason}."
     if reason:
         problem, _, _ = reason.partition(". ")  # its advice blames the client, although other nodes may accept it

@@ -6,7 +6,7 @@ import msgspec
 
 from raft_zmq.client.calls import Call
 from raft_zmq.client.engine import Engine
-from raft_zmq.errors import RaftLabError
+from raft_zmq.errors import RaftLabError, RejectedError
 from raft_zmq.wire.client_messages import NodeStatus, Status
 
 DEFAULT_SURVEY_S = 1.0
@@ -70,5 +70,7 @@ def surveys_until_one_responds(engine: Engine, timeout_s: float) -> Iterator[lis
 def _status(engine: Engine, call: Call) -> NodeStatus | None:
     try:
         return msgspec.msgpack.decode(engine.wait_for(call), type=NodeStatus)
+    except RejectedError:  # every role may ask, so the client is revoked
+        raise
     except RaftLabError, msgspec.MsgspecError:
         return None

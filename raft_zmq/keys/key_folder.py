@@ -13,7 +13,7 @@ import contextlib
 import os
 import secrets
 import shlex
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -30,6 +30,7 @@ from raft_zmq.keys.pairs import (
     Role,
     checked_name,
     client_pair,
+    inquiry_pair,
     issued_keys,
     node_pair,
 )
@@ -71,18 +72,18 @@ class KeyRing:
     def __init__(self, folder: Path) -> None:
         """Read the keys directory. Raises SettingsError with the name of the invalid file."""
         self._folder = folder
-        self._read = _content(folder)  # before the keys, so that a later change is noticed
-        self.current = load_node_keys(folder)
         self.revoked: frozenset[str] = frozenset()  # names in the Raft log, which override the directory
+        self._read = _content(folder), self.revoked  # before the keys, so that a later change is noticed
+        self.current = load_node_keys(folder)
         self.invalid = False  # whether the directory has changed and is now unusable
 
     def refresh(self) -> None:
-        """Reload the keys if a file has changed. On a SettingsError, the old keys are kept."""
-        found = _content(self._folder)
+        """Reload the keys if a file or `revoked` has changed. On a SettingsError, the old keys are kept."""
+        found = _content(self._folder), self.revoked
         if found != self._read:
             self._read = found
             try:
-                self.current = load_node_keys(self._folder)
+                self.current = load_node_keys(self._folder, self.revoked)
             except SettingsError:
                 self.invalid = True
                 raise
@@ -93,8 +94,13 @@ class KeyRing:
         return key.encode() in self.current.nodes
 
     def client_of(self, key: str) -> ClientUser | None:
+        """Return the owner of a public key, with the role `none` if it is revoked; None if the key is unknown."""
         current = self.current
-        return NODE if key.encode() in current.nodes else current.clients.get(key)
+        client = NODE if key.encode() in current.nodes else current.clients.get(key)
+        if client is not None and client.name not in self.revoked:
+            return client
+        name = client.name if client else current.revoked_keys.get(key)
+        return ClientUser(name, Role.NONE) if name else None
 
 
 def _content(folder: Path) -> list[bytes]:
@@ -155,7 +161,7 @@ def _with_comments(before: str, records: dict[str, dict[str, str]]) -> str:
     return yaml.safe_dump(records)
 
 
-def load_node_keys(folder: Path) -> NodeKeys:
+def load_node_keys(folder: Path, revoked_in_log: Iterable[str] = ()) -> NodeKeys:
     """Read the keys of a node. Raises SettingsError with the name of the invalid file."""
     found = read_secrets(folder)
     clients: dict[str, ClientUser] = {}
@@ -172,8 +178,13 @@ def load_node_keys(folder: Path) -> NodeKeys:
         if old := set(keys) - {keys[-1]}:
             old_keys |= old
             new_keys[keys[-1]] = pairs[-1]
+
+    revoked.discard(NODE.name)
+    refused = {client_pair(secret, name): name for name in revoked.union(revoked_in_log) for secret in found.accepted}
+    revoked_keys = {pair.public.decode(): name for pair, name in refused.items()}
+    inquiries = frozenset(inquiry_pair(pair).public.decode() for pair in refused)
     own, nodes = node_pair(found.used), node_public_keys(found)
-    return NodeKeys(own, nodes, clients, frozenset(old_keys), new_keys, frozenset(revoked - {NODE.name}))
+    return NodeKeys(own, nodes, clients, frozenset(old_keys), new_keys, frozenset(revoked), revoked_keys, inquiries)
 
 
 def _current_clients(folder: Path) -> dict[str, ClientRecord]:

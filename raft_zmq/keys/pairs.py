@@ -8,6 +8,7 @@ import enum
 import re
 import struct
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 
 import msgspec
 import zmq
@@ -58,6 +59,7 @@ class ClientKeys(msgspec.Struct, frozen=True):
     own: KeyPair
     servers: tuple[bytes, ...]  # the accepted public keys of the other side, the most likely one first
     retiring: bytes = b""  # the one that a rotation replaces; it counts only with a proof (proof.py)
+    file: Path | None = None  # the client.yaml that they were read from
 
 
 class NodeKeys(msgspec.Struct, frozen=True):
@@ -69,6 +71,8 @@ class NodeKeys(msgspec.Struct, frozen=True):
     old_client_keys: frozenset[str] = frozenset()  # those that are not derived from the newest secret
     new_client_keys: Mapping[str, KeyPair] = {}  # the others, by public key, but only during a rotation
     revoked: frozenset[str] = frozenset()  # names with the role `none`
+    revoked_keys: Mapping[str, str] = {}  # names by public key, including those that only the log revokes
+    inquiries: frozenset[str] = frozenset()  # the public key of the `inquiry_pair` of each
 
 
 def node_pair(cluster_secret: str) -> KeyPair:
@@ -78,6 +82,14 @@ def node_pair(cluster_secret: str) -> KeyPair:
 
 def client_pair(cluster_secret: str, name: str) -> KeyPair:
     return _derived(cluster_secret, f"client {name}")
+
+
+def inquiry_pair(client: KeyPair) -> KeyPair:
+    """Derive the pair with which a rejected client asks whether it is revoked. No node accepts it.
+
+    A rejection can carry only two statuses, and both have a meaning for the client's own key.
+    """
+    return _derived(client.secret.decode(), "inquiry")
 
 
 def secret_ids(node_public_keys: Sequence[bytes]) -> tuple[str, ...]:

@@ -124,14 +124,11 @@ class ClientPort:
     def _accept(self, routing_id: bytes, frames: list[Frame]) -> wire.Batch | None:
         user = self._identify(frames[0])
         if user is None:
-            found = "This client's key has been revoked. Ask an administrator for a new one."
+            found = "This client's key is no longer accepted. Ask an administrator for a new one."
             self._reject(routing_id, "", "revoked_key", wire.Rejected(0, "not_allowed", found))
             return None
         if self._connections is not None:
             self._connections.identify(frames[0], user.name)
-        if self._keys and user.name in self._keys.revoked:
-            self._reject(routing_id, user.name, "revoked_key", wire.revoked(0, user.name))
-            return None
         is_usual = len(frames) == _FRAMES and frames[0].bytes == self._header
         if not is_usual and self._answer_challenge(routing_id, frames):
             return None
@@ -144,6 +141,10 @@ class ClientPort:
         except PeerError:
             requests, rejections = codec.sort_requests(frames[1].buffer)
             self._reject(routing_id, user.name, "bad_request", *rejections)
+        if user.role is Role.NONE:  # its connection is older than the revocation
+            rejections = [wire.revoked(request.request_id, user.name) for request in requests]
+            self._reject(routing_id, user.name, "revoked_key", *rejections)
+            return None
         if user.role is not Role.ADMIN:
             requests = self._permitted(routing_id, user, requests)
         self._counters.requests_received += len(requests)

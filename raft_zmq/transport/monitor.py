@@ -20,11 +20,13 @@ class Change(enum.Enum):
     LOST = "lost"
     REJECTED = "rejected"  # the other side rejects our key
     OVER_LIMIT = "over_limit"  # the node accepts no further connection with our key
+    REVOKED = "revoked"  # it has rejected our key for good; only after an inquiry (on_demand.py)
     STOPPED = "stopped"  # until the next attempt; only with the extra event EVENT_CONNECT_RETRIED
 
 
 # A ZAP status. With 300, "temporary error", libzmq would tell the client nothing, and keep the connection open.
 ZAP_OVER_LIMIT = 500
+ZAP_REVOKED = ZAP_OVER_LIMIT  # for the key of an inquiry; libzmq passes on no other status but 400
 
 _BROKEN = (zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL, zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL)
 # Omits EVENT_CONNECT_RETRIED, because an unreachable address produces a million of them per day.

@@ -13,10 +13,11 @@ import math
 import os
 from collections.abc import Callable
 
+import msgspec
 import zmq
 
 from raft_zmq.keys import proof
-from raft_zmq.keys.pairs import ClientKeys, KeyPair
+from raft_zmq.keys.pairs import ClientKeys, KeyPair, inquiry_pair
 from raft_zmq.transport import families, sockets
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import Change
@@ -53,6 +54,7 @@ class OnDemandConnection(ClientConnection):
         self.awaits_proof = False  # while it does, call `changes` instead of `receive` when the socket is readable
         self._uses_retiring_key = False
         self._challenge = b""
+        self._is_inquiring = False
         super().__init__(address, keys, cluster_id, context=context, clock=clock)
         self.retry_at = math.inf  # infinity during an attempt, and while connected
         self._attempted_at = clock()
@@ -94,6 +96,12 @@ class OnDemandConnection(ClientConnection):
         changes = self.monitor.changes()
         if self._keys and self._uses_retiring_key:
             changes = self._delay_until_proof(changes, self._keys.own)
+        if self._is_inquiring:
+            changes = [Change.REVOKED if change is Change.OVER_LIMIT else change for change in changes]
+        elif self._keys and Change.REJECTED in changes:  # the next attempt asks why; the owner then replaces the link
+            self._keys = msgspec.structs.replace(self._keys, own=inquiry_pair(self._keys.own))
+            self._is_inquiring = True
+            changes.append(Change.STOPPED)
         has_stopped = Change.STOPPED in changes
         if self.turn_to_next_key():
             changes.append(Change.STOPPED)

@@ -12,8 +12,8 @@ import zmq
 from zmq.utils import z85
 
 from raft_zmq.keys.key_folder import KeyRing
-from raft_zmq.keys.pairs import ClientUser
-from raft_zmq.transport.monitor import ZAP_OVER_LIMIT
+from raft_zmq.keys.pairs import ClientUser, Role
+from raft_zmq.transport.monitor import ZAP_OVER_LIMIT, ZAP_REVOKED
 from raft_zmq.transport.rejections import PEERS, Rejections, TransportCounters
 from raft_zmq.transport.sockets import Context, Socket, is_readable, open_files_max
 
@@ -51,8 +51,8 @@ class ZapHandler:
         routing_id, _, version, request_id, domain, address, _, _, public_key = request
         key, port = z85.encode(public_key).decode(), domain.decode()
         client = self._keys.client_of(key)
-        accepted = self._keys.is_node(key) if port == PEERS else client is not None
-        if client is not None and port != PEERS and not admit(client):
+        accepted = self._keys.is_node(key) if port == PEERS else client is not None and client.role is not Role.NONE
+        if client is not None and accepted and port != PEERS and not admit(client):
             self._counters.keys_rejected["too_many_connections"] += 1
             found = f"it has its share of the node's {open_files_max()} open files (ulimit -n)"
             self._rejections.note(port, client.name, "too_many_connections", detail=found)
@@ -62,8 +62,9 @@ class ZapHandler:
             response = [b"200", b"OK", key.encode(), b""]
         else:
             self._counters.keys_rejected["unknown_key"] += 1
-            found = f"expected a node key, found the key of client {client.name}" if client else ""
+            expected = "a node key" if port == PEERS else "a key that is not revoked"
+            found = f"expected {expected}, found the key of client {client.name}" if client else ""
             source = address.decode().removeprefix("::ffff:")
             self._rejections.note(port, "", "unknown_key", address=source, detail=found)
-            response = [b"400", b"unknown_key", b"", b""]
+            response = [b"%d" % (ZAP_REVOKED if key in self._keys.current.inquiries else 400), b"unknown_key", b"", b""]
         self.socket.send_multipart([routing_id, b"", version, request_id, *response], zmq.DONTWAIT)

@@ -1,5 +1,6 @@
 """Keys revoked and rotated in a running cluster, by editing its keys folder as an operator would."""
 
+import asyncio
 import contextlib
 import http.client
 import json
@@ -12,14 +13,15 @@ import msgspec
 import pytest
 
 from raft_zmq.client import config
+from raft_zmq.client.async_client import AsyncClient
 from raft_zmq.client.client import RaftClient
-from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RaftLabError, RejectedError
+from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RejectedError
 from raft_zmq.keys import key_folder
 from raft_zmq.local import cluster as local
 from raft_zmq.local import folder
 from raft_zmq.local.ports import HOST
 from raft_zmq.observability.health import health
-from raft_zmq.wire.client_messages import Changes, Status, Watch
+from raft_zmq.wire.client_messages import Changes, Watch
 from tests.integration.conftest import RunningCluster, StartCluster
 from tests.integration.key_files import replace, write
 from tests.waiting import TIMEOUT_S, wait_until
@@ -49,20 +51,43 @@ def is_accepted(client: RaftClient) -> bool:
     return True
 
 
-def test_a_revoked_client_loses_its_session_alone(start_cluster):
-    cluster = start_cluster(1)  # the revoked client could not connect to a new leader
+def test_a_revoked_client_gets_a_final_error(start_cluster):
+    cluster = start_cluster(1)
     write(cluster, "clients.yaml", ADMIN + APP)
-    with client_named(cluster, "app") as app, cluster.client() as other:
+    with client_named(cluster, "app") as app, cluster.client() as other, ThreadPoolExecutor() as pool:
         app.put(b"key", b"by app")
-        write(cluster, "clients.yaml", ADMIN + "app: {role: none}\n")
-        app.engine.ask(Status, TIMEOUT_S)
-        wait_until(lambda: app.engine.turn(0.1) or app.engine.view.rejection_by(cluster.address("n1")), "a rejection")
-        with pytest.raises((OutcomeUnknownError, NotDoneError), match="This client's key has been revoked"):
-            app.put(b"key", b"after its revocation", timeout_s=0.1)
+        with other.lock(b"job"):
+            waiting = [pool.submit(app.watch(b"key").next), pool.submit(app.lock(b"job").__enter__)]
+            write(cluster, "clients.yaml", ADMIN + "app: {role: none}\n")
+            for wait in waiting:
+                assert "has been revoked" in str(wait.exception(TIMEOUT_S))
+                assert isinstance(wait.exception(), RejectedError)
+
+        with pytest.raises(RejectedError, match="has been revoked"):
+            app.put(b"key", b"after its revocation")
         assert other.get(b"key") == b"by app"
 
-    with RaftClient(app.config) as restarted, pytest.raises(NotDoneError, match="has not been revoked"):
-        restarted.get(b"key", timeout_s=2.0)
+    with RaftClient(app.config) as restarted, pytest.raises(RejectedError, match="has been revoked"):
+        restarted.survey(timeout_s=TIMEOUT_S)
+
+
+def test_running_clients_follow_their_file_through_a_rotation(cluster):
+    async def use_both(blocking):
+        async with AsyncClient(cluster.config_file, timeout_s=TIMEOUT_S) as concurrent:
+
+            async def write_with_both():
+                assert await concurrent.incr(b"key") + 1 == blocking.incr(b"key")
+
+            for step in ("add", "use", "retire", "replace"):
+                await write_with_both()
+                assert rotate(cluster, step, "--force").returncode == 0  # an old key counts for another 30 s
+                if step in ("add", "replace"):
+                    with client_named(cluster, "admin") as informed:
+                        cluster.config_file.write_text(config.to_yaml(informed.config))
+            await write_with_both()
+
+    with RaftClient(cluster.config_file, timeout_s=TIMEOUT_S) as client:
+        asyncio.run(use_both(client))
 
 
 def test_revocation_ends_a_pending_watch(start_cluster):
@@ -79,8 +104,8 @@ def test_revocation_ends_a_pending_watch(start_cluster):
 
 
 def assert_is_refused(cluster: RunningCluster, node: str) -> None:
-    with client_named(cluster, "app") as app, pytest.raises(RaftLabError, match="cannot be used again"):
-        app.status(cluster.address(node), timeout_s=1.0)
+    with client_named(cluster, "app") as app, pytest.raises(RejectedError, match="cannot be used again"):
+        app.status(cluster.address(node))
 
 
 def test_revocation_outlasts_every_list_of_clients(cluster, tmp_path):

@@ -328,7 +328,7 @@ def test_generated_keys_make_a_client_configuration(run, tmp_path):
     (tmp_path / "client.yaml").write_text(out)
     loaded = config.load(tmp_path / "client.yaml")
     assert loaded.endpoints == (config.Endpoint("n1", "10.0.0.1:6000"),)
-    assert loaded.keys == key_folder.load_client_keys(folder, "lab")
+    assert msgspec.structs.replace(loaded.keys, file=None) == key_folder.load_client_keys(folder, "lab")
     forwarded = ("--endpoint", "localhost:6000")
     _, out, _ = run("keys", "client", "lab", "--settings", str(settings), *forwarded, config=False)
     (tmp_path / "client.yaml").write_text(out)

@@ -30,7 +30,7 @@ def test_printed_config_can_be_loaded(write, tmp_path):
     printed = ClientConfig(
         cluster_id="c", endpoints=(Endpoint("n1", "h:1"),), keys=load_client_keys(tmp_path / "keys", "lab")
     )
-    assert load(write(to_yaml(printed))) == printed
+    assert to_yaml(load(write(to_yaml(printed)))) == to_yaml(printed)
 
 
 @pytest.mark.parametrize(

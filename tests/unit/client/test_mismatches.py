@@ -6,7 +6,6 @@ import pytest
 from raft_zmq.client.config import Endpoint
 from raft_zmq.client.leader import ClusterView
 from raft_zmq.client.mismatches import mismatches
-from raft_zmq.wire.client_messages import revoked
 from tests.unit.node_status import STATUS
 
 
@@ -24,10 +23,3 @@ def test_misnamed_node_is_not_told_to_abandon_its_data(entries, may_start_anew):
     view.surveyed = {"b:1": msgspec.structs.replace(STATUS, node_id="n3", last_log_index=entries)}
 
     assert ("new data directory" in mismatches(view)["n2"]) == may_start_anew
-
-
-def test_revoked_client_is_told_so_instead_of_comparing_its_settings():
-    view = ClusterView([Endpoint("n1", "a:1")])
-    view.store_rejection("a:1", revoked(0, "shop").message)
-
-    assert mismatches(view)["n1"].endswith("cannot be used again. Add a client with a new name.")

@@ -47,7 +47,7 @@ def test_a_client_is_known_by_its_derived_key(folder: Path) -> None:
 def test_a_revoked_client_is_not_accepted(folder: Path) -> None:
     client = key_folder.load_client_keys(folder, "app")
     (folder / "clients.yaml").write_text("app: {role: none}\nroot: {role: admin}")
-    assert key_folder.KeyRing(folder).client_of(client.own.public.decode()) is None
+    assert key_folder.KeyRing(folder).client_of(client.own.public.decode()).role is Role.NONE
     with pytest.raises(SettingsError, match="app is revoked"):
         key_folder.load_client_keys(folder, "app")
 
@@ -100,7 +100,7 @@ def test_file_from_the_charts_record_revokes_a_listed_client(folder: Path) -> No
     (folder / "revoked.app").touch()
     ring.refresh()
 
-    assert (ring.client_of(key), ring.current.revoked) == (None, {"app"})
+    assert (ring.client_of(key).role, ring.current.revoked) == (Role.NONE, {"app"})
     with pytest.raises(SettingsError, match="app is revoked"):
         key_folder.load_client_keys(folder, "app")
 

@@ -142,8 +142,10 @@ def test_revoked_client_cannot_hold_up_a_rotation(tmp_path: Path) -> None:
         file.write(f"next {'n' * 32}\n")
 
     with closing(Node("n1", tmp_path)) as node, client_of(node, old_keys) as connection:
-        node.ring.revoked = frozenset({"app"})
         connection.send([Status(1)])
+        until(lambda: node.batches, node)
+        node.ring.revoked = frozenset({"app"})
+        connection.send([Status(2)])
         until(lambda: node.counters.requests_rejected["revoked_key"], node)
         assert node.port.clients_with_old_keys() == ()
 
