@@ -70,7 +70,7 @@ def surveys_until_one_responds(engine: Engine, timeout_s: float) -> Iterator[lis
 def _status(engine: Engine, call: Call) -> NodeStatus | None:
     try:
         return msgspec.msgpack.decode(engine.wait_for(call), type=NodeStatus)
-    except RejectedError:  # every role may ask, so the client is revoked
-        raise
-    except RaftLabError, msgspec.MsgspecError:
+    except (RaftLabError, msgspec.MsgspecError) as error:
+        if isinstance(error, RejectedError) and error.kind == "not_allowed":  # the client is revoked
+            raise
         return None

@@ -153,7 +153,7 @@ class Writes:
         return writes
 
     def _keeps_order(self, write: Pending) -> bool:
-        """Record an ordered write as logged, unless it would overtake a pending one of its session (rule 42)."""
+        """Record an ordered write as logged, unless it would overtake a pending one of its session."""
         is_ordered = type(write.request) is Write and write.request.is_ordered
         command = decode_client_command(command_of(write)) if is_ordered else None
         if type(command) is not SessionCommand:

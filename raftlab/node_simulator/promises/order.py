@@ -1,4 +1,4 @@
-"""Writes keep their order: those of one client take effect in the order in which they were started (rule 42)."""
+"""Writes keep their order: those of one client take effect in the order in which they were started."""
 
 import asyncio
 from collections.abc import Callable
