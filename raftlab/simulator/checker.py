@@ -97,9 +97,11 @@ class InvariantChecker:
     def started(self, server: CheckedServer, stored: Stored) -> None:
         """Record the state with which a server has started from its disk."""
         after = view_of(server)
+        # Votes that it requested before it lost its disk may still arrive.
+        earlier_terms = (self._views.get(after.node_id, after).term, self._term_at_start.get(after.node_id, 0))
+        self._term_at_start[after.node_id] = max(after.term, *earlier_terms)
         self._views[after.node_id] = after
         self.durable[after.node_id, server.disk.incarnation] = server.disk.log
-        self._term_at_start[after.node_id] = after.term
         self.memberships[after.node_id] = stored.memberships()
 
     def stepped(self, server: CheckedServer, item: CoreInput, before: Status | None) -> None:
