@@ -100,15 +100,15 @@ class VoteRefused(CoreEvent, frozen=True, kw_only=True):
 
     The `reason` is `term` if the request is out of date, `voted` if the server has voted for another candidate, `log`
     if the candidate's log is behind, and `leader` if the server ignored the request because it has a working leader
-    (thesis 4.2.3). It is `committed` if the candidate lacks an entry that is known to be committed, and `stale_data` if
-    the server has lost entries. For a custom Raft, it is the rule of Figure 2 that requires the refusal, if any.
+    (thesis 4.2.3). It is `committed` if the candidate lacks an entry that is known to be committed. For a custom
+    Raft, it is the rule of Figure 2 that requires the refusal, if any.
     """
 
     words = "refused {candidate_id} a vote in term {candidate_term}"
     candidate_id: str  # ID of the candidate
     pre_vote: bool  # whether it asked for a pre-vote
     candidate_term: int  # the term that it asked for; 0 in a custom Raft's pre-vote
-    reason: str  # term, voted, log, leader, committed or stale_data; "" if unknown
+    reason: str  # term, voted, log, leader or committed; "" if unknown
     voted_for: str  # this server's vote in `term`, "" if it has not voted
     candidate_log_index: int  # index of the candidate's last log entry
     candidate_log_term: int  # term of that entry
@@ -171,10 +171,10 @@ class PeerReincarnated(CoreEvent, frozen=True, kw_only=True):
 
 
 class StaleDataFound(CoreEvent, frozen=True, kw_only=True):
-    """The disk is an old copy, or has lost synced entries. The node keeps its data, but no longer votes."""
+    """The disk is an old copy, or has lost synced entries. The node's vote counts only in a unanimous election."""
 
     level = "warning"
-    words = "stopped voting, because its disk lacks entry {acknowledged_index}, which it has acknowledged"
+    words = "found that its disk lacks entry {acknowledged_index}, which it has acknowledged"
     last_log_index: int  # index of its last log entry
     acknowledged_index: int  # the last committed entry that another node saw it acknowledge
 

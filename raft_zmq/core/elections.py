@@ -1,6 +1,6 @@
 """Leader election (§5.2, §5.4.1), pre-vote (thesis 9.6) and leader stickiness (thesis 4.2.3)."""
 
-from raft_zmq.core import configuration, quorum, rules, witness
+from raft_zmq.core import configuration, rules, witness
 from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import EntryKind, VoteReply, VoteRequest
@@ -14,7 +14,7 @@ def election_timed_out(state: State) -> None:
     """Start an election if this server is a voter with all its data, and is not installing a snapshot (§5.2)."""
     rules.reset_election_timer(state)
     is_voter = state.may_vote() or _must_commit_own_removal(state)
-    if state.is_installing or not is_voter or state.evidence.forgotten_index:
+    if state.is_installing or not is_voter or witness.is_stale(state):
         state.leader_id = ""
         return
     if state.config.pre_vote:
@@ -101,7 +101,9 @@ def handle_vote_request(state: State, sender: str, request: VoteRequest) -> None
     """
     up_to_date = state.log.up_to_date(request.last_log_index, request.last_log_term)
     reason = reason_to_refuse(sender, request, state.current_term, state.voted_for, up_to_date)
-    reason = reason or _reason_as_witness(state, request)
+    offered = (request.last_log_term, request.last_log_index)
+    if reason is None and any(offered < mark.position for mark in state.evidence.acknowledged):
+        reason = "committed"  # rule 34
     granted = reason is None
     if reason is not None:
         report_refusal(state, sender, request, reason)
@@ -116,15 +118,6 @@ def handle_vote_request(state: State, sender: str, request: VoteRequest) -> None
     if granted:
         rules.reset_election_timer(state)
     reply_to_candidate(state, sender, state.current_term, granted=granted, pre_vote=False)
-
-
-def _reason_as_witness(state: State, request: VoteRequest) -> str | None:
-    """Why to refuse a vote that Figure 2 would grant, as in `VoteRefused.reason` (rule 34)."""
-    if state.evidence.forgotten_index:
-        return "stale_data"
-    return (
-        "committed" if witness.lacks_committed_entry(state, (request.last_log_term, request.last_log_index)) else None
-    )
 
 
 def reply_to_candidate(state: State, to: str, term: int, *, granted: bool, pre_vote: bool) -> None:
@@ -151,26 +144,28 @@ def handle_vote_reply(state: State, sender: str, incarnation: str, reply: VoteRe
 
     `votes` is not empty as long as this server can still win the current term, so a late vote counts too (rule 31).
     """
-    if not reply.granted or not state.membership.is_voter(sender, incarnation):
+    requested_term = state.current_term + 1 if reply.pre_vote else state.current_term
+    if not reply.granted or reply.term != requested_term or not state.membership.is_voter(sender, incarnation):
         return
+    if reply.last_entry is not None:
+        state.evidence.voters_logs[sender] = (incarnation, reply.last_entry)
     if reply.pre_vote:
-        if state.role is Role.PRE_CANDIDATE and reply.term == state.current_term + 1:
+        if state.role is Role.PRE_CANDIDATE:
             state.pre_votes.add(sender)
             _count_pre_votes(state)
-    elif reply.term == state.current_term and state.votes:
+    elif state.votes:
         state.votes.add(sender)
-        if reply.last_entry is not None:
-            state.evidence.voters_logs[sender] = (incarnation, reply.last_entry)
         _count_votes(state)
 
 
 def _count_pre_votes(state: State) -> None:
-    if quorum.agreed(state.membership, state.pre_votes):
+    if witness.elects(state, state.pre_votes):
         become_candidate(state, transfer=False)
 
 
 def _count_votes(state: State) -> None:
-    if quorum.agreed(state.membership, witness.trusted_votes(state)):
+    if witness.elects(state, state.votes):
+        witness.record_election(state)
         _become_leader(state)
 
 

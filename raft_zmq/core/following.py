@@ -20,8 +20,10 @@ def follow_leader(state: State, sender: str) -> None:
 def handle_append_entries(state: State, sender: str, request: AppendEntries) -> None:
     """Store the entries if the log matches the leader's before them (Figure 2, AppendEntries RPC, steps 2 to 5)."""
     follow_leader(state, sender)
-    if state.evidence.forgotten_index:
-        _give_up_disk(state, state.evidence.forgotten_index)
+    state.evidence.unanimous_term = request.unanimous_term
+    if not witness.may_take_entries(state):
+        if any(mark.term == request.term for mark in request.acknowledged):  # the leader commits without this disk
+            _give_up_disk(state, witness.last_acknowledged(state, state.config.incarnation)[1])
         return
     if not request.entries:
         witness.store_when_idle(state)
@@ -113,7 +115,7 @@ def _reply(
 def handle_install_snapshot(state: State, sender: str, chunk: InstallSnapshot) -> None:
     """Receive one chunk of a snapshot, unless the log already has its last entry (Figure 13; rule 20)."""
     follow_leader(state, sender)
-    if state.is_installing or state.evidence.forgotten_index:
+    if state.is_installing or not witness.may_take_entries(state):
         return
     last = (chunk.last_index, chunk.last_term)
     if conflict := _conflict(state, *last):
@@ -174,8 +176,5 @@ def check_match(state: State, message: MatchCheck) -> None:
 
 def _give_up_disk(state: State, acknowledged_index: int) -> None:
     """Have the caller rejoin with an empty disk. The leader has all committed entries."""
-    state.report(
-        SyncedEntriesLost(
-            term=state.current_term, last_log_index=state.log.last_index, acknowledged_index=acknowledged_index
-        )
-    )
+    term, last_index = state.current_term, state.log.last_index
+    state.report(SyncedEntriesLost(term=term, last_log_index=last_index, acknowledged_index=acknowledged_index))

@@ -70,7 +70,7 @@ class Status(msgspec.Struct, frozen=True, kw_only=True):
     leader_applied: int = 0  # as in AppendEntries
     last_applied: int
     transferring: bool = False  # whether this leader is transferring its leadership
-    stale_data: bool = False  # it lacks committed entries that it has acknowledged, so it does not vote
+    stale_data: bool = False  # it lacks committed entries that it has acknowledged, and has no leader
     followers: tuple[Follower, ...] = ()  # on a leader; includes removed servers that do not know of their removal yet
 
 

@@ -150,6 +150,7 @@ class AppendEntries(Message, frozen=True, kw_only=True):
     sync_ms: SyncMs = 0
     leader_applied: Index = 0  # while the leader is still applying committed entries, the last one that it has applied
     acknowledged: tuple[Acknowledged, ...] = ()
+    unanimous_term: Term = 0  # equals `term` if all voters elected this leader, so stale disks may catch up (rule 41)
 
 
 class AppendReply(Message, frozen=True, kw_only=True):

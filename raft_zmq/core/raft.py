@@ -181,7 +181,7 @@ class Raft:
             leader_applied=state.backlog_applied if state.role is Role.LEADER else state.leader_applied,
             last_applied=state.last_applied,
             transferring=state.transfer is not None,
-            stale_data=state.evidence.forgotten_index > 0,
+            stale_data=witness.is_stale(state) and not state.leader_id,
             followers=tuple(sending.followers(state)),
         )
 

@@ -154,6 +154,7 @@ def _make_append(state: State, prev_log_index: int, prev_log_term: int, entries:
         sync_ms=round(state.sync_s * 1000),
         leader_applied=state.backlog_applied,
         acknowledged=state.evidence.acknowledged,
+        unanimous_term=state.evidence.unanimous_term,
     )
 
 

@@ -6,18 +6,20 @@ They store that with their next write, and repeat it in every election.
 
 A committed entry is never removed. A server whose log ends before such an entry has therefore lost data, however old
 the evidence is. Only entries of the leader's own term are recorded, so that logs compare as in §5.4.1.
+
+Such a stale server may also have forgotten later entries, terms and votes, so it is no part of a majority. However, if
+all voters elect a candidate, none of them has a better log or leads a later term. Only in such a unanimous election
+does a stale vote count, and only its winner may send entries to a stale server (rule 41).
 """
 
 from collections.abc import Iterable
 
-from raft_zmq.core import rules
+from raft_zmq.core import quorum, rules
 from raft_zmq.core.messages import Acknowledged
 from raft_zmq.core.state import State
 from raft_zmq.events import StaleDataFound
 
 IDLE_S = 0.5  # under load, the evidence needs no sync of its own
-
-Position = tuple[int, int]  # (term, index) of an entry
 
 
 def record(state: State) -> None:
@@ -36,24 +38,33 @@ def record(state: State) -> None:
 
 
 def learn(state: State, marks: Iterable[Acknowledged]) -> None:
-    """Add what another server has witnessed."""
+    """Add what another server has witnessed. A stale server stores it at once, because it says how far to catch up."""
+    was_stale = is_stale(state)
     _merge(state, marks)
-    check_own_log(state)
+    state.evidence.must_be_written |= is_stale(state) and not state.disk_full
+    if not was_stale:
+        check_own_log(state)
+
+
+def is_stale(state: State) -> bool:
+    """Whether this server lacks a committed entry that it has acknowledged."""
+    return (state.log.last_term, state.log.last_index) < last_acknowledged(state, state.config.incarnation)
 
 
 def check_own_log(state: State) -> None:
-    """Stop voting and leading if this server lacks a committed entry that it has acknowledged.
-
-    It keeps its data until there is a leader, because that data may be the best that is left.
-    """
-    term, index = _position_of(state, state.config.incarnation)
-    if state.evidence.forgotten_index or (state.log.last_term, state.log.last_index) >= (term, index):
+    """Stop campaigning and leading if this server is stale. It keeps its data, which may be the best that is left."""
+    if not is_stale(state):
         return
-    state.evidence.forgotten_index = index
-    state.evidence.must_be_written = not state.disk_full
+    _, index = last_acknowledged(state, state.config.incarnation)
     state.votes.clear()
     rules.become_follower(state, state.current_term, "", reason="stale_data")
     state.report(StaleDataFound(term=state.current_term, last_log_index=state.log.last_index, acknowledged_index=index))
+
+
+def may_take_entries(state: State) -> bool:
+    """Whether this server is intact, or has lost its entries before all voters elected its leader."""
+    lost_in_term, _ = last_acknowledged(state, state.config.incarnation)
+    return not is_stale(state) or lost_in_term < state.evidence.unanimous_term == state.current_term
 
 
 def store_when_idle(state: State) -> None:
@@ -64,29 +75,42 @@ def store_when_idle(state: State) -> None:
         state.evidence.must_be_written = True
 
 
-def lacks_committed_entry(state: State, last_entry: Position) -> bool:
-    """Whether a log that ends with this entry lacks one that any server has acknowledged."""
-    return any(last_entry < mark.position for mark in state.evidence.acknowledged)
+def elects(state: State, votes: set[str]) -> bool:
+    """Whether these votes or pre-votes come from a majority of intact disks, or from all voters."""
+    membership = state.membership
+    is_unanimous = votes >= {member.node_id for member in (*membership.voters, *membership.outgoing)}
+    return quorum.agreed(membership, votes if is_unanimous else votes - _stale_voters(state).keys())
 
 
-def trusted_votes(state: State) -> set[str]:
-    """The votes of this election, except those of servers that turn out to have lost entries."""
-    exposed = {
-        node_id
+def record_election(state: State) -> None:
+    """On a new leader that needed stale votes, let those voters catch up.
+
+    They may have acknowledged any of its entries, so they stay stale until they have them all.
+    """
+    stale = _stale_voters(state)
+    if not quorum.agreed(state.membership, state.votes - stale.keys()):
+        state.evidence.unanimous_term = state.current_term
+        _merge(state, [Acknowledged(disk, state.log.last_term, state.log.last_index) for disk in stale.values()])
+
+
+def _stale_voters(state: State) -> dict[str, str]:
+    """The servers that have voted although they lost entries, with their incarnations."""
+    return {
+        node_id: incarnation
         for node_id, (incarnation, last_entry) in state.evidence.voters_logs.items()
-        if last_entry < _position_of(state, incarnation)
+        if last_entry < last_acknowledged(state, incarnation)
     }
-    return state.votes - exposed
 
 
-def _position_of(state: State, incarnation: str) -> Position:
+def last_acknowledged(state: State, incarnation: str) -> tuple[int, int]:
+    """The (term, index) of the last entry that this disk is known to have acknowledged."""
     return next((mark.position for mark in state.evidence.acknowledged if mark.incarnation == incarnation), (0, 0))
 
 
 def _merge(state: State, marks: Iterable[Acknowledged]) -> None:
-    """Keep the newest entry for each of these disks, and for those of the members."""
+    """Keep the newest entry for each of these disks, for this server's, and for those of the members."""
     newest = {mark.incarnation: mark for mark in marks}
-    kept = _incarnations(state).union(newest)
+    kept = _incarnations(state).union(newest, [state.config.incarnation])
     for known in state.evidence.acknowledged:
         if known.incarnation in kept:
             newest[known.incarnation] = max(known, newest.get(known.incarnation, known))

@@ -312,7 +312,7 @@ class CheckedRaft(Raft):
         is_free = request.term == before.term and not request.pre_vote and before.voted_for in ("", item.sender)
         granted = cast(VoteReply, replies[-1][1]).granted
         committed = max((mark.position for mark in self.state.evidence.acknowledged), default=(0, 0))
-        if granted != ((is_newer or is_free) and offered >= max(own, committed) and not self.status().stale_data):
+        if granted != ((is_newer or is_free) and offered >= max(own, committed)):
             raise InvariantError(
                 f"{self.node_id} {'granted' if granted else 'rejected'} {item.sender}'s {request} in term "
                 f"{before.term}, with the vote {before.voted_for!r} and the last (term, index) {own}"

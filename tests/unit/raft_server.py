@@ -9,6 +9,7 @@ from raft_zmq.core.config import Config
 from raft_zmq.core.interface import Follower, RaftFactory, Role
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import (
+    Acknowledged,
     AppendEntries,
     AppendReply,
     Entry,
@@ -287,3 +288,13 @@ def ask_vote(
 ) -> VoteRequest:
     """A VoteRequest of a candidate whose log ends at `last` = (index, term)."""
     return VoteRequest(term=term, last_log_index=last[0], last_log_term=last[1], pre_vote=pre_vote, transfer=transfer)
+
+
+def witnessing(message, **last_entries):
+    """The message with the (term, index) that these servers have acknowledged."""
+    marks = tuple(Acknowledged(incarnation(name), *entry) for name, entry in sorted(last_entries.items()))
+    return msgspec.structs.replace(message, acknowledged=marks)
+
+
+def logged(server, kind):
+    return [event for event in server.events if isinstance(event, kind)]

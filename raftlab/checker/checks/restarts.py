@@ -45,7 +45,7 @@ def state_survives_restarts(run: Run) -> Checked | None:
 
 
 def is_repaired(run: Run, start: Line[Event]) -> bool:
-    """Whether the node noticed that this data directory had lost entries, and stopped voting with it.
+    """Whether the node noticed that this data directory had lost entries, so that no majority counts it.
 
     That excuses nothing in the fault scenario, which harms no disk, so the code must have lost them.
     """

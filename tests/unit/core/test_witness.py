@@ -1,15 +1,15 @@
-"""A server that has forgotten what it acknowledged does not vote (rule 34)."""
+"""A server that has forgotten what it acknowledged is no part of a majority (rule 34)."""
 
-import msgspec
 import pytest
 
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Membership, encode
-from raft_zmq.core.messages import Acknowledged, Entry, EntryKind, InstallSnapshot, TimeoutNow, VoteReply
+from raft_zmq.core.messages import Entry, EntryKind, InstallSnapshot, TimeoutNow, VoteReply
 from raft_zmq.events import BecameLeader, StaleDataFound, SyncedEntriesLost, VoteRefused
 from tests.unit.raft_group import Group
 from tests.unit.raft_server import (
+    ELECTION_TIMEOUT_S,
     HEARTBEAT_INTERVAL_S,
     Server,
     append,
@@ -17,21 +17,13 @@ from tests.unit.raft_server import (
     incarnation,
     leader,
     log,
+    logged,
     members,
     vote,
+    witnessing,
 )
 
 FIVE = ("n1", "n2", "n3", "n4", "n5")
-
-
-def witnessing(message, **last_entries):
-    """The message with the (term, index) that these servers have acknowledged."""
-    marks = tuple(Acknowledged(incarnation(name), *entry) for name, entry in sorted(last_entries.items()))
-    return msgspec.structs.replace(message, acknowledged=marks)
-
-
-def logged(server, kind):
-    return [event for event in server.events if isinstance(event, kind)]
 
 
 def write(group, *node_ids):
@@ -80,11 +72,18 @@ def stale_server(**options):
 
 
 @pytest.mark.parametrize("pre_vote", [False, True])
-def test_stale_server_refuses_even_a_complete_log(pre_vote):
+def test_vote_of_a_stale_server_exposes_it(pre_vote):
+    """Even to a candidate that has no evidence of its own."""
     server = stale_server()
     server.receive("n2", ask_vote(2, last=(9, 1), pre_vote=pre_vote))
-    assert not server.sent_to("n2", VoteReply)[0].granted
-    assert logged(server, VoteRefused)[0].reason == "stale_data"
+    (reply,) = server.sent_to("n2", VoteReply)
+    assert reply.granted
+
+    candidate = Server("n2", term=1, entries=log(*[1] * 9), pre_vote=pre_vote)
+    candidate.wait(ELECTION_TIMEOUT_S[1] - 0.5)
+    role = candidate.role
+    candidate.receive("n1", reply)
+    assert candidate.role is role is (Role.PRE_CANDIDATE if pre_vote else Role.CANDIDATE)
 
 
 def test_stale_server_starts_no_election():
@@ -121,6 +120,14 @@ def test_stale_server_acknowledges_nothing():
     server = stale_server()
     server.receive("n2", append(2, (1, 1), log(1, 2)[1:]))
     assert (server.sent, server.log_terms()) == ([], [1])
+
+
+def test_stale_server_keeps_its_disk_until_a_leader_commits_without_it():
+    """An empty disk could not take part in a unanimous election, which may yet be needed."""
+    server = stale_server()
+    server.receive("n2", witnessing(append(2, (2, 1)), n1=(1, 2)))
+    assert not logged(server, SyncedEntriesLost)
+    server.receive("n2", witnessing(append(2, (3, 2)), n1=(1, 2), n2=(2, 3), n3=(2, 3)))
     assert logged(server, SyncedEntriesLost)
 
 

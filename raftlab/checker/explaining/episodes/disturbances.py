@@ -22,7 +22,7 @@ TITLES: dict[type[events.Event], str] = {
     events.LogTruncated: "deletes entries",
     events.SnapshotInstalled: "installs a snapshot",
     events.CommittedEntryConflict: "finds a conflict",
-    events.StaleDataFound: "stops voting",
+    events.StaleDataFound: "finds its disk stale",
     events.SyncedEntriesLost: "has lost entries",
     events.PeerReincarnated: "finds a replaced disk",
     events.ClusterRecovered: "recovers the cluster",
