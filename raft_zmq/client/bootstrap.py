@@ -5,7 +5,7 @@ from collections.abc import Callable
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.mismatches import mismatches
 from raft_zmq.client.survey import Surveyed
-from raft_zmq.errors import CHECK_PEERS, RESTORE_DATA, NotDoneError, OutcomeUnknownError, RejectedError
+from raft_zmq.errors import CHECK_PEERS, RESTORE_DATA, USE_MAJORITY, NotDoneError, OutcomeUnknownError, RejectedError
 from raft_zmq.wire.client_messages import NodeStatus
 
 POLL_INTERVAL_S = 0.1
@@ -110,7 +110,7 @@ def _explain(
 
 
 def _start_advice(names: list[str], all_nodes: bool) -> str:
-    required = "all nodes are required" if all_nodes else "a majority is required"
+    required = f"all nodes are required. {USE_MAJORITY}" if all_nodes else "a majority is required"
     return (
         f"Start {', '.join(names)}: a node that does not respond may hold cluster data, and {required}. If a node is "
         "already running, check its log and its client port."

@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterator, Sequence
 import msgspec
 
 from raft_zmq.core.interface import BOTTLENECKS
-from raft_zmq.errors import CHECK_PEERS, OUTDATED_DATA, RESTORE_DATA, SAME_KEYS
+from raft_zmq.errors import CHECK_PEERS, OUTDATED_DATA, RESTORE_DATA, SAME_KEYS, USE_MAJORITY
 from raft_zmq.wire.client_messages import NAME_IS_REVOKED, NodeStatus
 from raft_zmq.wire.commands import SINCE_VERSION, Revoke
 from raft_zmq.wire.frames import FIRST_RELEASES
@@ -114,8 +114,8 @@ def _unrecorded(names: set[str]) -> Iterator[str]:
 def _stale(names: list[str]) -> Iterator[str]:
     if names:
         yield (
-            f"Stale disk: {', '.join(names)}. The node has lost writes that it acknowledged, so it does not vote. It "
-            "will rejoin with an empty disk once the others have a leader."
+            f"Stale disk: {', '.join(names)}. The node has lost writes that it acknowledged, so its vote counts "
+            "only if all voters respond and one has those writes. If no leader can be elected, run `raftctl recover`."
         )
 
 
@@ -164,8 +164,8 @@ def _outside(newest: NodeStatus, statuses: Sequence[NodeStatus]) -> Iterator[str
     elif outside:
         yield (
             f"Not in a cluster: {', '.join(outside)}. If the cluster has never run, start it with `raftctl init`. "
-            "Otherwise, start the nodes that have its data. If there are none, restore a backup with `raftctl "
-            f"restore`. If `raftctl init` times out although the nodes respond, {CHECK_PEERS}."
+            f"{USE_MAJORITY}. If `raftctl init` times out although the nodes respond, {CHECK_PEERS}. If the "
+            "cluster has run before, start the nodes that have its data, or restore a backup with `raftctl restore`."
         )
 
 
@@ -218,7 +218,8 @@ def _majority(
         return f"No majority: {', '.join(lost)} lost their data. To continue, {RESTORE_DATA}."
     if spare < 0:
         fix = f" Start {' or '.join(unexplained)}, or repair the network." if unexplained else ""
-        return f"No majority: {found}; {-spare} more must respond before the cluster accepts reads and writes.{fix}"
+        needed = min(-spare, len(silent))  # stale voters count once all respond
+        return f"No majority: {found}; {needed} more must respond before the cluster accepts reads and writes.{fix}"
     if not newest.leader_id:
         return f"No leader ({found}). If this persists, check that the nodes can reach each other on their peer ports."
 

@@ -85,7 +85,7 @@ def test_cluster_that_lost_its_majority_is_not_started_again(folder, names, lost
     local.down(folder)
     for name in lost:
         shutil.rmtree(folder / name)
-    with pytest.raises(RaftLabError, match=rf"{', '.join(lost)} lost their data.*restore their data directories"):
+    with pytest.raises(RaftLabError, match=rf"{', '.join(lost)} lost their data.*raftctl recover"):
         local.up(folder)
 
 

@@ -111,3 +111,16 @@ def test_different_members(simulate):
     client = cluster.client()
     leader_id = bootstrap(client, 5.0)
     assert left_out(client.engine.view, leader_id) == ["n2", "n3"]
+
+
+def test_status_and_init_say_how_to_start_without_a_pending_node(simulate):
+    cluster = simulate(start=False)
+    cluster.start("n1", "n2")
+    advice = "has never held data, run `raftctl init --majority`"
+    assert cluster.raftctl(*INIT).failed(3, advice)
+    assert advice in " ".join(cluster.raftctl("status").output.split())
+
+    cluster.kill("n2")
+    assert "--majority" not in cluster.raftctl(*INIT_MAJORITY).error
+    cluster.start("n2")
+    cluster.succeed(*INIT_MAJORITY)

@@ -182,3 +182,8 @@ def test_revocation_that_is_only_in_the_files(data_format, remedy):
 
 def test_recorded_revocation_is_no_problem():
     assert health(survey(revoked=RevokedClients(recorded=("shop",)))) == health(survey())
+
+
+def test_stale_voters_wait_only_for_the_absent_one():
+    majority, _ = health(survey(("n3",), stale_data=True, leader_id=""))
+    assert majority.startswith("No majority: 2 of 3 voters responding; 1 more must respond")
