@@ -29,6 +29,7 @@ from raftlab.node_simulator.registry import Registry
 from raftlab.node_simulator.restores import Restores
 from raftlab.node_simulator.situations import Situations
 from raftlab.node_simulator.store_workloads import LockHolders, Transfers, Watchers
+from raftlab.node_simulator.volume_snapshots import VolumeSnapshots
 from raftlab.node_simulator.workloads import WORKLOADS, NewClients, Workload, Writes
 from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import Line
@@ -171,9 +172,11 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
 
     with _new_cluster(plan) as cluster:
         situations = Situations(cluster)
+        backups = VolumeSnapshots(cluster, FAULTS_S)
         try:
             watch_loop_files(cluster)
             _run(plan, cluster)
+            _restore_all_disks(plan, cluster, backups)
             _check_promises(plan, cluster)
         except InvariantError as error:
             result.failure = f"InvariantError: {error}"
@@ -184,7 +187,7 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
             result.failure = f"{type(error).__name__}: {error} at {frame.filename}:{frame.lineno}"
 
         faults = {what: count for what, count in cluster.scheduler.counts.items() if what.startswith("fault ")}
-        result.counts = situations.counts() + Counter(faults)
+        result.counts = situations.counts() + Counter(faults) + backups.reached
         result.simulated_s = cluster.now_s
         return result, cluster.scheduler.trace
 
@@ -243,6 +246,15 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
             check_damage_is_detected(faults.rng.choice(list(cluster)), faults.rng)
     if restores:
         restores.run()
+
+
+def _restore_all_disks(plan: Plan, finished: SimulatedCluster, backups: VolumeSnapshots) -> None:
+    # With the same seed, an empty disk would get the incarnation of the original.
+    with _new_cluster(msgspec.structs.replace(plan, seed=plan.seed + 1)) as cluster:
+        try:
+            backups.restore(cluster)
+        finally:
+            finished.scheduler.trace += cluster.scheduler.trace
 
 
 def _check_promises(plan: Plan, finished: SimulatedCluster) -> None:

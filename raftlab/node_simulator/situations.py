@@ -19,7 +19,7 @@ SITUATIONS = (
     INTERRUPTED := "a snapshot transfer interrupted by an election",
     TRUNCATED := "conflicting entries deleted",
     NEW_DISK := "a member rejoining with an empty disk",
-    OLD_COPY := "an old copy of a disk kept from voting",
+    OLD_COPY := "an old copy of a disk detected",
     FULL_DISK := "a full disk",
     DISK_TRANSFER := "leadership transferred to a node with a healthier disk",
     FAILED_SYNC := "a node stopped by a failed sync",
@@ -36,6 +36,8 @@ SITUATIONS = (
     WATCH_COMPACTED := "a watch whose next revision was compacted",
     RESTORED := "a cluster restored from a backup",
     RECOVERED := "a cluster recovered from one node",
+    ALL_COPIES := "all disks restored from copies of different ages",
+    UNANIMOUS := "a leader elected with the votes of stale disks",
 )
 _BY_EVENT: dict[type[events.Event], str] = {
     events.LogTruncated: TRUNCATED,

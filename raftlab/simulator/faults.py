@@ -39,6 +39,7 @@ EVENTS = """
     kept_write lost_write torn_write start_refused disk_replaced old_copy_used lost_entries_found snapshot_rejected
     restart snapshot_taken snapshot_installed snapshot_gone transfer_done
     learner_added member_promoted member_demoted member_replaced member_removed leader_removed
+    all_disks_restored unanimous_election
 """
 CONSEQUENCES = [*EVENTS.split(), *(f"crash_{stage}" for stage in STAGES)]
 

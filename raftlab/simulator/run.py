@@ -19,6 +19,7 @@ from raftlab.simulator.plan import Plan, draw
 from raftlab.simulator.server import Inject, Server, no_bug
 from raftlab.simulator.simulation import UndecidedError
 from raftlab.simulator.trace import utc
+from raftlab.simulator.volume_snapshots import VolumeSnapshots
 from raftlab.simulator.world import World, noop_command
 
 AGREEMENT_S_MAX = 10.0  # time allowed to converge after the clients stop: 20 maximum election timeouts …
@@ -63,6 +64,7 @@ def run_plan(plan: Plan, inject: Inject = no_bug) -> tuple[Result, World]:
 def _run(plan: Plan, world: World) -> None:
     faults = Faults(world, plan.faults)
     world.start()
+    backups = VolumeSnapshots(world, plan.chaos_s + CLIENTS_S)
     world.run_for(plan.chaos_s)
     world.note("world", "heals")
     faults.end()
@@ -75,6 +77,7 @@ def _run(plan: Plan, world: World) -> None:
     _equal_states(world)
     final_reads(world)
     check_linearizable(world)
+    backups.restore(faults, _agreement_s_max(world))
 
 
 def _agreement_s_max(world: World, syncs: int = AGREEMENT_SYNCS_MAX) -> float:

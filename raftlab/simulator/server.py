@@ -99,7 +99,10 @@ class Server:
         """Use an empty disk with a new incarnation. The server must be down."""
         assert not self.up, f"{self.node_id} is running; crash it first"
         self._disks += 1
-        self.disk = Disk(f"{self.node_id}.{self._disks}")
+        self.use_disk(Disk(f"{self.node_id}.{self._disks}"))
+
+    def use_disk(self, disk: Disk) -> None:
+        self.disk = disk
         first_members = self.world.first_members
         self.config = msgspec.structs.replace(
             self.world.options,

@@ -8,10 +8,12 @@ from collections import Counter
 
 import pytest
 
+from raft_zmq.core import quorum, witness
 from raft_zmq.errors import InvariantError
 from raftlab.simulator.command import simulate
 from raftlab.simulator.faults import KINDS
-from raftlab.simulator.plan import draw
+from raftlab.simulator.options import Options
+from raftlab.simulator.plan import Plan, draw
 from raftlab.simulator.run import check_linearizable, run_plan
 from raftlab.simulator.trace import as_text
 from tests.sampling import sweep
@@ -38,6 +40,42 @@ def test_random_faults_keep_every_invariant(seeds):
             pytest.fail(
                 f"{events}\n{result.failure}\nreplay with: raftlab simulate --core --seeds 1 --first-seed {seed}"
             )
+
+
+def test_vote_for_a_lost_disk_is_no_missed_election():
+    """In this seed, a vote for n1 arrives after n1 has restarted with an empty disk."""
+    assert not run_plan(draw(52309))[0].failure
+
+
+def stale_votes_make_a_majority(state, votes):
+    return quorum.agreed(state.membership, votes)
+
+
+def stale_votes_never_count(state, votes):
+    return quorum.agreed(state.membership, votes - witness._stale_voters(state).keys())
+
+
+def stale_voters_need_only_their_own_entries(state):
+    state.evidence.unanimous_term = state.current_term
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("replaced", "broken", "failure"),
+    [
+        ("elects", stale_votes_make_a_majority, "became leader"),
+        ("elects", stale_votes_never_count, "TooSlowError: leader"),
+        ("record_election", stale_voters_need_only_their_own_entries, "became leader"),
+    ],
+)
+def test_restore_of_all_disks_finds_a_wrong_election(monkeypatch, replaced, broken, failure):
+    monkeypatch.setattr(witness, replaced, broken)
+    one_by_one = Options(clients=3, think_s=0.02, append_bytes_max=1, inflight_messages_max=1)
+    plans = (Plan(seed, one_by_one, faults=(), chaos_s=1.0) for seed in SEEDS)
+    plan = next(plan for plan in plans if failure in run_plan(plan)[0].failure)
+
+    monkeypatch.undo()
+    assert not run_plan(plan)[0].failure
 
 
 def test_seeds_plan_every_kind_of_fault():

@@ -14,6 +14,7 @@ from unittest.mock import patch
 
 import msgspec
 
+from raft_zmq.core import quorum
 from raft_zmq.core.messages import HardState
 from raft_zmq.errors import OutcomeUnknownError, StorageError
 from raft_zmq.requests.costs import UNKNOWN
@@ -103,6 +104,17 @@ def longer_log_wins_the_vote(_original: Any, log: Any, last_index: int, last_ter
 def old_copy_votes(_original: Any, state: Any, marks: Any) -> None:
     """A node stores what the others have acknowledged, but ignores what they say about its own disk."""
     state.evidence.acknowledged = tuple(mark for mark in marks if mark.incarnation != state.config.incarnation)
+
+
+@_bug("core.witness.elects", "kill")
+def stale_votes_make_a_majority(_original: Any, state: Any, votes: Any) -> Any:
+    """A stale vote counts although a voter is absent, whose disk may be the newest."""
+    return quorum.agreed(state.membership, votes)
+
+
+@_bug("core.witness.record_election", "kill")
+def stale_majority_gets_no_entries(_original: Any, _state: Any) -> None:
+    """All voters elect a leader, but those with stale disks do not follow it."""
 
 
 @_bug("core.reads._extend_lease", "slow_disk", "late_messages")
