@@ -32,13 +32,13 @@ class Call(msgspec.Struct, eq=False):
     """An in-flight request. On completion, either `body` holds the result or `error` holds the failure."""
 
     request: DirectRequest
-    on_retry: Callable[[], None] | None  # if set, the call is held instead of being sent again
+    on_end: Callable[[Call], None] | None
     deadline_at: float
     timeout_s: float
-    on_end: Callable[[Call], None] | None = None
+    on_retry: Callable[[], None] | None = None  # if set, the call is held instead of being sent again
     address: str = ""  # a specific node; "" for the leader
     retry: bool = True  # whether the request may be sent twice
-    state: CallState = CallState.HELD
+    state: CallState = CallState.WAITING
     size_bytes: int = 0
     due_at: float = 0.0
     sent_at: float = 0.0

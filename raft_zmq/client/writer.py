@@ -8,8 +8,6 @@ one follows it in the log or acknowledges it.
 
 import copy
 import itertools
-from collections import OrderedDict
-from functools import partial
 from heapq import heappop, heappush
 
 import msgspec
@@ -35,7 +33,6 @@ class _Write(msgspec.Struct, eq=False):
     is_custom: bool
     call: Call
     number: int = 0  # in the session; 0 until it is sent
-    has_succeeded: bool = False
 
 
 class Writer:
@@ -47,7 +44,8 @@ class Writer:
         self.session = session  # the owner may replace it while no step runs
         self._places = itertools.count()
         self._queue: list[tuple[int, _Write]] = []  # a heap of the unsent writes, and of some that have ended
-        self._sent: OrderedDict[int, _Write] = OrderedDict()  # by number
+        self._sent: dict[int, _Write] = {}  # by number
+        self._oldest = 0  # the lowest of those numbers
         self._sent_bytes = 0
         self._must_drain = False  # a sent write has failed, and the leader would reject new ones behind it
         self._has_expired = False
@@ -58,22 +56,21 @@ class Writer:
         """Write in a session. If the session expired before the first attempt, open a new one."""
         place, deadline_s = next(self._places), self.now_s() + timeout_s
         while True:
-            left_s = max(0.0, deadline_s - self.now_s())
-            call = self.engine.hold(partial(wire.Write, command=operation), left_s, self._on_retry)
-            call.timeout_s = max(0.0, timeout_s)  # an error names the time that the caller has waited
+            call = self.engine.hold(operation, deadline_s, timeout_s, self._on_retry)
             write = _Write(place, operation, is_custom, call)
+            has_succeeded = False
             try:
-                heappush(self._queue, (place, write))
-                self._advance()
+                if self._queue or not self._send_if_room(write):
+                    heappush(self._queue, (place, write))
                 yield call
                 if call.error is None:
-                    write.has_succeeded = True
+                    has_succeeded = True
                     return call.body
                 if not (isinstance(call.error, RejectedError) and call.error.kind == "session_expired"):
                     raise call.error
                 self._has_expired = True
             finally:
-                self._forget(write)
+                self._forget(write, has_succeeded)
 
     def wait_for_earlier_writes(self, until_s: float) -> Steps[None]:
         """Wait until the writes that were started so far have ended, or until that time."""
@@ -90,13 +87,18 @@ class Writer:
         oldest = (*itertools.islice(self._sent.values(), 1), *(write for _, write in self._queue[:1]))
         return any(write.place < place for write in oldest)
 
-    def _forget(self, write: _Write) -> None:
-        self.engine.abandon(write.call)
+    def _forget(self, write: _Write, has_succeeded: bool) -> None:
+        if not has_succeeded:
+            self.engine.abandon(write.call)
+        if self.session is not None and write.call.open_attempts:
+            self.session.is_in_doubt = not has_succeeded
+
         if self._sent.pop(write.number, None):
             self._sent_bytes -= len(write.operation)
-        if self.session is not None and write.call.open_attempts:
-            self.session.is_in_doubt = not write.has_succeeded
-        self._advance()
+            while self._sent and self._oldest not in self._sent:
+                self._oldest += 1
+        if self._queue or self._must_drain or self._has_expired:
+            self._advance()
 
     def _on_retry(self) -> None:
         self._must_drain = True
@@ -119,7 +121,7 @@ class Writer:
 
     def _resend(self) -> None:
         """If the oldest write has to be sent again, send it and the failed ones that follow it without a gap."""
-        oldest = next(iter(self._sent.values()))
+        oldest = self._sent[self._oldest]
         if oldest.call.state is not CallState.HELD:
             return
 
@@ -136,7 +138,9 @@ class Writer:
             return False
 
         number = self.session.number + 1
-        is_full = number - next(iter(self._sent), number) >= WRITES_MAX or self._sent_bytes >= BYTES_MAX
+        if not self._sent:
+            self._oldest = number
+        is_full = number - self._oldest >= WRITES_MAX or self._sent_bytes >= BYTES_MAX
         if is_full or self._must_drain or self._has_expired:
             return False
 
@@ -149,8 +153,7 @@ class Writer:
 
     def _encode(self, write: _Write) -> None:
         assert self.session is not None
-        acknowledged = next(iter(self._sent)) - 1
-        command = _encode(SessionCommand(self.session.session_id, write.number, acknowledged, write.operation))
+        command = _encode(SessionCommand(self.session.session_id, write.number, self._oldest - 1, write.operation))
         write.call.request = wire.Write(write.call.request.request_id, command, write.is_custom, is_ordered=True)
 
     def _open_session(self, deadline_s: float) -> Call:

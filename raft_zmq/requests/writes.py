@@ -121,6 +121,8 @@ class Writes:
         urgent = [self._urgent.popleft() for _ in range(min(count, len(self._urgent)))]
         if urgent and self._protocol_version() >= SINCE_VERSION[CountedClaim]:  # all members can count claims
             urgent = list(map(_with_client, urgent))
+        if len(self.logged_numbers) > SESSIONS_MAX:
+            self.logged_numbers.clear()
         self._taken_s = self._clock()
         return urgent + self._take_turns(int(min(count, len(self.turns), self.window.room_writes)))
 
@@ -140,7 +142,7 @@ class Writes:
             if taken_bytes >= room_bytes or taken_us >= room_us:
                 break
             write, size_bytes, cost = self.turns.pop()
-            if not self._keeps_order(write):
+            if type(write.request) is Write and write.request.is_ordered and not self._keeps_order(write.request):
                 self._responses.retry_later(write, RETRY_AFTER_S)
                 continue
             write_us = self._append_us(cost, taken_bytes) if cost.copied_key else cost.fixed_us
@@ -152,19 +154,17 @@ class Writes:
             taken_us += write_us
         return writes
 
-    def _keeps_order(self, write: Pending) -> bool:
+    def _keeps_order(self, request: Write) -> bool:
         """Record an ordered write as logged, unless it would overtake a pending one of its session."""
-        is_ordered = type(write.request) is Write and write.request.is_ordered
-        command = decode_client_command(command_of(write)) if is_ordered else None
+        command = decode_client_command(request.command)
         if type(command) is not SessionCommand:
             return True
 
-        last = max(command.acknowledged, self.logged_numbers.get(command.session_id, 0))
-        if command.number > last + 1:
+        previous, logged = command.number - 1, self.logged_numbers.get(command.session_id, 0)
+        if previous > logged and previous > command.acknowledged:
             return False
-        if len(self.logged_numbers) > SESSIONS_MAX:
-            self.logged_numbers.clear()
-        self.logged_numbers[command.session_id] = max(last, command.number)
+        if previous >= logged:
+            self.logged_numbers[command.session_id] = command.number
         return True
 
     def _append_us(self, cost: Cost, taken_bytes: int) -> int:
