@@ -73,12 +73,12 @@ def test_close_ends_the_session_and_unpickled_clients_share_one(client):
     assert client.status().sessions == before
 
 
-def test_concurrent_writes_share_sessions(client, with_async_client):
+def test_concurrent_writes_share_a_session(client, with_async_client):
     before = client.status().sessions
 
     async def test(raft):
         assert sorted(await asyncio.gather(*(raft.incr(b"shared") for _ in range(1500)))) == list(range(1, 1501))
-        assert client.status().sessions == before + 2
+        assert client.status().sessions == before + 1
         assert await raft.scan(b"shared") == [(b"shared", b"1500")]
 
     with_async_client(test)
