@@ -85,18 +85,19 @@ def import_(control: Control, file: BinaryIO) -> None:
             imported += len(lasting)
             skipped += len(batch) - len(lasting)
     except RaftLabError as error:
-        done = imported + skipped
-        stopped = RaftLabError(
-            f"{error} The import stopped {f'after item {done}' if done else 'before its first item'}."
-        )
+        stopped = RaftLabError(f"{error} {_progress(imported + skipped)}")
         stopped.exit_code = error.exit_code
         raise stopped from error
     except KeyboardInterrupt as error:
-        error.add_note(f"At least the first {imported + skipped} items were imported. Import the file again.")
+        error.add_note(f"{_progress(imported + skipped)} The next batch may have been written too.")
         raise
 
     text = f"imported {imported}" + (f", skipped {skipped} that belonged to a lock" if skipped else "")
     control.show({"imported": imported, "skipped": skipped}, text)
+
+
+def _progress(done: int) -> str:
+    return f"The import stopped after item {done}." if done else "The import stopped before its first item."
 
 
 def _batches(pairs: Iterable[SavedPair]) -> Iterator[list[SavedPair]]:

@@ -182,7 +182,7 @@ def test_an_interrupted_import_says_how_far_it_got(load, interrupt_at_keys):
     code, _, error = load(numbered(5000))
 
     assert code == 130
-    assert re.fullmatch(r"raftctl: Interrupted\. At least the first [12]000 items were imported\. [^\n]+\n", error)
+    assert re.fullmatch(r"raftctl: Interrupted\. The import stopped after item [12]000\. [^\n]+\n", error)
 
 
 def test_an_interrupted_deletion_says_how_far_it_got(run, load, interrupt_at_keys):
