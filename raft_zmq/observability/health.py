@@ -26,7 +26,7 @@ def health(statuses: Sequence[NodeStatus], misconfigured: Collection[str] = ()) 
     outdated = [status.node_id for status in statuses if status.outdated]
     problems = [f"{', '.join(outdated)}: {OUTDATED_DATA}."] if outdated else []
     current = [_as_stored(status) for status in statuses if not status.outdated]
-    return [*_health(current, misconfigured), *problems]
+    return [*_health(current, {*misconfigured, *outdated}), *problems]
 
 
 def current_leader(statuses: Sequence[NodeStatus]) -> NodeStatus | None:

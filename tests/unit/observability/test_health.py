@@ -115,6 +115,12 @@ def test_outdated_node_does_not_count():
     assert len(health([second, third])) == 1
 
 
+def test_outdated_voter_needs_no_start():
+    *current, old = survey()
+    majority, _ = health([*current, msgspec.structs.replace(old, outdated=True)])
+    assert majority == "2 of 3 voters responding. The cluster tolerates no failures."
+
+
 def test_nodes_outside_a_cluster_are_named():
     nodes = survey()
     new = msgspec.structs.replace(nodes[1], node_id="n4", voters=())
