@@ -85,7 +85,7 @@ class Bug(msgspec.Struct, frozen=True):
         if self.faults:
             rng = Random(f"{seed}/{self.name}")
             faults = tuple(msgspec.structs.replace(fault, kind=rng.choice(self.faults)) for fault in faults)
-        return msgspec.structs.replace(plan, options=options, faults=faults)
+        return msgspec.structs.replace(plan, options=options, faults=faults, restores_disks=False)
 
     def run(self, seed: int, inject: Inject) -> str:
         """Run the scenario or the plan with this seed. Returns the failure, or "" if it passes."""

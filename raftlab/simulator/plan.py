@@ -37,6 +37,7 @@ class Plan(msgspec.Struct, frozen=True):
     options: Options
     faults: tuple[Fault, ...]
     chaos_s: float
+    restores_disks: bool = False  # at the end, from copies of different ages, which rewrites the run's history
 
 
 def draw(seed: int) -> Plan:
@@ -50,7 +51,7 @@ def draw(seed: int) -> Plan:
     faults += _draw_moves(random.Random(f"{seed}/addresses"), chaos_s)
     if not options.established:
         faults.append(_draw_fault(rng, ["late_start"], 0.0))
-    return Plan(seed, options, tuple(sorted(faults, key=lambda fault: fault.at_s)), chaos_s)
+    return Plan(seed, options, tuple(sorted(faults, key=lambda fault: fault.at_s)), chaos_s, restores_disks=True)
 
 
 def _draw_kinds(rng: random.Random, options: Options) -> list[str]:

@@ -77,7 +77,8 @@ def _run(plan: Plan, world: World) -> None:
     _equal_states(world)
     final_reads(world)
     check_linearizable(world)
-    backups.restore(faults, _agreement_s_max(world))
+    if plan.restores_disks:
+        backups.restore(faults, _agreement_s_max(world))
 
 
 def _agreement_s_max(world: World, syncs: int = AGREEMENT_SYNCS_MAX) -> float:
