@@ -29,6 +29,7 @@ from raft_zmq.node.maintenance import Maintenance
 from raft_zmq.node.own_requests import OwnRequests
 from raft_zmq.node.parts import Parts
 from raft_zmq.node.reactions import react_to
+from raft_zmq.node.status import node_status
 from raft_zmq.settings import Settings
 from raft_zmq.state_machine.interface import StateMachine
 from raft_zmq.state_machine.loading import new_machine
@@ -120,7 +121,7 @@ class Node:
 
     def status(self) -> wire.NodeStatus:
         """Return the node's state. Call this only from the loop's thread."""
-        return self._own_requests.status()
+        return node_status(self.parts)
 
     def _transfer_leadership(self) -> None:
         """Hand over leadership before shutdown, so that the others need not wait for a timeout (thesis 3.10)."""

@@ -72,9 +72,8 @@ class Network:
             self._zap = ZapHandler(context, keys, self.counters, self._rejections) if keys is not None else None
             if self._zap is not None:
                 opened.callback(self._zap.close)
-            self._clients = ClientPort(context, settings, keys, self.counters, self._rejections, host.now_s)
-            opened.callback(self._clients.close)
-            self.heard_keys = self._clients.heard_keys
+            self.clients = ClientPort(context, settings, keys, self.counters, self._rejections, host.now_s)
+            opened.callback(self.clients.close)
             self.peers = PeerTransport(
                 context,
                 settings,
@@ -90,16 +89,16 @@ class Network:
             self._closers = opened.pop_all()
         self._forwarding = Forwarding(settings.node_id, self.to_peer, self._to_client)
         self._poller.register(mailbox)
-        for polled in (self.peers.socket, self._clients.socket, *([self._zap.socket] if self._zap else [])):
+        for polled in (self.peers.socket, self.clients.socket, *([self._zap.socket] if self._zap else [])):
             self._poller.register(polled)
 
     def wait(self, timeout_ms: int) -> Arrivals:
         """Wait for messages until the timeout. Handshakes are handled here."""
         readable = self._poller.poll(timeout_ms)
         if self._zap is not None and self._zap.socket in readable:
-            self._zap.handle(self._clients.admit)
+            self._zap.handle(self.clients.admit)
             self._poller.recheck(self._zap.socket)
-        return Arrivals(self.peers.socket in readable, self._clients.socket in readable, self._mailbox in readable)
+        return Arrivals(self.peers.socket in readable, self.clients.socket in readable, self._mailbox in readable)
 
     def from_peers(self) -> tuple[list[OtherDelivery], list[Batch]]:
         """Return the messages from other nodes, and the requests that they forwarded."""
@@ -109,9 +108,9 @@ class Network:
         return self._forwarding.receive(self._faults.incoming(received) if self._faults else received)
 
     def from_clients(self) -> list[Batch]:
-        received = self._clients.receive()
-        if self._clients.reader.has_timed_out:
-            self._poller.recheck(self._clients.socket)
+        received = self.clients.receive()
+        if self.clients.reader.has_timed_out:
+            self._poller.recheck(self.clients.socket)
         return self._forwarding.send_on(received)
 
     def to_peers(self, messages: Sequence[tuple[str, PeerMessage]]) -> None:
@@ -131,12 +130,12 @@ class Network:
     def check_connections(self, now_s: float) -> None:
         """Call this several times per second."""
         self.peers.check_connections(now_s)
-        self._clients.check_connections()
+        self.clients.check_connections()
         self._report_unresolved(now_s)
 
     def change_keys(self, before: NodeKeys, current: NodeKeys) -> None:
         if current.own != before.own:
-            for port in (self._clients.socket, self.peers.socket):
+            for port in (self.clients.socket, self.peers.socket):
                 sockets.replace_key(port, current.own)
                 self._poller.recheck(port)
         if current.nodes != before.nodes:
@@ -157,13 +156,6 @@ class Network:
         others = (node_id for node_id in node_ids if node_id != self._node_id)
         return all(self.peers.reaches(other) and self.peers.supports(other, protocol_version) for other in others)
 
-    def clients_with_old_keys(self) -> tuple[str, ...]:
-        return self._clients.clients_with_old_keys()
-
-    def has_invalid_keys(self) -> bool:
-        """Whether the old keys are still in use because the keys directory is invalid."""
-        return self.keys is not None and self.keys.invalid
-
     def close(self) -> None:
         """Close all sockets and drop unsent messages."""
         self._closers.close()
@@ -181,8 +173,8 @@ class Network:
             self.peers.send([to], [message])
 
     def _to_client(self, connection: bytes, responses: Sequence[Response]) -> None:
-        self._clients.send(connection, responses)
-        self._poller.recheck(self._clients.socket)
+        self.clients.send(connection, responses)
+        self._poller.recheck(self.clients.socket)
 
     def _send_in_batches(self, messages: Sequence[tuple[str, PeerMessage]]) -> None:
         by_peer: dict[str, list[PeerMessage]] = {}

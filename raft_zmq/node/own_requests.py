@@ -28,7 +28,7 @@ class OwnRequests:
         self._parts = parts
         self.queue = FairQueue(self._respond, parts.now_s)
         self.reports = Reports(
-            own=lambda: Report(self.status(), parts.log.recent()),
+            own=lambda: Report(status.node_status(parts), parts.log.recent()),
             members=lambda: parts.raft.status().membership.node_ids(),
             to_peer=parts.network.to_peer,
             now_s=parts.now_s,
@@ -37,7 +37,7 @@ class OwnRequests:
     def serve_pages(self) -> None:
         """Start the HTTP server. It has its own thread, and reaches the loop through the mailbox."""
         parts = self._parts
-        ask_status = partial(parts.mailbox.call, self.status)
+        ask_status = partial(parts.mailbox.call, partial(status.node_status, parts))
         metrics = Metrics(
             parts.measures,
             ask_status,
@@ -46,35 +46,6 @@ class OwnRequests:
             parts.settings.data_dir,
         )
         parts.closers.callback(parts.host.serve_pages(parts.settings, ask_status, metrics.render, self._ask_members))
-
-    def status(self) -> wire.NodeStatus:
-        """Return the node's state. Call this only from the loop's thread."""
-        parts = self._parts
-        core = parts.core_status()
-        awaited_voters = parts.reconnection.check(parts.now_s(), core)
-        return status.node_status(
-            parts.raft,
-            parts.storage,
-            parts.replica,
-            parts.disk,
-            parts.memory,
-            parts.addresses.client_address,
-            ready=parts.readiness.is_ready(parts.now_s(), core) and not awaited_voters,
-            awaited_voters=awaited_voters,
-            lagging=parts.lag_watch.lagging(parts.raft.status()),
-            slow_leader=parts.pace.slow,
-            snapshot_failed=parts.compaction.has_failed,
-            unrestorable_field=parts.compaction.unrestorable_field,
-            other_keys=parts.network.peers.with_other_keys(),
-            duplicates=parts.network.peers.duplicates.addresses(parts.now_s()),
-            revoked=parts.revocations.status() if parts.revocations else wire.RevokedClients(),
-            invalid_keys=parts.network.has_invalid_keys(),
-            secret_ids=parts.network.secret_ids,
-            clients_with_old_keys=parts.network.clients_with_old_keys(),
-            new_key_used=parts.key_watch.new_key_used() if parts.key_watch else {},
-            uptime_s=parts.now_s() - parts.started_s,
-            core=core,
-        )
 
     def _ask_members(self) -> list[MemberReport]:
         """Get a new report from each member that replies in time. This waits, so the loop must not call it."""
@@ -88,7 +59,7 @@ class OwnRequests:
         parts = self._parts
         match pending.request:
             case wire.Status():
-                parts.responses.done(pending, self.status())
+                parts.responses.done(pending, status.node_status(parts))
             case wire.LogRange(_, first_index, limit):
                 parts.responses.done(pending, status.log_range(parts.raft.log, first_index, limit))
             case wire.TakeSnapshot():

@@ -79,7 +79,7 @@ class Parts:
     def _open_storage(self, machine: StateMachine, disk: Disk) -> None:
         settings, host = self.settings, self.host
         gauge = host.memory_gauge()
-        self.memory = MemoryWatch(gauge=gauge)
+        self.memory = MemoryWatch(gauge)
         self.replica = Replica(machine, survives_errors=settings.on_apply_error == "continue", sleep=host.sleep)
         self.replica.history.fit_into(self.memory.limit_bytes)
         loading = TrimmingLoad(self.replica, gauge)
@@ -222,7 +222,7 @@ class Parts:
         self.key_watch: KeyWatch | None = None
         self.revocations: Revocations | None = None
         if keys := self.network.keys:
-            new_keys = NewKeys(Path(self.settings.data_dir), self.network.heard_keys)
+            new_keys = NewKeys(Path(self.settings.data_dir), self.network.clients.heard_keys)
             self.key_watch = KeyWatch(keys, self.network, self.requests, new_keys, self._new_worker("keys"), self.log)
             self.revocations = Revocations(keys, self.raft, self.replica, self.requests, self.network, self.log)
 

@@ -1,58 +1,31 @@
 """Describe a node, for `raftctl status`, GET /status and `raftctl log`."""
 
 import hashlib
-from collections.abc import Callable, Sized
+from collections.abc import Sized
 
 from raft_zmq import version
-from raft_zmq.core.interface import LogView, RaftCore, Status
+from raft_zmq.core.interface import LogView
 from raft_zmq.core.membership import Member
 from raft_zmq.core.messages import EntryKind
 from raft_zmq.core.raft import Raft
-from raft_zmq.node.disk_watch import DiskWatch
-from raft_zmq.node.memory_watch import MemoryWatch
+from raft_zmq.node.parts import Parts
 from raft_zmq.node.readiness import behind
-from raft_zmq.state_machine.replica import Replica
-from raft_zmq.storage.storage import Storage
-from raft_zmq.wire.client_messages import LaggingFollower, LogEntry, NodeStatus, RevokedClients, SlowLeader
+from raft_zmq.wire.client_messages import LogEntry, NodeStatus, RevokedClients
 from raft_zmq.wire.commands import describe
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
 VERSION = version.build()
 
 
-def node_status(
-    raft: RaftCore,
-    storage: Storage,
-    replica: Replica,
-    disk: DiskWatch,
-    memory: MemoryWatch,
-    address_of: Callable[[str], str],
-    *,
-    ready: bool,
-    other_keys: tuple[str, ...],
-    duplicates: dict[str, tuple[str, ...]],
-    revoked: RevokedClients,
-    invalid_keys: bool = False,
-    secret_ids: tuple[str, ...] = (),
-    clients_with_old_keys: tuple[str, ...] = (),
-    new_key_used: dict[str, bool],
-    lagging: tuple[LaggingFollower, ...] = (),
-    slow_leader: SlowLeader | None = None,
-    snapshot_failed: bool = False,
-    unrestorable_field: str = "",
-    awaited_voters: tuple[str, ...] = (),
-    uptime_s: float,
-    core: Status | None = None,
-) -> NodeStatus:
-    """Collect the status from the node's components. `address_of` returns a member's client address.
-
-    `core` replaces the status of `raft`.
-    """
-    core, log = core or raft.status(), raft.log
+def node_status(parts: Parts) -> NodeStatus:
+    """Collect the status from the node's components. Call this only from the loop's thread."""
+    storage, replica, memory, network = parts.storage, parts.replica, parts.memory, parts.network
+    core, log, now_s = parts.core_status(), parts.raft.log, parts.now_s()
+    awaited_voters = parts.reconnection.check(now_s, core)
     membership = core.membership
-    addresses = {node_id: address_of(node_id) for node_id in membership.node_ids()}
+    addresses = {node_id: parts.addresses.client_address(node_id) for node_id in membership.node_ids()}
     voters = membership.outgoing + membership.voters
-    is_built_in = isinstance(raft, Raft)
+    is_built_in = isinstance(parts.raft, Raft)
     return NodeStatus(
         node_id=storage.identity.node_id,
         cluster_id=storage.identity.cluster_id,
@@ -69,7 +42,7 @@ def node_status(
         last_applied=core.last_applied,
         snapshot_index=log.snapshot_index,
         digest=replica.digest,
-        ready=ready,
+        ready=parts.readiness.is_ready(now_s, core) and not awaited_voters,
         behind=behind(core),
         voters=_names(membership.voters),
         outgoing=_names(membership.outgoing),
@@ -78,27 +51,27 @@ def node_status(
         sessions=replica.sessions,
         keys=len(replica.machine) if isinstance(replica.machine, Sized) else 0,
         wal_bytes=storage.wal.used_bytes,
-        uptime_s=uptime_s,
-        disk=disk.state,
+        uptime_s=now_s - parts.started_s,
+        disk=parts.disk.state,
         memory=memory.state,
         memory_bytes=memory.used_bytes,
         memory_limit_bytes=memory.limit_bytes,
         bootstrap_id=core.bootstrap_id,
-        other_keys=other_keys,
-        duplicates=duplicates,
+        other_keys=network.peers.with_other_keys(),
+        duplicates=network.peers.duplicates.addresses(now_s),
         voter_incarnations={voter.node_id: voter.incarnation for voter in voters} if is_built_in else {},
-        revoked=revoked,
-        invalid_keys=invalid_keys,
-        secret_ids=secret_ids,
-        clients_with_old_keys=clients_with_old_keys,
+        revoked=parts.revocations.status() if parts.revocations else RevokedClients(),
+        invalid_keys=network.keys is not None and network.keys.invalid,
+        secret_ids=network.secret_ids,
+        clients_with_old_keys=network.clients.clients_with_old_keys(),
         stale_data=core.stale_data,
-        new_key_used=new_key_used,
+        new_key_used=parts.key_watch.new_key_used() if parts.key_watch else {},
         outdated=storage.successor != "",
         client_addresses=addresses,
-        lagging=lagging,
-        slow_leader=slow_leader,
-        snapshot_failed=snapshot_failed,
-        unrestorable_field=unrestorable_field,
+        lagging=parts.lag_watch.lagging(parts.raft.status()),
+        slow_leader=parts.pace.slow,
+        snapshot_failed=parts.compaction.has_failed,
+        unrestorable_field=parts.compaction.unrestorable_field,
         awaited_voters=awaited_voters,
         damaged_files=storage.damage.files,
         data_format=membership.protocol_version if membership.voters and is_built_in else 0,
