@@ -92,11 +92,6 @@ def frame_end(offset: int, body_bytes: int) -> int:
     return offset + HEADER.size + body_bytes + -body_bytes % ALIGNMENT_BYTES + _END_MARK.size
 
 
-def has_end_mark(data: memoryview, end: int, segment: int) -> bool:
-    """Whether the bytes before `end` are the end mark of a record."""
-    return data[end - _END_MARK.size : end] == end_mark_before(end, segment)
-
-
 def end_mark_before(end: int, segment: int) -> bytes:
     """The last bytes of a record that ends at this offset."""
     return _END_MARK.pack(_end_mark(segment, end - _END_MARK.size))

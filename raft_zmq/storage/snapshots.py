@@ -288,14 +288,13 @@ class SnapshotReceiver(Receiver):
         super().__init__(store.directory / "received.tmp", store.disk)
         self._store = store
 
-    def receive(self, message: InstallSnapshot) -> bool:
-        """Write one chunk. Returns True after the last one, once the snapshot is verified, synced and published.
+    def receive(self, message: InstallSnapshot) -> None:
+        """Write one chunk. After the last one, the snapshot is verified, synced and published.
 
         Raises PeerError when the file is corrupt; the leader then restarts the transfer.
         """
         entry = message.last_index, message.last_term
         self.add(message.offset, message.data, partial(self._install, entry) if message.done else None)
-        return message.done
 
     def hand_over(self) -> SnapshotReceiver:
         """Return a receiver that takes over the chunks received so far, for use in another thread."""

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from raft_zmq.events import StorageRepaired
 from raft_zmq.storage.errors import CorruptionError
-from raft_zmq.storage.record import ALIGNMENT_BYTES, HEADER, MAGIC, SECTOR_BYTES, frame_end, has_end_mark, read_frame
+from raft_zmq.storage.record import ALIGNMENT_BYTES, HEADER, MAGIC, SECTOR_BYTES, end_mark_before, frame_end, read_frame
 
 _ZEROS = bytes(1 << 16)
 
@@ -65,6 +65,7 @@ def _claimed_end(view: memoryview, offset: int) -> int:
 def _complete(view: memoryview, start: int, end: int, segment: int) -> bool:
     """Whether the disk holds the whole record: its end mark is valid and no sector is all zeros."""
     sectors = range(start - start % SECTOR_BYTES, end, SECTOR_BYTES)
-    return has_end_mark(view, end, segment) and all(
+    mark = end_mark_before(end, segment)
+    return view[end - len(mark) : end] == mark and all(
         any(view[max(start, sector) : min(sector + SECTOR_BYTES, end)]) for sector in sectors
     )

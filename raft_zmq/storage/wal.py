@@ -42,30 +42,21 @@ class Wal:
         self.segment_bytes = segment_bytes
         self._spare = SpareSegment(directory, disk)
         disk.unlink(self._spare.path)
-        self._segments = replay.segments
+        self.segments = replay.segments
         self.obsolete: list[Segment] = []  # no longer part of the log, but not deleted yet; oldest first
         self._sequence = replay.next_sequence
         self._hard_state = replay.hard_state
-        self._last = replay.last
+        self.last = replay.last  # (index, term) of the last entry
         self._buffer = bytearray()
         self._failed = ""  # why the log can no longer be used
         self._descriptor = -1
         self._current = -1, directory  # the descriptor and path of the current segment, as one value for other threads
         self._zeros_end = 0  # where the zeros after the records end
         self._out_of_space = False  # a copy-on-write file system needs space even to change allocated bytes
-        if self._segments:
+        if self.segments:
             self._reopen(replay)
         else:
             self._begin_segment(0)
-
-    @property
-    def segments(self) -> Sequence[Segment]:
-        return self._segments
-
-    @property
-    def last(self) -> tuple[int, int]:
-        """(index, term) of the last entry."""
-        return self._last
 
     @property
     def has_failed(self) -> bool:
@@ -75,12 +66,12 @@ class Wal:
     @property
     def used_bytes(self) -> int:
         """Size of all records in the existing segments."""
-        return sum(segment.used_bytes for segment in self._segments)
+        return sum(segment.used_bytes for segment in self.segments)
 
     @property
     def free_bytes(self) -> int:
         """Free space in the current segment."""
-        segment = self._segments[-1]
+        segment = self.segments[-1]
         return segment.size_bytes - segment.used_bytes
 
     @property
@@ -90,8 +81,8 @@ class Wal:
 
     def bytes_from(self, index: int) -> int:
         """Estimate the size of the log from this entry on, assuming that the entries of a segment are equally large."""
-        total_bytes, last_index = 0, self._last[0]
-        for segment in reversed(self._segments):
+        total_bytes, last_index = 0, self.last[0]
+        for segment in reversed(self.segments):
             if segment.start_index < index:
                 share = (last_index + 1 - index) / max(1, last_index - segment.start_index)
                 return total_bytes + max(0, round(share * segment.used_bytes))
@@ -111,16 +102,16 @@ class Wal:
         again. Raises StorageError if the disk fails, and in all later calls.
         """
         if self._failed:
-            raise StorageError(f"Cannot use the log {self._segments[-1].path}: {self._failed}. Restart the node.")
-        before = self._last[0] if reset_to is None else reset_to[0]
+            raise StorageError(f"Cannot use the log {self.segments[-1].path}: {self._failed}. Restart the node.")
+        before = self.last[0] if reset_to is None else reset_to[0]
         assert not entries or entries[0].index <= before + 1, "a gap in the log"
         record = Record(hard_state, start=reset_to, entries=entries)
         body_bytes = encode(record, self._buffer)
         if len(self._buffer) > self.free_bytes:
             if self.is_deleted():  # a new directory would look intact, but lack the earlier entries
-                raise storage_error(self._segments[-1].path, FileNotFoundError())
+                raise storage_error(self.segments[-1].path, FileNotFoundError())
             self._begin_segment(len(self._buffer))
-        self._append(self._segments[-1], record, self._buffer, body_bytes)
+        self._append(self.segments[-1], record, self._buffer, body_bytes)
         if len(self._buffer) > _REUSED_BUFFER_BYTES_MAX:  # if it fills the memory, no later record will shrink it
             self._buffer = bytearray()
         self._prepare_next()
@@ -134,7 +125,7 @@ class Wal:
 
         The next segment is created as an empty file, which fits on a full disk, and which every release rejects.
         """
-        path = segment_path(self._directory, self._segments[-1].number + 1)
+        path = segment_path(self._directory, self.segments[-1].number + 1)
         with storage_errors(path), opened(self._disk, path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC):
             self._disk.sync_directory(self._directory)
 
@@ -164,12 +155,12 @@ class Wal:
         A synced snapshot must cover those entries. The newest segment is always kept.
         """
         count = 0
-        while count + 1 < len(self._segments) and self._segments[count + 1].start_index < first_index_to_keep:
+        while count + 1 < len(self.segments) and self.segments[count + 1].start_index < first_index_to_keep:
             count += 1
 
-        retired = self._segments[:count]
+        retired = self.segments[:count]
         self.obsolete += retired  # first, so that other threads always find a file in one of the lists
-        del self._segments[:count]
+        del self.segments[:count]
         return sum(segment.used_bytes for segment in retired)
 
     def delete(self, segment: Segment) -> None:
@@ -196,7 +187,7 @@ class Wal:
 
     def _prepare_next(self) -> None:
         """Allocate the next segment when this one is half full, so that a full disk is detected early."""
-        if self._segments[-1].used_bytes > self.segment_bytes // 2 and not self._spare.disk_full:
+        if self.segments[-1].used_bytes > self.segment_bytes // 2 and not self._spare.disk_full:
             self._spare.prepare(self.segment_bytes)
 
     def _append(self, segment: Segment, record: Record, frame: bytearray, body_bytes: int) -> None:
@@ -212,9 +203,9 @@ class Wal:
         self._sequence += 1
         self._hard_state = record.hard_state or self._hard_state
         if record.entries:
-            self._last = (record.entries[-1].index, record.entries[-1].term)
+            self.last = (record.entries[-1].index, record.entries[-1].term)
         elif record.start is not None:
-            self._last = record.start
+            self.last = record.start
 
     def _write(self, segment: Segment, frame: bytearray) -> None:
         """Write the record without a sync, so that another attempt can replace it if the disk is full."""
@@ -237,12 +228,12 @@ class Wal:
 
     def _begin_segment(self, record_bytes: int) -> None:
         """Switch to a new segment that has space for its first record and one of `record_bytes`."""
-        number = self._segments[-1].number + 1 if self._segments else 1
+        number = self.segments[-1].number + 1 if self.segments else 1
         first_bytes = _FIRST_RECORD_BYTES + len(msgspec.msgpack.encode(self._hard_state))
         size_bytes = max(self.segment_bytes, first_bytes + record_bytes)
         previous, self._descriptor, self._zeros_end = self._descriptor, self._spare.take(size_bytes), 0
-        segment = Segment(number, segment_path(self._directory, number), size_bytes, self._last[0])
-        record = Record(self._hard_state, start=self._last, segment_bytes=size_bytes)
+        segment = Segment(number, segment_path(self._directory, number), size_bytes, self.last[0])
+        record = Record(self._hard_state, start=self.last, segment_bytes=size_bytes)
         buffer, sequence = bytearray(), self._sequence
         try:
             self._append(segment, record, buffer, encode(record, buffer))
@@ -251,7 +242,7 @@ class Wal:
             self._disk.close_file(self._descriptor)
             self._descriptor, self._sequence = previous, sequence
             raise
-        self._segments.append(segment)
+        self.segments.append(segment)
         self._current = self._descriptor, segment.path
         if previous >= 0:
             self._disk.close_file(previous)
@@ -277,7 +268,7 @@ class Wal:
         If the previous process was killed, that record may exist only in the page cache. After a failed sync, the
         kernel may treat it as written, and another sync would do nothing (rule 25).
         """
-        segment, last_record = self._segments[-1], replay.last_record
+        segment, last_record = self.segments[-1], replay.last_record
         try:
             self._descriptor = self._disk.open_file(segment.path, os.O_RDWR)
             self._current = self._descriptor, segment.path

@@ -218,7 +218,8 @@ def send_all(leader: Storage, follower: Storage, index: int) -> int:
     for count in itertools.count(1):
         message = leader.fill_chunk(request(index, offset=100 * (count - 1)))
         assert message is not None
-        if follower.receiver.receive(message):
+        follower.receiver.receive(message)
+        if message.done:
             return count
     raise AssertionError
 
@@ -250,7 +251,8 @@ def test_a_snapshot_sent_in_chunks_arrives_whole(tmp_path, leader, follower):
 
 def test_interrupted_transfer_starts_again(leader, follower):
     for offset in (0, 100, 200):
-        assert not follower.receiver.receive(leader.fill_chunk(request(7, offset=offset)))
+        follower.receiver.receive(leader.fill_chunk(request(7, offset=offset)))
+    assert follower.snapshots.newest.index == 0
     send_all(leader, follower, 7)
     assert chunks_of(follower) == CHUNKS
 
