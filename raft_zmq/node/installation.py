@@ -17,6 +17,7 @@ from raft_zmq.errors import PeerError, StorageError
 from raft_zmq.node.disk_watch import DiskWatch
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.mailbox import Mailbox
+from raft_zmq.node.worker import reraise
 from raft_zmq.observability.log import EventLog
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.errors import DiskFullError
@@ -61,7 +62,7 @@ class Installation(msgspec.Struct, eq=False):
         try:
             self._check_and_restore(receiver, last)
         except Exception as error:  # noqa: BLE001  # the old state may be gone, so the loop stops the node
-            self.mailbox.post(partial(_raise, error))
+            self.mailbox.post(partial(reraise, error))
 
     def _check_and_restore(self, receiver: SnapshotReceiver, last: InstallSnapshot) -> None:
         try:
@@ -70,14 +71,12 @@ class Installation(msgspec.Struct, eq=False):
             self.mailbox.post(partial(self._rejected, last, error))
             return
         self.mailbox.post(partial(self._step, inputs.SnapshotStored()))
+        restore = partial(self.storage.snapshots.restore, self.replica)
         if self.replica.store is None:  # a custom state machine may rely on being called from one thread
-            self.mailbox.post(self._restore)
+            self.mailbox.post(restore)
         else:
-            self._restore()
+            restore()
         self.mailbox.post(partial(self._installed, last))
-
-    def _restore(self) -> None:
-        self.storage.snapshots.restore(self.replica)
 
     def _installed(self, last: InstallSnapshot) -> None:
         self.running = False
@@ -100,7 +99,3 @@ class Installation(msgspec.Struct, eq=False):
 
     def _step(self, item: inputs.CoreInput) -> None:
         self.raft.step(self.host.now_s(), item)
-
-
-def _raise(error: Exception) -> None:
-    raise error

@@ -20,20 +20,6 @@ from raft_zmq.wire.frames import Contact
 _FILE = "contacts.json"
 
 
-def load(directory: Path, disk: Disk = REAL_DISK) -> tuple[Contact, ...]:
-    """Read the saved contacts; () if there are none."""
-    try:
-        return msgspec.json.decode(read_file(disk, directory / _FILE), type=tuple[Contact, ...])
-    except (OSError, *UNREADABLE):
-        return ()
-
-
-def save(directory: Path, contacts: Sequence[Contact], disk: Disk = REAL_DISK) -> None:
-    """Replace the file. Errors such as a full disk are ignored, because the node can run without it."""
-    with contextlib.suppress(OSError):
-        write_durably(disk, directory / _FILE, msgspec.json.format(msgspec.json.encode(contacts)) + b"\n")
-
-
 class SavedAddressBook(AddressBook):
     """An address book that saves its contacts in the data directory."""
 
@@ -41,9 +27,11 @@ class SavedAddressBook(AddressBook):
         """Load the saved contacts, and persist this start's sequence number before any other node can learn it."""
         listed = (member for member in config.initial_members if member.node_id == config.node_id)
         own = config.own_record or next(listed, Member(config.node_id))
-        self._directory = Path(data_dir)
+        self._file = Path(data_dir, _FILE)
         self._disk = disk
-        self._saved = load(self._directory, disk)
+        self._saved: tuple[Contact, ...] = ()
+        with contextlib.suppress(OSError, *UNREADABLE):
+            self._saved = msgspec.json.decode(read_file(disk, self._file), type=tuple[Contact, ...])
         super().__init__(
             Contact(own.node_id, own.peer_address, own.client_address),
             config.initial_members,
@@ -62,4 +50,5 @@ class SavedAddressBook(AddressBook):
 
     def write(self, contacts: Sequence[Contact]) -> None:
         """Replace the file. Any thread may do that."""
-        save(self._directory, contacts, self._disk)
+        with contextlib.suppress(OSError):  # such as a full disk; the node can run without the file
+            write_durably(self._disk, self._file, msgspec.json.format(msgspec.json.encode(contacts)) + b"\n")

@@ -9,11 +9,7 @@ from raft_zmq.host import Host, Latch
 from raft_zmq.node.mailbox import Mailbox
 
 
-def _ignore(_result: object) -> None:
-    pass
-
-
-def _raise(error: Exception) -> None:
+def reraise(error: Exception) -> None:
     raise error
 
 
@@ -35,7 +31,7 @@ class Worker:
     def is_idle(self) -> bool:
         return not self._jobs
 
-    def submit[T](self, work: Callable[[], T], done: Callable[[T], object] = _ignore) -> None:
+    def submit[T](self, work: Callable[[], T], done: Callable[[T], object] = lambda _result: None) -> None:
         self._jobs.append((work, done))
         if len(self._jobs) == 1:
             self._start_next()
@@ -56,7 +52,7 @@ class Worker:
         try:
             self._mailbox.post(partial(self._finish, work()))
         except Exception as error:  # noqa: BLE001  # the loop raises it
-            self._mailbox.post(partial(_raise, error))
+            self._mailbox.post(partial(reraise, error))
         finally:
             ended.set()
 
