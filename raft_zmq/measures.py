@@ -4,6 +4,7 @@ The loop updates them tens of thousands of times per second, and a prometheus_cl
 """
 
 from bisect import bisect_left
+from itertools import accumulate
 from typing import Final
 
 import msgspec
@@ -37,12 +38,8 @@ class Histogram:
 
     def buckets(self) -> list[tuple[str, float]]:
         """Return the cumulative count for each upper bound, as Prometheus expects."""
-        total = 0
-        buckets: list[tuple[str, float]] = []
-        for bound, count in zip((*map(repr, BOUNDS_S), "+Inf"), self.counts.copy(), strict=True):
-            total += count
-            buckets.append((bound, total))
-        return buckets
+        bounds = (*map(repr, BOUNDS_S), "+Inf")
+        return list(zip(bounds, accumulate(self.counts.copy()), strict=True))
 
 
 class Measures:

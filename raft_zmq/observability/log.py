@@ -51,11 +51,9 @@ class EventLog:
             lines = tuple(self._recent)
         return tuple(LoggedEvent(line["ts"], line["level"], sentence(line)) for line in lines)
 
-    def take_dropped_lines(self) -> int:
-        """Return the number of lines that were dropped since the last call."""
-        with self._lock:
-            dropped, self._writer.dropped = self._writer.dropped, 0
-        return dropped
+    @property
+    def dropped_lines(self) -> int:
+        return self._writer.dropped
 
     def flush(self) -> None:
         """Give a slow reader a moment to take the queued lines, before the process exits."""

@@ -125,7 +125,7 @@ def test_unread_output_drops_lines_and_reports_the_gap():
         log = EventLog("n1", "error", writer)
         for number in range(300):  # 1.5 MB; a blocking write would never return
             log.message("error", f"{number:5000}")
-        kept = 300 - log.take_dropped_lines()
+        kept = 300 - log.dropped_lines
         assert 200 < kept < 300
         assert [int(json.loads(reader.readline())["text"]) for _ in range(kept)] == list(range(kept))
         gap = json.loads(reader.readline())
