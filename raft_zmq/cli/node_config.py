@@ -1,12 +1,19 @@
 """Configure a client from a node's settings, as in its pod."""
 
 import os
+from functools import partial
 from pathlib import Path
+
+import click
 
 from raft_zmq.client.config import ClientConfig, Endpoint
 from raft_zmq.keys import key_folder
 from raft_zmq.keys.pairs import ClientKeys
 from raft_zmq.settings import Settings, load, parse_members
+
+settings_option = partial(
+    click.option, "--settings", "settings_file", type=click.Path(path_type=Path), envvar="RAFT_CONFIG", show_envvar=True
+)
 
 
 def config_beside_node(settings_file: Path | None, name: str = "") -> ClientConfig:

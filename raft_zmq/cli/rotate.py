@@ -6,7 +6,7 @@ from pathlib import Path
 import click
 
 from raft_zmq.cli.context import Control, check_no_terminal, pass_control
-from raft_zmq.cli.node_config import connection_settings
+from raft_zmq.cli.node_config import connection_settings, settings_option
 from raft_zmq.cli.rotating_nodes import RotatingNodes
 from raft_zmq.cli.secret_stores import KubernetesSecret, SecretFile
 from raft_zmq.errors import SettingsError
@@ -20,14 +20,7 @@ _CLIENTS_WAIT_S = OLD_KEY_SHOWN_S + 15  # a client that has just been replaced m
 
 @click.command()
 @click.argument("step", type=click.Choice([*rotation.STEPS, "wait"]))
-@click.option(
-    "--settings",
-    "settings_file",
-    type=click.Path(path_type=Path),
-    envvar="RAFT_CONFIG",
-    show_envvar=True,
-    help="Settings file of the node on this machine.",
-)
+@settings_option(help="Settings file of the node on this machine.")
 @click.option(
     "--secret-json",
     is_flag=True,
