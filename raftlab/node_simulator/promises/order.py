@@ -8,12 +8,14 @@ from random import Random
 
 from raft_zmq.client.async_client import AsyncClient
 from raft_zmq.errors import InvariantError, NotDoneError, OutcomeUnknownError, RejectedError
+from raft_zmq.keys.pairs import ANONYMOUS
 from raftlab.node_simulator.cluster import CLIENTS
 from raftlab.node_simulator.promises.costly import PATIENT_S, CostlyCluster
 from raftlab.node_simulator.workloads import CLIENT_ERRORS
 
 KEY = b"order"
-FAULTS = 2
+FAULTS = 2  # besides an overload
+SPARE_REQUESTS = 1
 FAULT_S = (0.01, 0.6)  # up to more than an election
 CALM_S = 0.05  # before and after each fault
 PAUSE_S = 0.003  # on average between writes, which is less than a write takes
@@ -58,7 +60,7 @@ def check_writes_keep_their_order(cluster: CostlyCluster, rng: Random) -> None:
     """
     program = _Program(rng)
     host = cluster.start_client(program.run)
-    for fault in rng.sample(_FAULTS, FAULTS):
+    for fault in (_overload, *rng.sample(_FAULTS, FAULTS)):
         cluster.run_for(CALM_S)
         end_fault = fault(cluster, cluster.leader())
         cluster.run_for(rng.uniform(*FAULT_S))
@@ -74,6 +76,20 @@ def check_writes_keep_their_order(cluster: CostlyCluster, rng: Random) -> None:
             raise InvariantError(f"a client's write number {later} took effect after its write number {earlier}")
     if not program.succeeded.issubset(applied) or program.failed.intersection(applied):
         raise InvariantError("a pipelined write was lost, or took effect after an error")
+
+
+def _overload(cluster: CostlyCluster, leader: str) -> Callable[[], None]:
+    """Other requests have almost used up the leader's limit, so it rejects some writes and has room for later ones."""
+    node = cluster[leader].node
+    assert node is not None
+    admission = node.parts.admission
+    taken = admission.admit(ANONYMOUS.name, node.settings.client_requests_max - admission.pending - SPARE_REQUESTS)
+
+    def end() -> None:
+        for _ in range(taken):
+            admission.ended(ANONYMOUS.name)
+
+    return end
 
 
 def _transfer(cluster: CostlyCluster, _leader: str) -> Callable[[], None]:
