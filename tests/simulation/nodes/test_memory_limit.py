@@ -259,7 +259,7 @@ def fill_log(write):
         [write() for _ in range(2 * LIMIT_BYTES // len(VALUE))]
 
 
-def test_failing_snapshots_end_writes_before_any_memory_is_full(simulate):
+def test_failing_snapshots_end_writes_early_and_after_a_restart(simulate):
     cluster = simulate(machine=Unrestorable, memory_limit_bytes=LIMIT_BYTES, **SIZES)
     client = cluster.client()
     fill_log(lambda: client.execute(VALUE))
@@ -268,7 +268,8 @@ def test_failing_snapshots_end_writes_before_any_memory_is_full(simulate):
     cluster.run_for(1.0)
     fill_log(lambda: client.execute(VALUE))
 
-    assert not any(node.logged(events.MemoryStateChanged) or node.logged(events.SnapshotTaken) for node in cluster)
+    assert not any(node.logged(events.SnapshotTaken) for node in cluster)
+    assert max(node.status.memory_bytes for node in cluster) < 0.7 * LIMIT_BYTES
     assert "until writes fail" in cluster.raftctl("status").output
 
 
@@ -283,3 +284,15 @@ def test_deletes_cannot_fill_a_log_that_no_snapshot_frees(simulate):
     del cluster["n1"].state_machine.snapshot
     cluster.run_until(lambda: cluster["n1"].status.memory == "good")
     client.put(b"key", VALUE)
+
+
+def test_followers_with_less_memory_end_writes_early_too(simulate):
+    cluster = simulate(machine=Unrestorable, **SIZES | {"snapshot_log_bytes": MIB})
+    for name in cluster.followers():
+        cluster[name].memory_limit_bytes = LIMIT_BYTES
+    cluster.run_for(1.1)
+    client = cluster.client()
+
+    fill_log(lambda: (client.execute(VALUE), cluster.run_for(0.02)))
+
+    assert max(node.status.memory_bytes for node in cluster) < 0.7 * LIMIT_BYTES
