@@ -1,9 +1,9 @@
 """Send the writes of one engine in one session, so that they take effect in the order in which they were started.
 
-Writes are numbered in that order, and pipelined. The leader accepts each only after the one before it, or as the oldest
-that is pending (`Write.is_ordered`). So a failed attempt waits until its write is the oldest, which then takes the
-later ones with it. A write that has ended without a response cannot take effect after a later one either, because that
-one follows it in the log or acknowledges it.
+Writes are numbered in that order, and pipelined. The leader accepts each only after the one that it follows, or as the
+oldest that is pending (`Write.follows`). So a failed attempt waits until its write is the oldest, which then takes the
+later ones with it. A write that was given up, but may still take effect, keeps its place in that line until a later one
+acknowledges it. So it cannot take effect after a later one either.
 """
 
 import copy
@@ -33,6 +33,7 @@ class _Write(msgspec.Struct, eq=False):
     is_custom: bool
     call: Call
     number: int = 0  # in the session; 0 until it is sent
+    is_given_up: bool = False
 
 
 class Writer:
@@ -45,7 +46,7 @@ class Writer:
         self._places = itertools.count()
         self._queue: list[tuple[int, _Write]] = []  # a heap of the unsent writes, and of some that have ended
         self._sent: dict[int, _Write] = {}  # by number
-        self._oldest = 0  # the lowest of those numbers
+        self._oldest = 0  # the lowest of those numbers; this write is never given up
         self._sent_bytes = 0
         self._must_drain = False  # a sent write has failed, and the leader would reject new ones behind it
         self._has_expired = False
@@ -91,14 +92,21 @@ class Writer:
         if not has_succeeded:
             self.engine.abandon(write.call)
         if self.session is not None and write.call.open_attempts:
-            self.session.is_in_doubt = not has_succeeded
+            self.session.is_in_doubt = write.is_given_up = not has_succeeded
 
-        if self._sent.pop(write.number, None):
-            self._sent_bytes -= len(write.operation)
-            while self._sent and self._oldest not in self._sent:
-                self._oldest += 1
+        if not write.is_given_up:
+            self._remove(write.number)
+        while self._sent and ((oldest := self._sent.get(self._oldest)) is None or oldest.is_given_up):
+            self._remove(self._oldest)
+            self._oldest += 1
         if self._queue or self._must_drain or self._has_expired:
             self._advance()
+
+    def _remove(self, number: int) -> None:
+        if write := self._sent.pop(number, None):
+            self._sent_bytes -= len(write.operation)
+            if write.is_given_up:
+                self.engine.abandon(write.call)
 
     def _on_retry(self) -> None:
         self._must_drain = True
@@ -120,17 +128,18 @@ class Writer:
             heappop(self._queue)
 
     def _resend(self) -> None:
-        """If the oldest write has to be sent again, send it and the failed ones that follow it without a gap."""
-        oldest = self._sent[self._oldest]
-        if oldest.call.state is not CallState.HELD:
+        """If the oldest write has to be sent again, send it and all later ones that have failed or were given up."""
+        oldest = self._sent[self._oldest].call
+        if oldest.state is not CallState.HELD:
             return
 
-        self._encode(oldest)  # it now acknowledges all earlier writes
-        for number, write in enumerate(self._sent.values(), oldest.number):
-            if write.number != number:
-                break
+        follows = self._oldest - 1
+        for number, write in self._sent.items():
+            if write.is_given_up and write.call.state is CallState.ENDED:
+                write.call = self.engine.hold(write.operation, oldest.deadline_at, oldest.timeout_s, self._on_retry)
             if write.call.state in (CallState.HELD, CallState.DELAYED):
-                self.engine.release(write.call)
+                self._send(write, follows)
+            follows = number
 
     def _send_if_room(self, write: _Write) -> bool:
         if self.session is None:
@@ -147,14 +156,14 @@ class Writer:
         write.number = self.session.number = number
         self._sent[number] = write
         self._sent_bytes += len(write.operation)
-        self._encode(write)
-        self.engine.release(write.call)
+        self._send(write, follows=number - 1)
         return True
 
-    def _encode(self, write: _Write) -> None:
+    def _send(self, write: _Write, follows: int) -> None:
         assert self.session is not None
         command = _encode(SessionCommand(self.session.session_id, write.number, self._oldest - 1, write.operation))
-        write.call.request = wire.Write(write.call.request.request_id, command, write.is_custom, is_ordered=True)
+        write.call.request = wire.Write(write.call.request.request_id, command, write.is_custom, follows)
+        self.engine.release(write.call)
 
     def _open_session(self, deadline_s: float) -> Call:
         self._nonce = self._nonce or self.engine.host.random_bytes(NONCE_BYTES)

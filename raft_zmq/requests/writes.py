@@ -142,7 +142,7 @@ class Writes:
             if taken_bytes >= room_bytes or taken_us >= room_us:
                 break
             write, size_bytes, cost = self.turns.pop()
-            if type(write.request) is Write and write.request.is_ordered and not self._keeps_order(write.request):
+            if type(write.request) is Write and not self._keeps_order(write.request):
                 self._responses.retry_later(write, RETRY_AFTER_S)
                 continue
             write_us = self._append_us(cost, taken_bytes) if cost.copied_key else cost.fixed_us
@@ -156,14 +156,14 @@ class Writes:
 
     def _keeps_order(self, request: Write) -> bool:
         """Record an ordered write as logged, unless it would overtake a pending one of its session."""
-        command = decode_client_command(request.command)
-        if type(command) is not SessionCommand:
+        follows = request.follows
+        if follows is None or type(command := decode_client_command(request.command)) is not SessionCommand:
             return True
 
-        previous, logged = command.number - 1, self.logged_numbers.get(command.session_id, 0)
-        if previous > logged and previous > command.acknowledged:
+        logged = self.logged_numbers.get(command.session_id, 0)
+        if follows > logged and follows > command.acknowledged:
             return False
-        if previous >= logged:
+        if command.number > logged:
             self.logged_numbers[command.session_id] = command.number
         return True
 

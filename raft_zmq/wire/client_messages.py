@@ -34,7 +34,7 @@ class Write(_Request, frozen=True, gc=False):
 
     command: bytes
     is_custom: bool = False  # meant for a custom state machine, even if it looks like a key-value operation
-    is_ordered: bool = False  # respond with Busy unless the session's previous number is in the log or acknowledged
+    follows: int | None = None  # respond with Busy unless this number of the session is in the log or acknowledged
 
 
 class Read(_Request, frozen=True, gc=False):

@@ -6,6 +6,7 @@ import pytest
 
 from raft_zmq import OutcomeUnknownError
 from raft_zmq.client import writer
+from raft_zmq.requests.writes import MemoryShortage
 from raftlab.node_simulator.cluster import CLIENTS
 from tests.simulation.nodes.programs import Async
 
@@ -128,3 +129,51 @@ def test_release_follows_the_writes_that_were_started_under_the_lock(simulate):
 
     assert program.call(leave_early) is True
     assert successor.holder(b"job") is None
+
+
+def slow_program(simulate):
+    """One write after another would take 10 s."""
+    cluster = simulate(3)
+    program = Async(cluster, timeout_s=2)
+    program.call(program.client.put, b"session", b"")
+    for node in cluster:
+        node.disk.extra_sync_s = 0.05
+    return cluster, program
+
+
+def test_writes_stay_pipelined_behind_those_that_were_given_up(simulate):
+    cluster, program = slow_program(simulate)
+
+    async def places():
+        calls = (program.client.incr(b"place", timeout_s=timeout_s) for timeout_s in [2.0, 0.1] * 200)
+        return (await asyncio.gather(*calls, return_exceptions=True))[::2]
+
+    cluster.kill(cluster.leader())
+    found = program.call(places)
+
+    assert {type(place) for place in found} == {int}
+    assert found == sorted(found)
+
+
+def test_deletes_stay_pipelined_behind_rejected_puts(simulate):
+    cluster, program = slow_program(simulate)
+    cluster[cluster.leader()].node.parts.memory.shortage = lambda: MemoryShortage("it is full")
+
+    async def deleted():
+        calls = [call for _ in range(200) for call in (program.client.delete(b"a"), program.client.put(b"a", b""))]
+        return (await asyncio.gather(*calls, return_exceptions=True))[::2]
+
+    assert program.call(deleted) == [False] * 200
+
+
+def test_close_ends_the_session_of_a_timed_out_write(simulate):
+    cluster = simulate(1)
+    with cluster.client() as client:
+        client.put(b"key", b"first")
+        cluster["n1"].pause()
+        with pytest.raises(OutcomeUnknownError):
+            client.put(b"key", b"second", timeout_s=0.2)
+        cluster["n1"].resume()
+    cluster.run_for(1.0)
+
+    assert cluster["n1"].status.sessions == 0

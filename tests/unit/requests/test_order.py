@@ -13,9 +13,9 @@ def node():
     return leading_node()
 
 
-def write(node, number, acknowledged=0, *, is_ordered=True):
+def write(node, number, acknowledged=0, **fields):
     command = SessionCommand(node.session_id, number, acknowledged, encode(Increment(b"key", 1)))
-    return Write(number, encode(command), is_ordered=is_ordered)
+    return Write(number, encode(command), **{"follows": number - 1} | fields)
 
 
 def kinds(responses):
@@ -30,8 +30,12 @@ def test_write_may_follow_one_that_the_client_has_given_up(node):
     assert kinds(node.call(write(node, 2, acknowledged=1), write(node, 3))) == {2: Done, 3: Done}
 
 
+def test_write_may_skip_one_that_certainly_has_no_effect(node):
+    assert kinds(node.call(write(node, 1), write(node, 3, follows=1), write(node, 4))) == {1: Done, 3: Done, 4: Done}
+
+
 def test_client_of_the_last_release_may_leave_gaps(node):
-    assert kinds(node.call(write(node, 3, is_ordered=False))) == {3: Done}
+    assert kinds(node.call(write(node, 3, follows=None))) == {3: Done}
 
 
 def test_write_behind_one_that_the_core_has_rejected_is_rejected(node):
