@@ -8,10 +8,10 @@ import contextlib
 import copy
 import inspect
 from annotationlib import Format, get_annotations
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator
 from itertools import chain
-from typing import Final
+from typing import Final, cast
 
 from raft_zmq.errors import StorageError
 from raft_zmq.state_machine.comparison import columns, difference, own_attributes
@@ -29,37 +29,37 @@ class MachineSnapshots:
     """The snapshots of one machine. Create it while the machine has its initial state."""
 
     def __init__(self, machine: StateMachine, sleep: Callable[[float], None]) -> None:
-        self._machine = machine
+        self.machine = machine
         self._sleep = sleep
-        self._name = type(machine).__name__
+        self.name = type(machine).__name__
         self.saves_fields = isinstance(machine, StructMachine) and _uses(machine, StructMachine, "snapshot")
         self._constants = {name: _copy(getattr(machine, name)) for name in self._unsaved_names()}
-        has_own_restore = not any(_uses(machine, kind, "restore") for kind in (StructMachine, KeyValueStore))
-        self._initial = self._current_sample() if has_own_restore else None
+        self.has_own_restore = not any(_uses(machine, kind, "restore") for kind in (StructMachine, KeyValueStore))
+        self._initial = self._current_sample() if self.has_own_restore else None
 
     def take(self) -> Iterator[bytes]:
         """Return the current state as chunks, for any thread. Both steps may raise whatever the machine raises."""
         for name in self._unsaved_names():
-            if name not in self._constants or _has_changed(self._constants[name], getattr(self._machine, name)):
+            if name not in self._constants or _has_changed(self._constants[name], getattr(self.machine, name)):
                 reason = f"the field {name} is not saved, because it has no annotation (use ClassVar for a cache)"
-                raise SnapshotError(self._name, reason, name)
+                raise SnapshotError(self.name, reason, name)
 
-        chunks = self._machine.snapshot()
-        if inspect.isgeneratorfunction(self._machine.snapshot):  # it has not even begun, so it would see later changes
+        chunks = self.machine.snapshot()
+        if inspect.isgeneratorfunction(self.machine.snapshot):  # it has not even begun, so it would see later changes
             return iter(copies(chunks))
         return chunks
 
     def restore(self, chunks: Iterator[bytes]) -> None:
         """Replace the machine's state. Raises StorageError if that loses all data."""
         if self._initial is None:
-            self._machine.restore(chunks)
+            self.machine.restore(chunks)
             return
 
         head = _head(chunks)
-        self._machine.restore(chain(head, chunks))
+        self.machine.restore(chain(head, chunks))
         if _sample(head) != self._initial and self._stays_initial():
             raise StorageError(
-                f"{self._name}.restore left the machine in its initial state, although the snapshot differs from it. "
+                f"{self.name}.restore left the machine in its initial state, although the snapshot differs from it. "
                 "The snapshot is intact, so fix `restore`. If the snapshot is of the initial state in an older "
                 "encoding, start the class that wrote it, change its state, and run `raftctl snapshot`."
             )
@@ -73,18 +73,22 @@ class MachineSnapshots:
 
     def _current_sample(self) -> Counter[int] | None:
         with contextlib.suppress(Exception):  # a custom `snapshot` may work only once it has data
-            return _sample(_head(iter(self._machine.snapshot())))
+            chunks = iter(self.machine.snapshot())
+            head = _head(chunks)
+            deque(chunks, maxlen=0)  # a thread may be waiting to produce them
+            return _sample(head)
         return None
 
     def _unsaved_names(self) -> list[str]:
         """The attributes of a `StructMachine` that are neither fields nor a ClassVar. They may be state by mistake."""
         if not self.saves_fields:
             return []
-        kind = type(self._machine)
+        kind = cast("type[StructMachine]", type(self.machine))
         bases = [base for base in kind.__mro__ if base not in StructMachine.__mro__]
         shared = {name for base in bases for name, value in vars(base).items() if not hasattr(value, "__get__")}
-        annotated = {name for base in bases for name in get_annotations(base, format=Format.FORWARDREF)}
-        names = shared.union(own_attributes(kind, [self._machine])) - annotated
+        hints = (hint for base in bases for hint in get_annotations(base, format=Format.STRING).items())
+        caches = {name for name, annotation in hints if "ClassVar" in annotation}
+        names = shared.union(own_attributes(kind, [self.machine])).difference(caches, kind.__struct_fields__)
         return sorted(name for name in names if not name.startswith("__"))
 
 

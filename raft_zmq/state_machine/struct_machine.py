@@ -2,11 +2,12 @@
 
 from collections.abc import Iterable, Iterator
 from functools import cache
+from typing import Any
 
 import msgspec
 
 from raft_zmq.errors import StorageError
-from raft_zmq.state_machine.comparison import Column, columns, difference
+from raft_zmq.state_machine.comparison import Column, columns, difference, own_attributes
 from raft_zmq.state_machine.errors import SnapshotError
 
 CHUNK_BYTES = 64 << 10
@@ -36,7 +37,9 @@ class StructMachine(msgspec.Struct):
             reason = f"the field {field} is invalid: {error}" if field else error
             raise SnapshotError(type(self).__name__, reason, field) from error
 
-        names = self.__struct_fields__ if type(self).restore is StructMachine.restore else ()  # another may convert
+        kind = type(self)
+        is_trusted = kind.snapshot is not StructMachine.snapshot and kind.restore is not StructMachine.restore
+        names = () if is_trusted else self.__struct_fields__
         fields = {name: columns(getattr(self, name), is_encoded=True) for name in names}
         return _checked_chunks(state, fields, restored)
 
@@ -49,17 +52,32 @@ class StructMachine(msgspec.Struct):
                 "Use the state machine that wrote it."
             ) from error
         for name in self.__struct_fields__:
-            setattr(self, name, getattr(restored, name))
+            msgspec.structs.force_setattr(self, name, getattr(restored, name))  # the class may be frozen
+        for name in getattr(self, "__dict__", {}).keys() - own_attributes(type(self), [self]):
+            del vars(self)[name]  # the result of a `cached_property`
 
 
 @cache
-def _data_type(kind: type[StructMachine]) -> type[StructMachine]:
-    """A class with the same fields and encoding, whose instances run none of the machine's code."""
-    hooks = dict.fromkeys(("__post_init__", "__del__"), lambda _self: None)
-    return type(kind.__name__, (kind,), hooks)
+def _data_type(kind: type[StructMachine]) -> type[msgspec.Struct]:
+    """A class with the same fields and encoding, but with none of the machine's code."""
+    field: Any = msgspec.field  # its type hints do not allow NODEFAULT
+    fields = [
+        (info.name, info.type, field(name=info.encode_name, default=info.default, default_factory=info.default_factory))
+        for info in msgspec.structs.fields(kind)
+    ]
+    config = kind.__struct_config__
+    return msgspec.defstruct(
+        kind.__name__,
+        fields,
+        kw_only=True,
+        array_like=config.array_like,
+        forbid_unknown_fields=config.forbid_unknown_fields,
+        tag=config.tag,
+        tag_field=config.tag_field,
+    )
 
 
-def _checked_chunks(state: bytes, fields: dict[str, list[Column]], restored: StructMachine) -> Iterator[bytes]:
+def _checked_chunks(state: bytes, fields: dict[str, list[Column]], restored: msgspec.Struct) -> Iterator[bytes]:
     for name, original in fields.items():
         if found := difference(original, columns(getattr(restored, name), is_encoded=True)):
             raise SnapshotError(type(restored).__name__, f"the field {name} would be restored {found}", name)

@@ -2,6 +2,7 @@
 
 import gzip
 import itertools
+import pickle
 from typing import ClassVar, get_args
 
 import msgspec
@@ -180,7 +181,25 @@ class Raises(Pickled):
         raise KeyError("lost")
 
 
-@pytest.mark.parametrize(("machine", "reason"), [(Forgetful, "field state"), (Raises, "KeyError")])
+class Appends(Pickled):
+    """Its `restore` works only on a new instance, so it would fail on a follower."""
+
+    def restore(self, chunks):
+        self.state += pickle.loads(b"".join(chunks))
+
+
+class Truncates(Pickled):
+    """Another restore changes nothing more."""
+
+    def restore(self, chunks):
+        super().restore(chunks)
+        del self.state[1:]
+
+
+FAULTY = [(Forgetful, "field state"), (Appends, "field state"), (Truncates, "other data"), (Raises, "KeyError")]
+
+
+@pytest.mark.parametrize(("machine", "reason"), FAULTY)
 def test_backup_check_finds_a_faulty_restore(simulate, tmp_path, machine, reason):
     assert backup_of(simulate, Pickled, tmp_path)(machine).failed(1, reason)
 

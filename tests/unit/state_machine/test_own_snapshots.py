@@ -97,6 +97,19 @@ def test_initial_state_with_another_timestamp_is_not_data():
     assert machine.state == []
 
 
+def test_node_reads_each_snapshot_that_it_asks_for_to_its_end():
+    """A thread that produces the chunks would otherwise wait forever."""
+
+    class Streamed(Generator):
+        def snapshot(self):
+            streams.append(iter(list(self.state)))
+            return streams[-1]
+
+    streams = []
+    restored(Streamed(), snapshot(Streamed(), *[bytes(SAMPLE_BYTES)] * 3))
+    assert [list(stream) for stream in streams] == [[]] * 4
+
+
 def test_snapshot_may_work_only_with_data():
     class Latest(Pickled):
         def snapshot(self):

@@ -176,19 +176,73 @@ def test_no_code_of_the_machine_runs_for_a_second_instance():
     assert (machine.numbers, calls) == ([456], ["created"])
 
 
-def test_own_restore_may_convert_a_field():
-    class Counts(StructMachine):
-        counts: dict[str, int] = msgspec.field(default_factory=lambda: defaultdict(int))
+class OwnRestore(StructMachine):
+    counts: dict[str, int] = msgspec.field(default_factory=lambda: defaultdict(int))
 
-        def restore(self, chunks):
-            super().restore(chunks)
-            self.counts = defaultdict(int, self.counts)
+    def restore(self, chunks):
+        super().restore(chunks)
+        self.counts = defaultdict(int, self.counts)
 
-    replica = Replica(machine := Counts())
+
+def test_only_a_class_with_its_own_snapshot_and_restore_may_convert_a_field():
+    class OwnBoth(OwnRestore):
+        def snapshot(self):
+            return super().snapshot()
+
+    with pytest.raises(SnapshotError, match="dict in place of defaultdict"):
+        list(Replica(OwnRestore()).snapshot())
+
+    replica = Replica(machine := OwnBoth())
     machine.counts["a"] += 1
     replica.restore(replica.snapshot())
-
     assert (machine.counts["a"], machine.counts["b"]) == (1, 0)
+
+
+@pytest.mark.parametrize("option", ["frozen", "tag", "array_like", "omit_defaults", "forbid_unknown_fields"])
+def test_options_of_a_struct_are_allowed(option):
+    class Registered(StructMachine):
+        def __init_subclass__(cls):
+            names.remove(cls.__name__)
+
+    names = ["Seats"]
+
+    class Seats(Registered, rename="camel", **{option: True}):
+        booked_seats: list[str] = []  # noqa: RUF012
+        row_count: int = 7
+
+    replica = Replica(machine := Seats(row_count=7))
+    machine.booked_seats.append("A")
+    Replica(restored := Seats(row_count=0)).restore(replica.snapshot())
+
+    assert restored == machine
+
+
+def test_restore_drops_what_was_cached_for_the_old_state():
+    class Seats(StructMachine, dict=True):
+        booked: list[str] = []  # noqa: RUF012
+
+        @cached_property
+        def taken(self):
+            return set(self.booked)
+
+    follower = Seats()
+    assert not follower.taken
+    follower.restore(Seats(["A"]).snapshot())
+    assert follower.taken == {"A"}
+
+
+def test_annotation_in_a_plain_mixin_makes_no_field():
+    class Mixin:
+        __slots__ = ()
+        booked: list[str] = []  # noqa: RUF012
+
+    class Seats(StructMachine, Mixin):
+        pass
+
+    replica = Replica(machine := Seats())
+    machine.booked.append("A")
+    with pytest.raises(SnapshotError, match="the field booked is not saved"):
+        replica.snapshot()
 
 
 def test_unannotated_attribute_may_be_a_constant_but_not_state():
