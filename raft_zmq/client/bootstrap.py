@@ -62,8 +62,6 @@ def _request(client: RaftClient, nodes: list[Surveyed], timeout_s: float, all_no
         try:
             client.bootstrap_cluster(node.address, majority=not all_nodes, timeout_s=timeout_s)
         except RejectedError as error:
-            if error.kind == "unrestorable":
-                raise
             if error.kind == "invalid":
                 continue  # not an initial member
             return f"{node.node_id}: {error}" if error.kind == "not_ready" else ""

@@ -8,8 +8,6 @@ from raft_zmq.core.inputs import Bootstrap, ChangeMembership, CoreInput, Transfe
 from raft_zmq.core.interface import Status
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.errors import SettingsError
-from raft_zmq.state_machine.errors import SnapshotError
-from raft_zmq.state_machine.replica import Replica
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
@@ -22,22 +20,6 @@ def reason_to_wait(request: wire.AdminRequest, core: Status, initial_peers: Sequ
         return ""
     unknown = [name for name in initial_peers if name not in core.without_data]
     return f"no report of an empty disk has arrived from {', '.join(unknown)}" if unknown else ""
-
-
-def reason_to_refuse(request: wire.AdminRequest, core: Status, replica: Replica) -> str:
-    """Say why no cluster may be created with this state machine, or "".
-
-    The node itself must start, because it may hold, join or restore the data of an existing cluster.
-    """
-    if not isinstance(request, wire.BootstrapCluster) or core.membership.voters or not replica.snapshots.saves_fields:
-        return ""
-    try:
-        list(replica.snapshots.take())
-    except SnapshotError as error:
-        return f"{error.problem} Fix the state machine, and restart the nodes"
-    except Exception:  # noqa: BLE001  # of a field's own class, which may work once there is data
-        return ""
-    return ""
 
 
 def core_input(

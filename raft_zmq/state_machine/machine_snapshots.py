@@ -11,7 +11,7 @@ from annotationlib import Format, get_annotations
 from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator
 from itertools import chain
-from typing import Final, cast
+from typing import Final
 
 from raft_zmq.errors import StorageError
 from raft_zmq.state_machine.comparison import columns, difference, own_attributes
@@ -22,7 +22,6 @@ from raft_zmq.state_machine.struct_machine import StructMachine
 
 SAMPLE_BYTES: Final = 256 << 10  # of a snapshot, to tell it from that of the initial state
 TIMESTAMP_S: Final = 2.0  # the resolution of a ZIP file; that of gzip and tar is 1 s
-_NOT_COPIED: Final = object()
 
 
 class MachineSnapshots:
@@ -32,7 +31,6 @@ class MachineSnapshots:
         self.machine = machine
         self._sleep = sleep
         self.name = type(machine).__name__
-        self.saves_fields = isinstance(machine, StructMachine) and _uses(machine, StructMachine, "snapshot")
         self._constants = {name: _copy(getattr(machine, name)) for name in self._unsaved_names()}
         self.has_own_restore = not any(_uses(machine, kind, "restore") for kind in (StructMachine, KeyValueStore))
         self._initial = self._current_sample() if self.has_own_restore else None
@@ -81,9 +79,9 @@ class MachineSnapshots:
 
     def _unsaved_names(self) -> list[str]:
         """The attributes of a `StructMachine` that are neither fields nor a ClassVar. They may be state by mistake."""
-        if not self.saves_fields:
+        kind = type(self.machine)
+        if not issubclass(kind, StructMachine) or not _uses(self.machine, StructMachine, "snapshot"):
             return []
-        kind = cast("type[StructMachine]", type(self.machine))
         bases = [base for base in kind.__mro__ if base not in StructMachine.__mro__]
         shared = {name for base in bases for name, value in vars(base).items() if not hasattr(value, "__get__")}
         hints = (hint for base in bases for hint in get_annotations(base, format=Format.STRING).items())
@@ -104,14 +102,12 @@ def _uses(machine: StateMachine, kind: type, name: str) -> bool:
 def _copy(value: object) -> object:
     with contextlib.suppress(Exception):  # such as a lock or a decoder
         return copy.deepcopy(value)
-    return _NOT_COPIED
+    return value
 
 
 def _has_changed(initial: object, value: object) -> bool:
     """Whether an attribute differs from its copy. Its own `==` may ignore a cache, as that of a path does."""
-    if initial is _NOT_COPIED or initial is value:
-        return False
-    return bool(difference(columns(initial), columns(value))) and initial != value
+    return initial is not value and bool(difference(columns(initial), columns(value))) and initial != value
 
 
 def _head(chunks: Iterator[bytes]) -> list[bytes]:

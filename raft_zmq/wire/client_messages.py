@@ -245,7 +245,7 @@ class Rejected(_Response, frozen=True, gc=False):
     """Not executed: the node rejected the request. `message` gives the reason and the fix.
 
     `kind`: invalid, session_expired, not_allowed, disk_full, memory_full, change_in_progress, already_formed,
-    not_ready, not_upgraded or unrestorable.
+    not_ready or not_upgraded.
     """
 
     kind: str

@@ -9,7 +9,6 @@ import msgspec
 import pytest
 
 from raft_zmq import RejectedError, StructMachine, events
-from raft_zmq.requests import requests
 from raft_zmq.wire import commands
 from tests.simulation.nodes.programs import restore
 from tests.unit.state_machine.extended_stores import Subclass, Wrapper
@@ -125,16 +124,8 @@ def test_snapshot_that_would_change_the_state_is_neither_saved_nor_sent(simulate
     assert cluster[behind].state_machine.booked[0] == ("row", "0")
 
 
-def test_no_cluster_is_created_if_even_the_initial_state_would_change(simulate):
-    cluster = simulate(machine=Unset, start=False)
-    cluster.start(*cluster.nodes)
-    assert cluster.raftctl("init", "--yes").failed(1, "Unset: the field booked")
-
-
-def test_existing_cluster_keeps_running_with_such_a_machine(simulate, monkeypatch, tmp_path):
-    with monkeypatch.context() as earlier_version:
-        earlier_version.setattr(requests, "reason_to_refuse", lambda *_: "")
-        cluster = simulate(machine=Unset, state_machine=f"{__name__}:Unset")
+def test_only_the_state_at_a_snapshot_needs_its_declared_types(simulate, tmp_path):
+    cluster = simulate(machine=Unset, state_machine=f"{__name__}:Unset")
     cluster.client().execute(b"row 1")
     cluster.succeed("backup", str(tmp_path / "backup"))
     cluster.kill(*cluster.nodes)
