@@ -33,6 +33,7 @@ class _Write(msgspec.Struct, eq=False):
     is_custom: bool
     call: Call
     number: int = 0  # in the session; 0 until it is sent
+    command: bytes = b""  # a retry repeats it, so that the leader can tell that it already has this write
     is_given_up: bool = False
 
 
@@ -161,8 +162,10 @@ class Writer:
 
     def _send(self, write: _Write, follows: int) -> None:
         assert self.session is not None
-        command = _encode(SessionCommand(self.session.session_id, write.number, self._oldest - 1, write.operation))
-        write.call.request = wire.Write(write.call.request.request_id, command, write.is_custom, follows)
+        if not write.command or write.number == self._oldest:  # the oldest acknowledges all earlier writes
+            command = SessionCommand(self.session.session_id, write.number, self._oldest - 1, write.operation)
+            write.command = _encode(command)
+        write.call.request = wire.Write(write.call.request.request_id, write.command, write.is_custom, follows)
         self.engine.release(write.call)
 
     def _open_session(self, deadline_s: float) -> Call:
