@@ -212,7 +212,7 @@ def read_overtakes_the_backlog(original: Any, reads: Any, waiting: Any, read_ind
     original(reads, waiting, read_index, read_index)
 
 
-@_bug("node.installation.Installation._restore", "lose_disk", "isolate", load="large")
+@_bug("node.installation.Installation._check_and_restore", "lose_disk", "isolate", load="large")
 def snapshot_leaves_the_old_data(original: Any, installation: Any, *arguments: Any) -> Any:
     """A follower installs a snapshot, but its state machine keeps the old data."""
     with patch.object(installation.replica.machine, "restore", list):

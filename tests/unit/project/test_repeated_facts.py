@@ -14,9 +14,9 @@ from raftlab.drills.table import DRILLS, MEMORY_SHARE_MAX
 ROOT = Path(__file__).parents[3]
 
 
-def test_node_increases_each_counter():
+def test_node_updates_each_counter():
     source = "".join(file.read_text(encoding="utf-8") for file in (ROOT / "raft_zmq").rglob("*.py"))
-    assert [name for name in Counters.__struct_fields__ if f"counters.{name} += " not in source] == []
+    assert [name for name in Counters.__struct_fields__ if not re.search(rf"counters\.{name} \+?= ", source)] == []
 
 
 def test_package_declares_each_library_that_it_imports():
