@@ -106,7 +106,8 @@ def compile_file(file: Path) -> CodeType:
 
 def class_in(code: CodeType, file: Path, method: str) -> type:
     """Run the file's code as a new module, and return the only class that has this method. Raises SettingsError."""
-    spec = spec_from_loader(MODULE, SourceFileLoader(MODULE, code.co_filename))  # Python has no loader for MY_RAFT.PY
+    loader = SourceFileLoader(MODULE, code.co_filename)  # Python has no loader for MY_RAFT.PY
+    spec = spec_from_loader(MODULE, loader)  # type: ignore[arg-type, unused-ignore]  # a wrong stub for Python 3.15
     assert spec is not None
     module = module_from_spec(spec)
     sys.modules[MODULE] = module  # dataclasses need it
