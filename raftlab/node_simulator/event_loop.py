@@ -32,6 +32,12 @@ class EventLoop(asyncio.BaseEventLoop):
     def time(self) -> float:
         return self._now_s()
 
+    def call_exception_handler(self, context: dict[str, Any]) -> None:
+        """Fail the run if a callback raises an exception, which asyncio would only log."""
+        if "handle" in context and isinstance(error := context.get("exception"), Exception):
+            raise error
+        super().call_exception_handler(context)
+
     def select(self, timeout_s: float | None) -> None:
         """Wait in simulated time until the loop is woken or the timeout expires.
 

@@ -177,3 +177,17 @@ def test_close_ends_the_session_of_a_timed_out_write(simulate):
     cluster.run_for(1.0)
 
     assert cluster["n1"].status.sessions == 0
+
+
+def test_write_that_was_given_up_is_resent_while_the_engine_resends_the_others(simulate):
+    cluster, program = slow_program(simulate)
+    leader = cluster[cluster.leader()]
+
+    async def places():
+        calls = (program.client.incr(b"place", timeout_s=timeout_s) for timeout_s in (2.0, 0.01, 2.0))
+        return await asyncio.gather(*calls, return_exceptions=True)
+
+    leader.pause()
+    first, _, last = program.call(places)
+
+    assert (first, last) == (1, 3)
