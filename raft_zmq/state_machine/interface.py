@@ -4,7 +4,7 @@
    in every process. Do not use a clock, random numbers, `hash()` of bytes or strings, or set iteration order.
 2. `apply` must not raise on bad client input, and should instead return an outcome that describes the error. An
    exception stops every node, unless the `on_apply_error` setting is `continue`.
-3. A new instance is empty, even if it uses files. After a restart, `restore` and the log rebuild the state (§7).
+3. A new instance ignores what an earlier one left in files. `restore` and the log rebuild the state (§7).
 
 Nodes run `KeyValueStore` unless the `state_machine` setting names another class; see examples/counter.py. A service
 need not detect retries, because `Replica` passes each client command to it only once.
