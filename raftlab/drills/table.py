@@ -10,7 +10,7 @@ from typing import Any
 
 import msgspec
 
-from raft_zmq.errors import NotDoneError
+from raft_zmq.errors import NotDoneError, RejectedError
 from raftlab.drills.kubernetes import KubernetesDrillCluster
 from raftlab.drills.local import LocalDrillCluster
 from raftlab.drills.situation import LEAKED, DrillCluster
@@ -65,7 +65,10 @@ def _shop_has_no_access(cluster: DrillCluster) -> Problems:
     with cluster.client(LEAKED) as client:
         try:
             client.get(b"order-1")
-        except NotDoneError:
+        except RejectedError as error:
+            if error.kind != "not_allowed":
+                raise
+        except NotDoneError:  # a key that the nodes do not know is retried
             view = client.engine.view
             if not any(map(view.rejection_by, view.addresses())) and not _has_new_secret(cluster):
                 yield "No node responded to client shop in time, so it may still have access. Check again."

@@ -6,23 +6,26 @@ from unittest.mock import create_autospec
 
 import pytest
 
-from raft_zmq.errors import NotDoneError
+from raft_zmq.errors import NotDoneError, RejectedError
 from raftlab.drills.command import PLACES
 from raftlab.drills.situation import DrillCluster
 from raftlab.drills.table import DRILLS
 
+TIMEOUT = NotDoneError("No response from a leader within 2 s.")
+
 
 @pytest.mark.parametrize(
-    ("rejection", "server_key", "solved"),
+    ("error", "rejection", "server_key", "solved"),
     [
-        ("it says no", b"old", True),
-        ("", b"old", False),
-        ("", b"new", True),
+        (RejectedError("not_allowed", "That name has been revoked."), "", b"old", True),
+        (TIMEOUT, "it says no", b"old", True),
+        (TIMEOUT, "", b"old", False),
+        (TIMEOUT, "", b"new", True),
     ],
 )
-def test_silence_alone_revokes_no_leaked_key(rejection, server_key, solved):
+def test_silence_alone_revokes_no_leaked_key(error, rejection, server_key, solved):
     def get(_key):
-        raise NotDoneError("No response from a leader within 2 s.")
+        raise error
 
     def client(file=""):
         keys = SimpleNamespace(servers=(b"old" if file else server_key,))
