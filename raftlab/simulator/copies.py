@@ -78,8 +78,8 @@ def expect(copies: Sequence[Copy]) -> Expected | None:
     if not copies or any(_is_voter_without_log(copy, copies) for copy in copies):
         return None
     newest = max(copies, key=lambda copy: copy.last_entry)
-    if not newest.membership.voters:
-        return None
+    if not newest.membership.is_voter(newest.node_id, newest.incarnation):
+        return None  # it may still win, to commit its own removal (thesis 4.2.2)
     copies = [copy for copy in copies if newest.membership.member(copy.node_id)]
     winners = [copy for copy in copies if any(_may_win(copy, group) for group in _groups(copy, copies))]
     if not winners:
@@ -90,7 +90,7 @@ def expect(copies: Sequence[Copy]) -> Expected | None:
     voters = [copy for copy in copies if newest.membership.is_voter(copy.node_id, copy.incarnation)]
     has_all_voters = {copy.node_id for copy in voters} == {member.node_id for member in _voters(newest.membership)}
     marks = [mark for copy in copies for mark in copy.marks]
-    if not has_all_voters or newest not in voters or any(newest.last_entry < mark.position for mark in marks):
+    if not has_all_voters or any(newest.last_entry < mark.position for mark in marks):
         return None
     return Expected(newest, elects=True, needs_stale_votes=not _is_majority(newest, _intact(voters, marks)))
 

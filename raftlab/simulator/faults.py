@@ -302,11 +302,16 @@ class Faults:
         for node_id in late:
             self.world.crash(node_id)
         seconds = self.seconds
-        while not self.world.checker.seen.commit_index:
+        while not self.world.checker.seen.commit_index and not self._hold_the_only_log(late):
             yield seconds
         self.retired.difference_update(late)
         for node_id in late:
             self.restart(self.world.servers[node_id])
+
+    def _hold_the_only_log(self, node_ids: Sequence[str]) -> bool:
+        """If so, the other servers can neither elect a leader nor be bootstrapped again."""
+        holders = {node_id for node_id, server in self.world.servers.items() if server.disk.log.last_index}
+        return bool(holders) and holders <= set(node_ids)
 
     def crash_all(self) -> None:
         for server in list(self.world.servers.values()):

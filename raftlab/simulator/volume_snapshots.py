@@ -101,6 +101,7 @@ class VolumeSnapshots:
         faults.retired.update(world.servers)
         faults.crash_all()
         world.run_for(ABSENCE_S)  # no message outlives a restore
+        world.network.leads_to = lambda _sender, _to: True  # nobody was told where the former members have moved
 
         committed = world.checker.seen.committed
         if expected.elects:

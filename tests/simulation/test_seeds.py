@@ -47,6 +47,18 @@ def test_vote_for_a_lost_disk_is_no_missed_election():
     assert not run_plan(draw(52309))[0].failure
 
 
+@pytest.mark.parametrize(
+    "seed",
+    [
+        pytest.param(817300007, id="only a server that starts late has the first entry"),
+        pytest.param(817300611, id="a restored member has moved since its removal"),
+        pytest.param(817300820, id="the newest copy is of a leader that removes itself"),
+    ],
+)
+def test_simulator_demands_nothing_impossible(seed):
+    assert not run_plan(draw(seed))[0].failure
+
+
 def stale_votes_make_a_majority(state, votes):
     return quorum.agreed(state.membership, votes)
 
