@@ -307,11 +307,11 @@ def unclaimed_lock_is_released(original: Any, lock: Any, *arguments: Any) -> Any
 # -- the client --------------------------------------------------------------------------------------------------------
 
 
-@_bug("client.engine.Engine._retry", "reset_connections", "isolate")
+@_bug("client.engine.Engine.release", "reset_connections", "isolate")
 def retry_has_a_new_number(original: Any, engine: Any, call: Any) -> None:
     """The client retries a write with a new sequence number."""
     command = decode_client_command(call.request.command) if isinstance(call.request, Write) else None
-    if isinstance(command, SessionCommand):
+    if isinstance(command, SessionCommand) and call.open_attempts:
         renumbered = msgspec.structs.replace(command, number=command.number + 1_000_000)
         call.request = Write(call.request.request_id, msgspec.msgpack.encode(renumbered))
     original(engine, call)
