@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from raft_zmq.errors import SettingsError
 
-REQUESTS_MAX: Final = 32  # concurrent requests
+REQUESTS_MAX: Final = 32  # that have not arrived completely; twice as many are handled at a time
 REQUEST_TIMEOUT_S: Final = 5.0  # for a client that sends or reads too slowly
 POLL_S: Final = 1.0  # only macOS waits this long to stop the server
 TEXT: Final = "text/plain; charset=utf-8"
@@ -45,7 +45,8 @@ class PageServer(ThreadingTCPServer):
         """
         self._pages = pages
         self._private = private
-        self._open: dict[Any, None] = {}  # the sockets of pending requests, the oldest first
+        self.incomplete: dict[Any, None] = {}  # the sockets whose requests have not arrived, the oldest first
+        self._handlers = threading.Semaphore(2 * REQUESTS_MAX)
         everywhere = host == "*"
         ipv6 = socket.has_dualstack_ipv6() if everywhere else ":" in host
         self.address_family = socket.AF_INET6 if ipv6 else socket.AF_INET
@@ -84,18 +85,20 @@ class PageServer(ThreadingTCPServer):
         super().server_bind()
 
     def process_request(self, request: Any, client_address: object) -> None:
-        """Start a thread for the request. If there are too many, close the oldest connection."""
-        if len(self._open) >= REQUESTS_MAX:
-            for oldest in list(self._open)[:1]:  # a copy, because threads remove their requests
-                self._open.pop(oldest, None)
+        """Start a thread for the request. If too many are incomplete, close the oldest of those."""
+        if len(self.incomplete) >= REQUESTS_MAX:
+            for oldest in list(self.incomplete)[:1]:  # a copy, because threads remove their requests
+                self.incomplete.pop(oldest, None)
                 with contextlib.suppress(OSError):
                     oldest.shutdown(socket.SHUT_RDWR)
-        self._open[request] = None
+        self.incomplete[request] = None
+        self._handlers.acquire()  # meanwhile, further connections wait in the backlog
         super().process_request(request, client_address)
 
     def shutdown_request(self, request: Any) -> None:
         """Close the connection. The base class calls this at the end of every request."""
-        self._open.pop(request, None)
+        self.incomplete.pop(request, None)
+        self._handlers.release()
         super().shutdown_request(request)
 
     def handle_error(self, request: Any, client_address: object) -> None:
@@ -113,6 +116,7 @@ class _Handler(BaseHTTPRequestHandler):
     sys_version = ""
 
     def do_GET(self) -> None:
+        self.server.incomplete.pop(self.request, None)
         source, destination = self.client_address[0], self.connection.getsockname()[0]
         code, content_type, body = self.server.respond(self.path, source, destination)
         self.send_response(code)

@@ -4,6 +4,7 @@ import http.client
 import socket
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager
 
 import msgspec
@@ -201,3 +202,22 @@ def test_burst_of_connections_waits_in_the_backlog():
         server.shutdown()  # accepts no connection, as if it were busy
         for _ in range(100):
             stack.enter_context(socket.create_connection(("127.0.0.1", server.port), timeout=0.9))
+
+
+def test_burst_of_requests_closes_none_that_has_arrived(monkeypatch):
+    monkeypatch.setattr(page_server, "REQUESTS_MAX", 2)
+    arrived, may_respond = threading.Semaphore(0), threading.Event()
+
+    def status():
+        arrived.release()
+        may_respond.wait(TIMEOUT_S)
+        return STATUS
+
+    with serving(status) as port, ThreadPoolExecutor(3) as probes:
+        responses = []
+        for _ in range(3):
+            responses.append(probes.submit(get, port, "/livez"))
+            assert arrived.acquire(timeout=TIMEOUT_S)
+        may_respond.set()
+
+        assert [response.result()[0] for response in responses] == [200] * 3
