@@ -15,6 +15,7 @@ def lose_volume(release: Release, pod: str) -> None:
     release.kubectl("delete", "pv", volume, "--wait=false")
     release.kubectl("patch", "pv", volume, '--patch={"metadata": {"finalizers": null}}')
     release.kubectl("delete", "pod", pod)
+    release.kubectl("wait", "--for=create", f"pod/{pod}", "--timeout=120s")  # the manual deletes it by name
 
 
 def corrupt_disk(release: Release, pod: str) -> None:
