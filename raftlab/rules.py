@@ -31,7 +31,7 @@ class Rule(msgspec.Struct, frozen=True):
     @property
     def text(self) -> Text:
         """The section and the claim."""
-        return Text("{0}: {1}", self.section, self.claim[:1].lower() + self.claim[1:])
+        return Text(t"{self.section}: {self.claim[:1].lower() + self.claim[1:]}")
 
 
 # -- elections ---------------------------------------------------------------------------------------------------------

@@ -32,7 +32,7 @@ def _file_and_line(place: str) -> tuple[str, int, str]:
 def listed(things: Iterable[object]) -> str:
     """Join items in prose: "n1", "n1 and n2", "n1, n2 and n3"."""
     *most, last = map(str, things)
-    return Text("{0} and {1}", ", ".join(most), last) if most else last
+    return Text(t"{', '.join(most)} and {last}") if most else last
 
 
 def in_order(names: Iterable[str]) -> list[str]:

@@ -34,7 +34,7 @@ def new(file: Path, service: bool) -> None:
     shutil.copyfile(SERVICE_TEMPLATE if service else template, file)
 
     source = Text("§8 of the paper") if service else Text("Figure 2 of the paper")
-    click.echo(for_terminal(Text("Wrote {0}. The rules are in {1} and in this guide:", file, source)))
+    click.echo(for_terminal(Text(t"Wrote {file}. The rules are in {source} and in this guide:")))
     click.echo(f"  {find_guide(language_of_terminal())}")
     click.echo(for_terminal(Text("Implement them, and run:")))
     click.echo(f"  raftlab grade {shlex.quote(str(file))}")

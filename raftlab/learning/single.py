@@ -58,7 +58,7 @@ def grade_single(
         parts = [*guesses, problem or (_summary(failures[0]) if failures else "")]
         summary = "\n".join(filter(None, parts))
         written = write_result(platform, StudentReport(course, marks, results, summary))
-        click.echo("\n" + for_terminal(Text("Wrote {0}.", written)), err=True)
+        click.echo("\n" + for_terminal(Text(t"Wrote {written}.")), err=True)
     has_passed = not failures and not any(result.unreadable for result in results)
     return bool(platform) or has_passed
 

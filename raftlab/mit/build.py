@@ -49,7 +49,7 @@ def build(solution: Solution, program: Program, output: Path, environment: Mappi
     if code is None:
         said = f"the compiler timed out after {BUILD_S_MAX:g} s."
     if code != 0:
-        raise SettingsError(Text("Cannot build {0}: {1}", solution.file, _with_original_paths(said, folder)))
+        raise SettingsError(Text(t"Cannot build {solution.file}: {_with_original_paths(said, folder)}"))
 
 
 def _with_original_paths(said: str, folder: str) -> str:
@@ -61,11 +61,11 @@ def _with_original_paths(said: str, folder: str) -> str:
 def _check_go(solution: Solution, folder: str) -> None:
     needed = f"Go 1.{GO_MINOR_MIN}"
     if shutil.which("go") is None:
-        raise SettingsError(Text("Cannot build {0}: `{1}` is not on PATH. Install {2}.", solution.file, "go", needed))
+        raise SettingsError(Text(t"Cannot build {solution.file}: `go` is not on PATH. Install {needed}."))
     version, _ = run(["go", "env", "GOVERSION"], BUILD_S_MAX, cwd=folder)
     found = re.search(r"go1\.(\d+)", version)
     if found and int(found[1]) < GO_MINOR_MIN:
-        raise SettingsError(Text("Cannot build {0} with {1}. Install {2} or newer.", solution.file, version, needed))
+        raise SettingsError(Text(t"Cannot build {solution.file} with {version}. Install {needed} or newer."))
 
 
 class _Module:
@@ -146,7 +146,7 @@ class _Module:
             self._has_dependencies |= "." in import_path.partition("/")[0]
             return import_path
         if not folder.is_dir():
-            raise SettingsError(Text("Cannot build {0}: the package {1} is missing.", self._solution.file, import_path))
+            raise SettingsError(Text(t"Cannot build {self._solution.file}: the package {import_path} is missing."))
         if folder not in self._names:
             self._copy_package(folder, f"own/{len(self._names)}/{name}")
         return f"lab/{self._names[folder]}"

@@ -84,7 +84,7 @@ def find_solution(path: Path) -> Solution | None:
 
 def several_solutions(path: Path, files: Iterable[Path]) -> SettingsError:
     names = ", ".join(map(str, files))
-    return SettingsError(Text("{0} contains several MIT lab solutions: {1}. Specify one of them.", path, names))
+    return SettingsError(Text(t"{path} contains several MIT lab solutions: {names}. Specify one of them."))
 
 
 def require_solution(path: Path) -> Solution:

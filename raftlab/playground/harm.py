@@ -48,9 +48,9 @@ class Harm:
     def check_read(self, server: Server, needed_index: int) -> None:
         """Raise HarmError if a server served a read without having applied that index."""
         if server.replica.last_applied < needed_index:
-            parts = server.node_id, self._acknowledged[needed_index][0]
+            name, write = server.node_id, self._acknowledged[needed_index][0]
             raise HarmError(
-                Text("Stale read: {0}'s response is missing {1}, although that write was already committed.", *parts)
+                Text(t"Stale read: {name}'s response is missing {write}, although that write was already committed.")
             )
 
     def check(self, _changed: Server) -> None:
@@ -66,17 +66,15 @@ class Harm:
             for index, (command, entry_term, committed_in) in self._acknowledged.items():
                 if term > committed_in and index >= log.first_index and log.term_at(index) != entry_term:
                     yield Text(
-                        "Lost write: {0} was committed as entry {1}, but the new leader {2} does not have it.",
-                        command,
-                        index,
-                        leader.node_id,
+                        t"Lost write: {command} was committed as entry {index}, "
+                        t"but the new leader {leader.node_id} does not have it."
                     )
 
 
 def _split_brain(leaders: list[Server]) -> Iterator[Text]:
     for first, second in combinations(leaders, 2):
         if (term := first.core.status().term) == second.core.status().term:
-            yield Text("Split brain: {0} and {1} are both leaders of term {2}.", first.node_id, second.node_id, term)
+            yield Text(t"Split brain: {first.node_id} and {second.node_id} are both leaders of term {term}.")
 
 
 def _diverged(servers: list[Server]) -> Iterator[Text]:
@@ -84,5 +82,7 @@ def _diverged(servers: list[Server]) -> Iterator[Text]:
         index = min(server.core.status().commit_index for server in (first, second))
         terms = {server.core.log.term_at(index) for server in (first, second)}
         if len(terms - {None}) > 1:
-            parts = first.node_id, second.node_id, index
-            yield Text("Replicas diverged: {0} and {1} have committed different entries at index {2}.", *parts)
+            yield Text(
+                t"Replicas diverged: {first.node_id} and {second.node_id} "
+                t"have committed different entries at index {index}."
+            )

@@ -28,7 +28,7 @@ def load(source: str, *, gives_up: bool = True) -> Any:
     except SettingsError as error:
         raise SettingsError(changed(said(error), shorten)) from error.__cause__
     except RaftLabError as error:  # an infinite loop outside the class
-        raise SettingsError(Text("Cannot import {0}", describe(error))) from error
+        raise SettingsError(Text(t"Cannot import {describe(error)}")) from error
 
 
 def factory(source: str, everywhere: bool) -> RaftFactory:

@@ -49,7 +49,7 @@ def questions(file: Path, seed: int, language: str) -> None:
             _check_unchanged(path, starts)
     for answers, path in paths.items():
         path.write_bytes(_with_checksum(sheet(drawn, file.name, language, answers=answers).encode()))
-        click.echo(for_terminal(Text("Wrote {0}", path)))
+        click.echo(for_terminal(Text(t"Wrote {path}")))
 
 
 def _explain(error: Exception, file: Path) -> str:

@@ -420,7 +420,7 @@ class Playground:
         if self._first.violation is not None and self.cause is None:
             self.cause = explain(self._first.violation, self.world)
             self._records.cause = self.now_s, self.cause
-            self._note("", "rule_broken", Text("A Raft rule was violated: {what}", what=self.cause.what))
+            self._note("", "rule_broken", Text(t"A Raft rule was violated: {self.cause.what}"))
             self._fail_experiment()
 
     def _tell(self) -> None:
@@ -439,7 +439,7 @@ class Playground:
             return
         for entry in log.entries(max(before + 1, log.first_index), status.commit_index):
             if text := self._texts.get(entry.data):
-                self._note(server.node_id, "committed", Text("committed {0}: a majority has it", text))
+                self._note(server.node_id, "committed", Text(t"committed {text}: a majority has it"))
                 self._harm.acknowledged(text, entry.index, server)
 
     def _take_events(self) -> None:

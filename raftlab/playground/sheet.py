@@ -22,16 +22,16 @@ Say = Callable[[str], str]  # translates into the reader's language
 def sheet(questions: Sequence[tuple[QuizQuestion, list[str]]], file: str, language: str, *, answers: bool) -> str:
     """One student's sheet, with or without the answers."""
     say = partial(translate, language=language)
-    parts = [f"# {say(Text('Questions about {file}', file=file))}"]
+    parts = [f"# {say(Text(t'Questions about {file}'))}"]
     found = Text("Answers for the teacher. The simulator found each answer by continuing the run.")
     parts.append(say(found if answers else INTRODUCTION))
     for number, (question, answer) in enumerate(questions, 1):
-        parts.append(f"## {say(Text('Question {number}', number=number))}")
+        parts.append(f"## {say(Text(t'Question {number}'))}")
         if not isinstance(question, CodeLine):
             servers = question.run.cluster.world.servers
             parts.append(table(say(COLUMNS).split(" | "), [_row(question.run, name, say) for name in servers]))
             if links := _cut_links(question.run):
-                parts.append(say(Text("These servers cannot reach each other: {links}.", links=", ".join(links))))
+                parts.append(say(Text(t"These servers cannot reach each other: {', '.join(links)}.")))
         parts.append(say(Text(question.ask, **question.parts)))
         if answers:
             parts.append(f"**{say(Text('Answer'))}:** {_answer(question, answer, say)}")

@@ -41,8 +41,8 @@ def explain(found: Violation, world: World) -> Violation:
         text = sentence(what, details)
         if what == "became_leader":
             invented = [vote for vote in event["votes"] if vote != place and (event["term"], vote, place) not in votes]
-            text = Text("{0}, but {1} did not vote for it", text, listed(invented)) if invented else text
-        why.append(Text("{time}: {server} {event}.", time=clock(utc(at_s)), server=place, event=text))
+            text = Text(t"{text}, but {listed(invented)} did not vote for it") if invented else text
+        why.append(Text(t"{clock(utc(at_s))}: {place} {text}."))
     return msgspec.structs.replace(found, ts=utc(world.now_s), why=tuple(why[-EVENTS_MAX:]))
 
 
@@ -56,5 +56,5 @@ def sentence(what: str, details: Sequence[Any]) -> Text:
 
     log = Text("an empty log")
     if event.get("last_log_index"):
-        log = Text("a log up to entry {0} (term {1})", event["last_log_index"], event.get("last_log_term"))
+        log = Text(t"a log up to entry {event['last_log_index']} (term {event.get('last_log_term')})")
     return Text(EVENTS[what].words, **{name: in_words(value) for name, value in event.items()}, log=log)

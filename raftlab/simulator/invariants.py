@@ -109,7 +109,7 @@ def election_safety(seen: Seen, after: View) -> Iterator[str]:
     if after.role == LEADER:
         leader = seen.leaders.setdefault(after.term, after.node_id)
         if leader != after.node_id:
-            yield Text("Term {0} has two leaders, {1} and {2}.", after.term, leader, after.node_id)
+            yield Text(t"Term {after.term} has two leaders, {leader} and {after.node_id}.")
 
 
 @checks(rules.ONE_VOTE_PER_TERM)
@@ -119,7 +119,7 @@ def one_vote_per_term(seen: Seen, node_id: str, incarnation: str, hard_state: Ha
     key = (node_id, incarnation, hard_state.current_term)
     candidate = seen.votes.setdefault(key, hard_state.voted_for)
     if candidate != hard_state.voted_for:
-        yield Text("{0} voted in term {1} for {2} and again for {3}.", node_id, key[2], candidate, hard_state.voted_for)
+        yield Text(t"{node_id} voted in term {key[2]} for {candidate} and again for {hard_state.voted_for}.")
 
 
 @checks(msgspec.structs.replace(rules.ONE_VOTE_PER_TERM, decided="sent"))
@@ -127,8 +127,10 @@ def candidate_records_its_vote(after: View, sent: Iterable[tuple[str, PeerMessag
     if after.role != CANDIDATE or after.voted_for:
         return
     if any(isinstance(each, VoteRequest) and not is_pre_vote(each) and each.term == after.term for _, each in sent):
-        problem = "{0} requested votes in term {1} without recording its own vote, so it can vote again in that term."
-        yield Text(problem, after.node_id, after.term)
+        yield Text(
+            t"{after.node_id} requested votes in term {after.term} without recording its own vote, "
+            t"so it can vote again in that term."
+        )
 
 
 @checks(rules.WON_BY_A_MAJORITY)
@@ -137,14 +139,7 @@ def won_by_a_majority(node_id: str, term: int, membership: Membership, votes: It
     for group in filter(None, (membership.voters, membership.outgoing)):
         count = sum(member.node_id in given for member in group)
         if 2 * count <= len(group):
-            yield Text(
-                "{0} became leader in term {1} with {2} of {3} votes ({4}).",
-                node_id,
-                term,
-                count,
-                len(group),
-                sorted(given),
-            )
+            yield Text(t"{node_id} became leader in term {term} with {count} of {len(group)} votes ({sorted(given)}).")
 
 
 @checks(rules.MAJORITY_MAKES_A_LEADER)
@@ -155,34 +150,32 @@ def majority_makes_a_leader(seen: Seen, after: View, membership: Membership, vot
     """
     won = membership.voters and not any(won_by_a_majority(after.node_id, after.term, membership, votes))
     if won and after.role != LEADER and after.term not in seen.leaders:
-        yield Text("{0} won a majority of the votes in term {1} but did not become leader.", after.node_id, after.term)
+        yield Text(t"{after.node_id} won a majority of the votes in term {after.term} but did not become leader.")
 
 
 @checks(rules.TERM_NEVER_GOES_BACK)
 def term_never_goes_back(before: View, after: View) -> Iterator[str]:
     if after.term < before.term:
-        yield Text("{0}'s term decreased from {1} to {2}.", after.node_id, before.term, after.term)
+        yield Text(t"{after.node_id}'s term decreased from {before.term} to {after.term}.")
 
 
 @checks(rules.VOTE_NEVER_CHANGES)
 def vote_never_changes(before: View, after: View) -> Iterator[str]:
     if after.term == before.term and before.voted_for not in ("", after.voted_for):
         again = after.voted_for or "nobody"
-        yield Text(
-            "{0} voted in term {1} for {2} and again for {3}.", after.node_id, after.term, before.voted_for, again
-        )
+        yield Text(t"{after.node_id} voted in term {after.term} for {before.voted_for} and again for {again}.")
 
 
 @checks(rules.DURABLE_TERM_NEVER_GOES_BACK)
 def durable_term_never_goes_back(node_id: str, before: HardState, after: HardState) -> Iterator[str]:
     if after.current_term < before.current_term:
-        yield Text("{0}'s persisted term decreased from {1} to {2}.", node_id, before.current_term, after.current_term)
+        yield Text(t"{node_id}'s persisted term decreased from {before.current_term} to {after.current_term}.")
 
 
 @checks(rules.PRE_VOTE_CHANGES_NOTHING)
 def pre_vote_changes_nothing(node_id: str, before: tuple[int, str], after: tuple[int, str]) -> Iterator[str]:
     if before != after:
-        yield Text("A pre-vote request changed {0}'s (term, vote) from {1} to {2}.", node_id, before, after)
+        yield Text(t"A pre-vote request changed {node_id}'s (term, vote) from {before} to {after}.")
 
 
 # -- the log -----------------------------------------------------------------------------------------------------------
@@ -200,10 +193,8 @@ def leader_append_only(
     overwrites = after.last_index < before.last_index or (written and written[0].index != last_index + 1)
     if overwrites and _remains_leader(before, after):
         yield Text(
-            "{0}, the leader in term {1}, modified its log at or before index {2}.",
-            after.node_id,
-            after.term,
-            before.last_index,
+            t"{after.node_id}, the leader in term {after.term}, "
+            t"modified its log at or before index {before.last_index}."
         )
 
 
@@ -215,20 +206,18 @@ def log_matching(seen: Seen, node_id: str, previous_term: int | None, written: S
     """
     entries = seen.entries
     if previous_term is None:
-        yield Text("{0} left a gap before entry {1}.", node_id, written[0].index)
+        yield Text(t"{node_id} left a gap before entry {written[0].index}.")
         return
     for entry in written:
         slot = (previous_term, int(entry.kind), entry.data)
         if entries.setdefault((entry.index, entry.term), slot) != slot:
-            problem = "{0}'s entry at index {1} from term {2} differs from another server's."
-            yield Text(problem, node_id, entry.index, entry.term)
+            yield Text(
+                t"{node_id}'s entry at index {entry.index} from term {entry.term} differs from another server's."
+            )
         if entry.term < previous_term:
             yield Text(
-                "{0} has an entry from term {1} at index {2}, after an entry from term {3}.",
-                node_id,
-                entry.term,
-                entry.index,
-                previous_term,
+                t"{node_id} has an entry from term {entry.term} at index {entry.index}, "
+                t"after an entry from term {previous_term}."
             )
         previous_term = entry.term
 
@@ -241,31 +230,38 @@ def truncates_only_a_conflict(node_id: str, log: LogView, written: Sequence[Entr
     """
     first = written[0]
     if log.term_at(first.index) == first.term:
-        problem = "{0} overwrote entry {1} from term {2} with an identical entry and dropped the entries after it."
-        yield Text(problem, node_id, first.index, first.term)
+        yield Text(
+            t"{node_id} overwrote entry {first.index} from term {first.term} with an identical entry and dropped the "
+            t"entries after it."
+        )
 
 
 @checks(rules.COMMITTED_ENTRIES_STAY)
 def committed_entries_stay(before: View, written: Sequence[Entry]) -> Iterator[str]:
     if written[0].index <= before.commit_index:
-        problem = "{0} overwrote entry {1}, although its commit index is {2}."
-        yield Text(problem, before.node_id, written[0].index, before.commit_index)
+        yield Text(
+            t"{before.node_id} overwrote entry {written[0].index}, although its commit index is {before.commit_index}."
+        )
 
 
 @checks(rules.SNAPSHOT_KEEPS_WHAT_MATCHES)
 def snapshot_keeps_what_matches(node_id: str, log: LogView, reset_to: tuple[int, int]) -> Iterator[str]:
     index, term = reset_to
     if log.first_index <= index < log.last_index and log.term_at(index) == term:
-        problem = "{0} installed a snapshot up to entry {1} (term {2}) and dropped the matching entries up to {3}."
-        yield Text(problem, node_id, index, term, log.last_index)
+        yield Text(
+            t"{node_id} installed a snapshot up to entry {index} (term {term}) and dropped the matching entries up to "
+            t"{log.last_index}."
+        )
 
 
 @checks(rules.COMPACTION_IS_BOUNDED)
 def compaction_is_bounded(node_id: str, below: Sequence[Entry], trailing_entries: int, bytes_max: int) -> Iterator[str]:
     size_bytes = sum(len(entry.data) for entry in below)
     if len(below) > trailing_entries and size_bytes > bytes_max:
-        problem = "{0} retains {1} bytes ({2} entries) that its snapshot covers; the limit is {3}."
-        yield Text(problem, node_id, size_bytes, len(below), bytes_max)
+        yield Text(
+            t"{node_id} retains {size_bytes} bytes ({len(below)} entries) that its snapshot covers; "
+            t"the limit is {bytes_max}."
+        )
 
 
 @checks(rules.MEMORY_EQUALS_DISK)
@@ -273,7 +269,7 @@ def memory_equals_disk(
     node_id: str, in_memory: tuple[int, int | None], written: tuple[int, int | None]
 ) -> Iterator[str]:
     if in_memory != written:
-        yield Text("{0}'s log ends at (index, term) {1} in memory, but at {2} on disk.", node_id, in_memory, written)
+        yield Text(t"{node_id}'s log ends at (index, term) {in_memory} in memory, but at {written} on disk.")
 
 
 @checks(rules.COUNTS_ONLY_WHAT_IS_SYNCED)
@@ -285,8 +281,10 @@ def counts_only_what_is_synced(
     `in_memory` and `synced` are the terms at `stable_index` in memory and on disk.
     """
     if in_memory != synced or in_memory is None:
-        problem = "{0} treats entry {1} as synced, but its term is {2} in memory and {3} on disk."
-        yield Text(problem, node_id, stable_index, in_memory, synced)
+        yield Text(
+            t"{node_id} treats entry {stable_index} as synced, "
+            t"but its term is {in_memory} in memory and {synced} on disk."
+        )
 
 
 # -- commitment --------------------------------------------------------------------------------------------------------
@@ -295,15 +293,10 @@ def counts_only_what_is_synced(
 @checks(rules.COMMIT_INDEX_NEVER_GOES_BACK)
 def commit_index_never_goes_back(before: View, after: View) -> Iterator[str]:
     if after.commit_index < before.commit_index:
-        yield Text(
-            "{0}'s commit index decreased from {1} to {2}.", after.node_id, before.commit_index, after.commit_index
-        )
+        yield Text(t"{after.node_id}'s commit index decreased from {before.commit_index} to {after.commit_index}.")
     if after.commit_index > after.last_index:
         yield Text(
-            "{0} committed entry {1}, but its log ends at entry {2}.",
-            after.node_id,
-            after.commit_index,
-            after.last_index,
+            t"{after.node_id} committed entry {after.commit_index}, but its log ends at entry {after.last_index}."
         )
 
 
@@ -311,8 +304,10 @@ def commit_index_never_goes_back(before: View, after: View) -> Iterator[str]:
 def leader_commits_its_own_term(before: View, after: View, log: LogView) -> Iterator[str]:
     term = log.term_at(after.commit_index)
     if after.commit_index > before.commit_index and term != after.term and _remains_leader(before, after):
-        problem = "{0}, the leader in term {1}, committed entry {2} from term {3} by counting replicas."
-        yield Text(problem, after.node_id, after.term, after.commit_index, term)
+        yield Text(
+            t"{after.node_id}, the leader in term {after.term}, "
+            t"committed entry {after.commit_index} from term {term} by counting replicas."
+        )
 
 
 @checks(rules.COMMITS_WHAT_WAS_COMMITTED)
@@ -320,16 +315,16 @@ def commits_what_was_committed(seen: Seen, after: View, log: LogView) -> Iterato
     index = after.commit_index
     known = max(1, log.first_index - 1) <= index <= seen.commit_index
     if known and (term := log.term_at(index)) != (committed_term := seen.committed[index - 1].entry_term):
-        problem = "{0} considers entry {1} from term {2} committed, but the committed entry is from term {3}."
-        yield Text(problem, after.node_id, index, term, committed_term)
+        yield Text(
+            t"{after.node_id} considers entry {index} from term {term} committed, "
+            t"but the committed entry is from term {committed_term}."
+        )
 
 
 @checks(rules.ONLY_LEADERS_COMMIT_FIRST)
 def only_leaders_commit_first(seen: Seen, before: View, after: View) -> Iterator[str]:
     if after.commit_index > seen.commit_index and LEADER not in (before.role, after.role):
-        yield Text(
-            "{0}, a {1}, committed entry {2} before any leader did.", after.node_id, after.role, after.commit_index
-        )
+        yield Text(t"{after.node_id}, a {after.role}, committed entry {after.commit_index} before any leader did.")
 
 
 @checks(rules.COMMITTED_IS_DURABLE)
@@ -346,8 +341,10 @@ def committed_is_durable(
         disks = [(member.node_id, member.incarnation or named.get(member.node_id, "")) for member in group]
         count = sum(disk in durable and durable[disk].has(index, term) for disk in disks)
         if 2 * count <= len(group):
-            problem = "{0} committed entry {1} from term {2}, but only {3} of {4} voters have synced it."
-            yield Text(problem, node_id, index, term, count, len(group))
+            yield Text(
+                t"{node_id} committed entry {index} from term {term}, "
+                t"but only {count} of {len(group)} voters have synced it."
+            )
 
 
 def note_committed(seen: Seen, before: View, after: View, log: LogView) -> range:
@@ -368,8 +365,9 @@ def leader_completeness(seen: Seen, leader: View, log: LogView) -> Iterator[str]
         return
     term = seen.committed[index - 1].entry_term
     if log.last_index < index or log.term_at(index) != term:
-        problem = "{0} became leader in term {1} without committed entry {2} from term {3}."
-        yield Text(problem, leader.node_id, leader.term, index, term)
+        yield Text(
+            t"{leader.node_id} became leader in term {leader.term} without committed entry {index} from term {term}."
+        )
 
 
 # -- the state machine -------------------------------------------------------------------------------------------------
@@ -380,15 +378,17 @@ def state_machine_safety(seen: Seen, node_id: str, last_applied: int, applied: S
     for entry in applied:
         last_applied += 1
         if entry.index != last_applied:
-            yield Text("{0} applied entry {1} instead of {2}.", node_id, entry.index, last_applied)
+            yield Text(t"{node_id} applied entry {entry.index} instead of {last_applied}.")
         if entry.index > seen.commit_index:
-            yield Text("{0} applied entry {1}, which no server has committed.", node_id, entry.index)
+            yield Text(t"{node_id} applied entry {entry.index}, which no server has committed.")
         if entry.term != seen.committed[entry.index - 1].entry_term:
-            problem = "{0} applied an entry from term {1} at index {2}, but a different entry was committed there."
-            yield Text(problem, node_id, entry.term, entry.index)
+            yield Text(
+                t"{node_id} applied an entry from term {entry.term} at index {entry.index}, "
+                t"but a different entry was committed there."
+            )
         known = seen.entries.get((entry.index, entry.term))
         if known is not None and known[1:] != (int(entry.kind), entry.data):
-            yield Text("{0} applied entry {1} with data that differs from the committed entry.", node_id, entry.index)
+            yield Text(t"{node_id} applied entry {entry.index} with data that differs from the committed entry.")
 
 
 @checks(rules.EQUAL_STATES)
@@ -398,7 +398,7 @@ def equal_states(known: dict[int, str], node_id: str, last_applied: int, state: 
     `known` is `Seen.digests` or `Seen.snapshots`, and `state` the corresponding hash.
     """
     if known.setdefault(last_applied, state) != state:
-        yield Text("{0}'s state after entry {1} differs from another server's.", node_id, last_applied)
+        yield Text(t"{node_id}'s state after entry {last_applied} differs from another server's.")
 
 
 @checks(rules.READ_IS_FRESH)
@@ -406,20 +406,16 @@ def read_is_fresh(seen: Seen, server: View, log: LogView, read_index: int, commi
     if read_index >= committed_before:
         return
     problem = Text(
-        "{0} served a read at index {1} as {2} in term {3}, although entry {4} had already been committed",
-        server.node_id,
-        read_index,
-        server.role,
-        server.term,
-        committed_before,
+        t"{server.node_id} served a read at index {read_index} as {server.role} in term {server.term}, "
+        t"although entry {committed_before} had already been committed"
     )
     newer_term = seen.committed[committed_before - 1].leader_term
     if newer_term > server.term:
-        yield Text("{0} by the leader of term {1}.", problem, newer_term)
+        yield Text(t"{problem} by the leader of term {newer_term}.")
     elif log.term_at(server.commit_index) != server.term:
-        yield Text("{0}. {1} had not yet committed an entry from term {2}.", problem, server.node_id, server.term)
+        yield Text(t"{problem}. {server.node_id} had not yet committed an entry from term {server.term}.")
     else:
-        yield Text("{0}.", problem)
+        yield Text(t"{problem}.")
 
 
 # -- promises ----------------------------------------------------------------------------------------------------------
@@ -430,15 +426,15 @@ def promise_is_durable(sender: str, to: str, message: PeerMessage, synced: HardS
     if is_pre_vote(message) or (isinstance(message, VoteReply) and message.pre_vote):
         return  # a pre-vote needs no sync (thesis 9.6)
     if message.term > synced.current_term:
-        yield Text("{0} sent term {1} before it was synced (synced: {2}).", sender, message.term, synced.current_term)
+        yield Text(t"{sender} sent term {message.term} before it was synced (synced: {synced.current_term}).")
     vote = to if is_vote(message) else ""
     vote = sender if isinstance(message, VoteRequest) else vote
     if vote and message.term == synced.current_term and synced.voted_for != vote:
-        yield Text("{0} sent its vote for {1} in term {2} before it was synced.", sender, vote, message.term)
+        yield Text(t"{sender} sent its vote for {vote} in term {message.term} before it was synced.")
     reach = message.match_index if isinstance(message, AppendReply) and message.ok else 0
     reach = message.last_index if isinstance(message, SnapshotReply) and message.installed else reach
     if message.term == synced.current_term and reach > log.last_index:
-        yield Text("{0} acknowledged entry {1}, but its synced log ends at entry {2}.", sender, reach, log.last_index)
+        yield Text(t"{sender} acknowledged entry {reach}, but its synced log ends at entry {log.last_index}.")
 
 
 # -- membership --------------------------------------------------------------------------------------------------------
@@ -451,13 +447,13 @@ def one_change_at_a_time(after: View, log: LogView, previous_index: int, entry: 
     The leader must also have committed an entry of its own term.
     """
     if previous_index > after.commit_index:
-        problem = "{0} appended a configuration at index {1} before the one at index {2} was committed."
-        yield Text(problem, after.node_id, entry.index, previous_index)
+        yield Text(
+            t"{after.node_id} appended a configuration at index {entry.index} before the one at index "
+            t"{previous_index} was committed."
+        )
     if log.term_at(after.commit_index) != after.term:
         yield Text(
-            "{0} changed the configuration before committing an entry from its own term ({1}).",
-            after.node_id,
-            after.term,
+            t"{after.node_id} changed the configuration before committing an entry from its own term ({after.term})."
         )
 
 
@@ -471,15 +467,13 @@ def majorities_overlap(node_id: str, old: Membership, new: Membership) -> Iterat
     else:
         wrong = len(old_voters ^ new_voters) > 1
     if wrong:
-        yield Text("{0} made an unsafe configuration change from {1} to {2}.", node_id, _show(old), _show(new))
+        yield Text(t"{node_id} made an unsafe configuration change from {_show(old)} to {_show(new)}.")
 
 
 @checks(rules.LATEST_MEMBERSHIP_COUNTS)
 def latest_membership_counts(after: View, in_use: Membership, latest: Membership) -> Iterator[str]:
     if in_use != latest:
-        yield Text(
-            "{0} uses configuration {1}, but the latest in its log is {2}.", after.node_id, _show(in_use), _show(latest)
-        )
+        yield Text(t"{after.node_id} uses configuration {_show(in_use)}, but the latest in its log is {_show(latest)}.")
 
 
 def _identities(members: Iterable[Member]) -> set[tuple[str, str]]:

@@ -72,15 +72,10 @@ def _stalled(
     world: World, servers: Sequence[Server], first_line: int, situation: str, waited_s: float
 ) -> ViolationError:
     stall = diagnose(world, servers, first_line)
+    names = ", ".join(server.node_id for server in servers)
     what = Text(
-        "{0} of {1} servers ({2}) were running and connected {3}, but did not commit a new command within {4} s of "
-        "simulated time. {5}",
-        len(servers),
-        len(world.servers),
-        ", ".join(server.node_id for server in servers),
-        situation,
-        int(waited_s),
-        stall.summary,
+        t"{len(servers)} of {len(world.servers)} servers ({names}) were running and connected {situation}, "
+        t"but did not commit a new command within {int(waited_s)} s of simulated time. {stall.summary}"
     )
     found = Violation(ts=utc(world.now_s), what=what, why=stall.evidence, usual_causes=stall.usual_causes)
     return ViolationError(rules.MAJORITY_COMMITS, found)
@@ -119,9 +114,7 @@ def _rejections(trace: Sequence[Line]) -> Iterator[Text]:
     for (link, index), count in _rejected(trace).most_common(1):
         follower, _, leader = link.partition(">")
         if count >= REPEATS_MIN:
-            yield Text(
-                "{0} rejected the request of {1} with prevLogIndex {2} {3} times.", follower, leader, index, count
-            )
+            yield Text(t"{follower} rejected the request of {leader} with prevLogIndex {index} {count} times.")
 
 
 def _repeated_snapshots(trace: Sequence[Line]) -> Iterator[Text]:
@@ -133,6 +126,4 @@ def _repeated_snapshots(trace: Sequence[Line]) -> Iterator[Text]:
     for (link, index), count in installed.most_common(1):
         follower, _, leader = link.partition(">")
         if count >= SNAPSHOT_REPLIES_MIN:
-            yield Text(
-                "{0} acknowledged the snapshot of {1} (last entry {2}) {3} times.", follower, leader, index, count
-            )
+            yield Text(t"{follower} acknowledged the snapshot of {leader} (last entry {index}) {count} times.")

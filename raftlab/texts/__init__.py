@@ -1,7 +1,8 @@
 """The sentences that people read, in their language.
 
-The code has them in English: `Text("{0} leads term {1}.", "n1", 3)`. The gettext catalogue es.po has the Spanish
-translation of each one, for the commands and for the page of `raftlab site`. A test names those that are missing.
+The code has them in English: `Text(t"{leader} leads term {term}.")`. The gettext catalog es.po has the Spanish
+translation of each one, as "{0} leads term {1}.", for the commands and for the page of `raftlab site`. A test names
+those that are missing.
 """
 
 import os
@@ -9,6 +10,7 @@ import re
 from collections.abc import Callable, Mapping
 from functools import cache
 from pathlib import Path
+from string.templatelib import Interpolation, Template, convert
 from typing import Any
 
 from raft_zmq.text_file import NOT_TEXT, NotTextError
@@ -21,21 +23,43 @@ PART = re.compile(r"{(\w+)}")
 class Text(str):
     """An English sentence. It keeps its template and its parts, so that `translate` can say it in another language.
 
-    The parts are texts themselves, names or numbers. A template has their place as `{0}`, or their name.
+    The parts are texts themselves, names or numbers. A sentence from a table is no t-string, so its parts are `named`.
     """
 
     template: str
     parts: dict[str, str]
 
-    def __new__(cls, template: str, /, *parts: object, **named: object) -> Text:
-        all_parts = {str(place): part for place, part in enumerate(parts)} | named
-        texts = {name: part if isinstance(part, str) else _as_text(part) for name, part in all_parts.items()}
+    def __new__(cls, sentence: str | Template, /, **named: object) -> Text:
+        template, parts = _numbered(sentence) if isinstance(sentence, Template) else (sentence, named)
+        texts = {name: _as_text(part) for name, part in parts.items()}
         text = super().__new__(cls, _fill(template, texts))
         text.template, text.parts = template, texts
         return text
 
 
+def _numbered(sentence: Template) -> tuple[str, Mapping[str, object]]:
+    """The template and parts of a t-string. With numbers in place of expressions, renaming needs no new translation."""
+    template = ""
+    numbers: dict[tuple[str | None, ...], int] = {}
+    parts = {}
+    for piece in sentence:
+        if isinstance(piece, str):
+            template += piece
+        else:
+            number = numbers.setdefault((piece.expression, piece.conversion, piece.format_spec), len(numbers))
+            template += f"{{{number}}}"
+            parts[str(number)] = _formatted(piece)
+    return template, parts
+
+
+def _formatted(part: Interpolation[object]) -> object:
+    value = convert(part.value, part.conversion)
+    return format(value, part.format_spec) if part.format_spec else value
+
+
 def _as_text(part: object) -> str:
+    if isinstance(part, str):
+        return part
     return f"{part:g}" if isinstance(part, float) else str(part)
 
 

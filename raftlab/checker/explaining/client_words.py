@@ -23,7 +23,7 @@ DONE = {
     "incr": ("add {value}", "added {value}"),
     "delete": ("delete the key", "deleted the key"),
 }
-GAVE = {"appended {value}": "{0}, which gave {1} bytes", "added {value}": "{0}, which gave {1}"}
+GAVE = {"appended {value}": "{done}, which gave {output} bytes", "added {value}": "{done}, which gave {output}"}
 FOUND_NOTHING = {  # for a response of null or false
     "get": "read that the key does not exist",
     "cas": "did not find {expected}, so it did not write {value}",
@@ -54,15 +54,15 @@ def describe(operation: Operation) -> str:
     )
 
     if operation.result == "unknown":
-        text = Text("asked to {0}, no response", text)
+        text = Text(t"asked to {text}, no response")
     elif operation.result != "ok":
-        text = Text("asked to {0}, which failed", text)
+        text = Text(t"asked to {text}, which failed")
     elif done in GAVE and operation.output is not UNSET:  # other programs may not record it
-        text = Text(GAVE[done], text, operation.output)
+        text = Text(GAVE[done], done=text, output=operation.output)
 
     if operation.node:
-        return Text("client {0} {1} at {2}", operation.client, text, operation.node)
-    return Text("client {0} {1}", operation.client, text)
+        return Text(t"client {operation.client} {text} at {operation.node}")
+    return Text(t"client {operation.client} {text}")
 
 
 def _templates(operation: Operation) -> tuple[str, str, str]:

@@ -190,10 +190,10 @@ def _contradiction(finding: f.NotLinearizable) -> Text:
     action = capitalized(describe(finding.operation))
     key = finding.operation.key
     if finding.value is UNSET:
-        return Text("{0}, which is inconsistent with every ordering of the operations on key {1}.", action, key)
+        return Text(t"{action}, which is inconsistent with every ordering of the operations on key {key}.")
     if finding.value is None:
-        return Text("{0}, but key {1} did not exist.", action, key)
-    return Text("{0}, but key {1} had the value {2}.", action, key, short(finding.value))
+        return Text(t"{action}, but key {key} did not exist.")
+    return Text(t"{action}, but key {key} had the value {short(finding.value)}.")
 
 
 def _exit_status(code: int) -> str:

@@ -72,17 +72,14 @@ def _log(server: Position) -> tuple[int, int]:
 
 def _describe(server: Position) -> Text:
     return Text(
-        "{0} is in term {1}, with a log up to entry {2} (term {3}) and commit index {4}.",
-        server.node,
-        server.term,
-        server.last_log_index,
-        server.last_log_term,
-        server.commit_index,
+        t"{server.node} is in term {server.term}, "
+        t"with a log up to entry {server.last_log_index} (term {server.last_log_term}) and commit index "
+        t"{server.commit_index}."
     )
 
 
 def _deposed_leaders(majority: Sequence[Position], elections: Elections, positions: tuple[Text, ...]) -> Stall:
-    summary = Text("Leaders keep losing their term: {0} elections were won.", elections.won.total())
+    summary = Text(t"Leaders keep losing their term: {elections.won.total()} elections were won.")
     causes = (
         Text("The leader sends no heartbeats, or a follower does not restart its election timer when it gets one."),
         Text("The leader sends no entries, or no snapshot, to a follower that is far behind."),
@@ -96,7 +93,7 @@ def _deposed_leaders(majority: Sequence[Position], elections: Elections, positio
 def _with_outsiders(stall: Stall, requests: Sequence[tuple[Position, str]]) -> Stall:
     """Add a cause if a receiver's configuration lacks the sender. `requests` has the receiver and sender of each."""
     outsiders = [
-        Text("{0} is not in {1}'s latest configuration.", sender, receiver.node)
+        Text(t"{sender} is not in {receiver.node}'s latest configuration.")
         for receiver, sender in requests
         if receiver.members and sender not in receiver.members
     ]
@@ -111,7 +108,7 @@ def _failed_replication(
     leader: Position, majority: Sequence[Position], positions: tuple[Text, ...], rejections: int | None
 ) -> Stall:
     followers = ", ".join(each.node for each in majority if _log(each) != _log(leader))
-    summary = Text("{0} leads term {1}, but its entries do not reach {2}.", leader.node, leader.term, followers)
+    summary = Text(t"{leader.node} leads term {leader.term}, but its entries do not reach {followers}.")
     after_rejections = (
         Text("After a rejection, or a late or duplicated reply, nextIndex does not move to an entry that matches."),
         Text("The leader sends the wrong prevLogTerm, or the follower rejects a request that matches."),
@@ -128,7 +125,7 @@ def _failed_replication(
 
 def _followers_do_not_commit(leader: Position, majority: Sequence[Position], positions: tuple[Text, ...]) -> Stall:
     followers = ", ".join(each.node for each in majority if each.commit_index < leader.commit_index)
-    summary = Text("{0} has committed its whole log, but the commit index of {1} stays behind.", leader.node, followers)
+    summary = Text(t"{leader.node} has committed its whole log, but the commit index of {followers} stays behind.")
     causes = (
         Text("The follower does not advance commitIndex to leaderCommit (AppendEntries, step 5)."),
         Text("The leader does not send its commitIndex with every heartbeat."),
@@ -137,7 +134,7 @@ def _followers_do_not_commit(leader: Position, majority: Sequence[Position], pos
 
 
 def _no_commit(leader: Position, positions: tuple[Text, ...]) -> Stall:
-    summary = Text("{0} leads term {1} and a majority has its log, but it commits nothing.", leader.node, leader.term)
+    summary = Text(t"{leader.node} leads term {leader.term} and a majority has its log, but it commits nothing.")
     causes = (
         Text("The leader does not advance matchIndex, or no longer accepts commands."),
         Text("The commit rule needs more than a majority, or stops at an entry from an earlier term."),
@@ -147,7 +144,7 @@ def _no_commit(leader: Position, positions: tuple[Text, ...]) -> Stall:
 
 
 def _failed_elections(majority: Sequence[Position], elections: Elections, positions: tuple[Text, ...]) -> Stall:
-    summary = Text("Elections keep failing: {0} were started.", elections.started.total())
+    summary = Text(t"Elections keep failing: {elections.started.total()} were started.")
     causes = (
         Text("The voter refuses a log that is at least as up to date as its own, or keeps its vote in a new term."),
         Text("The candidate misstates its last entry, for example when a snapshot covers its whole log."),
@@ -157,7 +154,7 @@ def _failed_elections(majority: Sequence[Position], elections: Elections, positi
 
     refusals = list(_refusals(majority, elections))
     evidence = [
-        Text("{0} never voted for {1}, whose log is at least as up to date.", voter.node, candidate)
+        Text(t"{voter.node} never voted for {candidate}, whose log is at least as up to date.")
         for voter, candidate in refusals
     ]
     return _with_outsiders(Stall(summary, (*evidence, *_candidacies(elections), *positions), causes), refusals)
@@ -175,12 +172,12 @@ def _refusals(majority: Sequence[Position], elections: Elections) -> Iterator[tu
 
 def _candidacies(elections: Elections) -> Iterator[Text]:
     for node, count in sorted(elections.started.items()):
-        yield Text("Elections that {0} started: {1}.", node, count)
+        yield Text(t"Elections that {node} started: {count}.")
 
 
 def _failed_pre_votes(elections: Elections, positions: tuple[Text, ...]) -> Stall:
     """Describe a stall in which pre-votes keep failing. A voter logs no pre-votes, so either side may be at fault."""
-    summary = Text("Pre-votes keep failing: {0} rounds were started.", elections.pre_votes.total())
+    summary = Text(t"Pre-votes keep failing: {elections.pre_votes.total()} rounds were started.")
     causes = (
         Text("The candidate does not count a reply to its pre-vote, such as one from a server with a lower term."),
         Text("The voter refuses a pre-vote for a log that is at least as up to date, or waits for a lost leader."),

@@ -15,8 +15,8 @@ def feedback(marks: Sequence[LessonMarks], results: Sequence[Result], notes: Seq
     """Build the feedback. `notes` say which file was graded, or why grading did not finish."""
     parts = [TITLE, *notes]
     for each in marks if results else ():
-        points = Text("Lesson {0} ({1}): {2} of {3} points", each.lesson, each.title, each.points, each.possible)
-        parts += [Text("{0}; {1}.", points, each.remark) if each.remark else Text("{0}.", points)]
+        points = Text(t"Lesson {each.lesson} ({each.title}): {each.points} of {each.possible} points")
+        parts += [Text(t"{points}; {each.remark}.") if each.remark else Text(t"{points}.")]
         parts += advice(each, results)
     return as_paragraph(parts, language)
 
@@ -28,15 +28,15 @@ def advice(marks: LessonMarks, results: Sequence[Result]) -> Iterator[str]:
     if not failed or not marks.attempted:
         return
     scenario, failure = max(failed, key=lambda each: each[1].unsafe)
-    yield Text("{0} failed.", scenario)
+    yield Text(t"{scenario} failed.")
     yield failure.rule
     if failure.problem != HIDDEN:
         yield failure.problem
     if failure.line:
         line = f"{failure.line} ({Path(failure.file).name})" if failure.file else failure.line
-        yield Text("Noticed in line {0}: `{1}`.", line, failure.code)
+        yield Text(t"Noticed in line {line}: `{failure.code}`.")
     if failure.hint:
-        yield Text("Hint: {0}", failure.hint)
+        yield Text(t"Hint: {failure.hint}")
 
 
 def as_paragraph(parts: Sequence[str], language: str) -> str:

@@ -123,7 +123,7 @@ def _noting_problem(graded: Graded) -> Iterator[None]:
     except RaftLabError as error:
         graded.problem = graded.problem or said(error)
     except Exception as error:  # noqa: BLE001 - for example a file that cannot be read
-        graded.problem = Text("The submission cannot be graded: {0}: {1}", type(error).__name__, error)
+        graded.problem = Text(t"The submission cannot be graded: {type(error).__name__}: {error}")
 
 
 class TooLongError(BaseException):
@@ -142,7 +142,7 @@ def _limit_time(limit_s: float) -> Iterator[None]:
     try:
         yield
     except TooLongError:
-        raise SettingsError(Text("The lessons did not finish within {0} minutes.", limit_s / 60)) from None
+        raise SettingsError(Text(t"The lessons did not finish within {limit_s / 60} minutes.")) from None
     finally:
         signal.setitimer(signal.ITIMER_REAL, *timer)
         signal.signal(signal.SIGALRM, handler)

@@ -32,8 +32,8 @@ class StudentReport(msgspec.Struct, frozen=True):
     def lessons(self) -> Iterator[tuple[LessonMarks, tuple[float, float], str]]:
         """Each applicable lesson, with its share of the grade and its feedback."""
         for each, share in zip(self.marks, self.course.shares(self.marks), strict=True):
-            remark = Text("Lesson {0}: {1}.", each.lesson, each.remark) if each.remark else ""
-            failed = Text("Failed: {0}.", ", ".join(each.failed)) if each.failed and each.attempted else ""
+            remark = Text(t"Lesson {each.lesson}: {each.remark}.") if each.remark else ""
+            failed = Text(t"Failed: {', '.join(each.failed)}.") if each.failed and each.attempted else ""
             if each.possible:
                 yield each, share, as_paragraph([remark, *advice(each, self.results), failed], self.course.language)
 

@@ -56,7 +56,7 @@ def _decode(file: Path, content: bytes, encoding: str) -> tuple[str, str]:
         if encoding:  # one command reads several tables, and the others are usually UTF-8
             return decode_text(content, file, encoding), encoding
         raise SettingsError(
-            Text('{0} In Excel, choose "CSV UTF-8". Or name its encoding, such as: --encoding cp1252', said(error))
+            Text(t'{said(error)} In Excel, choose "CSV UTF-8". Or name its encoding, such as: --encoding cp1252')
         ) from None
     needs_mark = content.isascii() or content.startswith(codecs.BOM_UTF8)  # Excel recognizes UTF-8 only by the mark
     return text, UTF_8 if needs_mark else "utf-8"

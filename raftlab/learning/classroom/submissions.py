@@ -172,7 +172,7 @@ def guess_in(submission: Path, chosen: Path) -> str:
     ]
     names = ", ".join(name for name in rivals if not TEST.search(name))
     graded = chosen.relative_to(submission).as_posix()
-    return Text("{0} was graded, but the submission also contains {1}.", graded, names) if names else ""
+    return Text(t"{graded} was graded, but the submission also contains {names}.") if names else ""
 
 
 def _could_replace(path: Path, chosen: Path) -> bool:
@@ -256,7 +256,7 @@ def _choose(submission: Path, *kinds: Collection[Path], method: str = "on_messag
     if found and found[0].suffix.lower() != ".py":
         reject_go_rpc_project(submission, _files(submission))
         raise SettingsError(
-            Text("Expected one program in {0}, found {1}. Specify the file with the main function.", submission, names)
+            Text(t"Expected one program in {submission}, found {names}. Specify the file with the main function.")
         )
 
     only = "only " if others and not found else ""

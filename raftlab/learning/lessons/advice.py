@@ -178,8 +178,8 @@ LEAVES_AFTER_REMOVAL = (
 
 # For programs in other languages
 UNDECLARED_EVENT = Text(
-    'Your program does not list "{0}" in the field "handles". Follow "Extend a template" in json-protocol.md, to which '
-    "the guide links."
+    'Your program does not list "{event}" in the field "handles". Follow "Extend a template" in json-protocol.md, to '
+    "which the guide links."
 )
 UNREPORTED_ENTRY = Text("The node sees only the entries that you pass to the template's append.")
 
@@ -209,5 +209,5 @@ def as_hint(causes: Sequence[str]) -> str:
     """The usual causes of a failure as one hint, which can still be translated."""
     joined = causes[0]
     for cause in causes[1:]:
-        joined = Text("{0} Or: {1}", joined, cause)
-    return Text("Usual cause: {0}", joined)
+        joined = Text(t"{joined} Or: {cause}")
+    return Text(t"Usual cause: {joined}")

@@ -37,7 +37,7 @@ UNRELIABLE = Conditions(loss=0.1, delay_s_max=0.027)
 
 
 def too_many_messages() -> TooManyMessagesError:
-    problem = Text("The servers sent more than {0} messages within one second.", f"{MESSAGES_PER_S_MAX:,}")
+    problem = Text(t"The servers sent more than {MESSAGES_PER_S_MAX:,} messages within one second.")
     return TooManyMessagesError(problem)
 
 
@@ -66,12 +66,12 @@ class BaseCluster(ABC):
 
     def disconnect(self, *names: str) -> None:
         """Disconnect these servers from all others, and from each other."""
-        self.note(Text("disconnect {0}", ", ".join(names)))
+        self.note(Text(t"disconnect {', '.join(names)}"))
         self._set_connected(self.connected - set(names))
 
     def connect(self, *names: str) -> None:
         """Reconnect these servers (default: all)."""
-        self.note(Text("connect {0}", ", ".join(names or ["all servers"])))
+        self.note(Text(t"connect {', '.join(names or ['all servers'])}"))
         self._set_connected(self.connected | set(names or self.names))
 
     def unreliable(self, conditions: Conditions = UNRELIABLE) -> None:
@@ -111,7 +111,7 @@ class Cluster(BaseCluster):
         self.world.watchers.append(self._limit_messages)
 
     def note(self, what: str) -> None:
-        self.events.append(Text("{0} s  {1}", f"{self.world.now_s:6.2f}", what))
+        self.events.append(Text(t"{self.world.now_s:6.2f} s  {what}"))
 
     def _limit_messages(self, _server: Server) -> None:
         if int(self.world.now_s) > self._second:
@@ -136,7 +136,7 @@ class Cluster(BaseCluster):
 
     def mute(self, name: str) -> None:
         """Drop all outgoing messages from this server. Incoming messages still arrive."""
-        self.note(Text("all messages from {0} are dropped", name))
+        self.note(Text(t"all messages from {name} are dropped"))
         self.world.network.cut(one_way(name, self.names, deaf=False), keep_in_flight=True)
 
     def repeat_requests(self) -> None:
@@ -165,9 +165,11 @@ class Cluster(BaseCluster):
 
     def latest_duplicates(self) -> list[str]:
         """One event for each receiver, because all the duplicates of a run would hide its faults."""
-        event = "at {0} s, {1} got its latest duplicate: {2} of term {3} from {4}"
         return [
-            Text(event, f"{at_s:.2f}", to, type(copy.message).__name__, copy.message.term, copy.sender)
+            Text(
+                t"at {at_s:.2f} s, {to} got its latest duplicate: "
+                t"{type(copy.message).__name__} of term {copy.message.term} from {copy.sender}"
+            )
             for to, (at_s, copy) in sorted(self._duplicates.items())
         ]
 
@@ -177,7 +179,7 @@ class Cluster(BaseCluster):
     def crash(self, *names: str) -> None:
         for name in names:
             if self.world.servers[name].up:
-                self.note(Text("crash {0}", name))
+                self.note(Text(t"crash {name}"))
                 self.world.crash(name)
 
     def restart(self, *names: str) -> None:
@@ -204,10 +206,12 @@ class Cluster(BaseCluster):
         first_line = len(self.world.trace)
         limit_s = max(LEADER_S, self.agree_s)
         deadline_s = self.world.now_s + limit_s
-        template = "{0} of {1} servers are connected but did not elect a leader within {2} s."
         while True:
             if self.world.now_s >= deadline_s:
-                problem = Text(template, len(self._up()), len(self.names), limit_s)
+                problem = Text(
+                    t"{len(self._up())} of {len(self.names)} servers are connected but did not elect a leader within "
+                    t"{limit_s} s."
+                )
                 if self.leaders():  # the others have left its term
                     raise RuleBrokenError(problem, rule=advice.NEWER_TERM)
                 raise self._stalled(problem, first_line)
@@ -223,7 +227,7 @@ class Cluster(BaseCluster):
         stall = diagnose(self.world, self._up(), first_line)
         for evidence in stall.evidence:
             self.note(evidence)
-        return StalledError(Text("{0} {1}", problem, stall.summary), stall.usual_causes)
+        return StalledError(Text(t"{problem} {stall.summary}"), stall.usual_causes)
 
     def _up(self) -> list[Server]:
         return [self.world.servers[name] for name in sorted(self.connected) if self.world.servers[name].up]
@@ -284,8 +288,13 @@ class Cluster(BaseCluster):
             elif self._is_applied_soon(index, command, servers):
                 return index
 
-        problem = "The {0} connected servers did not all apply a command within {1} s."
-        raise self._stalled(Text(problem, max(servers, len(self._up())), self.agree_s), first_line)
+        raise self._stalled(
+            Text(
+                t"The {max(servers, len(self._up()))} connected servers did not all apply a command "
+                t"within {self.agree_s} s."
+            ),
+            first_line,
+        )
 
     def _is_applied_soon(self, index: int, command: bytes, servers: int) -> bool:
         """Wait for this many servers to apply the command, but only until it is time to propose it again."""
@@ -312,10 +321,11 @@ class Cluster(BaseCluster):
         """Wait until all connected servers have caught up, without proposing another command."""
         first_line = len(self.world.trace)
         deadline_s = self.world.now_s + self.agree_s
-        problem = "A follower did not receive the latest entries within {0} s."
         while self._missing():
             if self.world.now_s >= deadline_s:
-                raise self._stalled(Text(problem, self.agree_s), first_line)
+                raise self._stalled(
+                    Text(t"A follower did not receive the latest entries within {self.agree_s} s."), first_line
+                )
             self.wait(0.01)
 
     def wait_applied(self, name: str) -> None:
@@ -360,15 +370,17 @@ class Cluster(BaseCluster):
 
     def causes_in_peers(self) -> tuple[str, ...]:
         """Name a server whose peers contradict its log. That can break any rule, so no rule's advice covers it."""
-        cause = (
-            "{0} has the peers {1}, but its log gives {2}. If it counts majorities among its peers, it does not use "
-            "the latest configuration, which applies even if it is not committed (§6)."
-        )
         for name, raft in self._running_classes().items():
             peers = sorted(set(raft.peers) - {name})
             expected = sorted(self.configuration_of(name) - {name})
             if expected and peers != expected:
-                return (Text(cause, name, peers, expected),)
+                return (
+                    Text(
+                        t"{name} has the peers {peers}, but its log gives {expected}. "
+                        t"If it counts majorities among its peers, it does not use the latest configuration, "
+                        t"which applies even if it is not committed (§6)."
+                    ),
+                )
         return ()
 
     def _running_classes(self) -> dict[str, LearnerRaft]:
@@ -382,7 +394,7 @@ class Cluster(BaseCluster):
 
     def change(self, *names: str) -> None:
         """Add or remove one member, and wait until the change is committed."""
-        self.note(Text("change the membership to {0}", ", ".join(names)))
+        self.note(Text(t"change the membership to {', '.join(names)}"))
         deadline_s = self.world.now_s + self.agree_s
         retry_at_s = self.world.now_s + RETRY_S
         while True:
@@ -398,7 +410,7 @@ class Cluster(BaseCluster):
             # A safe design may refuse to remove its leader.
             keeps_itself = leader and leader.node_id in set(self.members()) - set(names)
             demand = expect_progress if keeps_itself else expect
-            demand(self.world.now_s < deadline_s, "The change was not committed within {0} s.", self.agree_s)
+            demand(self.world.now_s < deadline_s, t"The change was not committed within {self.agree_s} s.")
             self.wait(0.05)
 
     # -- budgets -------------------------------------------------------------------------------------------------------

@@ -131,13 +131,13 @@ def record_inconclusive(result: Result, error: Exception) -> None:
 
     result.not_applicable = said(error)
     if isinstance(error, UnreadableError):
-        result.not_applicable = Text("{0} Make your RPCs and their field names follow Figure 2.", said(error))
+        result.not_applicable = Text(t"{said(error)} Make your RPCs and their field names follow Figure 2.")
     result.unreadable = isinstance(error, NotRunError)
     result.excused = isinstance(error, ExcusedError)
 
 
 def _grader_bug(error: Exception) -> Text:
-    return Text("The grader raised {0}: {1}. This is a bug in raftlab; please report it.", type(error).__name__, error)
+    return Text(t"The grader raised {type(error).__name__}: {error}. This is a bug in raftlab; please report it.")
 
 
 def error_in(scenario: Scenario, lab: Lab) -> Exception | None:
@@ -230,7 +230,7 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
 
     if isinstance(made, Cluster) and failure.rule:
         for cause in made.causes_in_peers():
-            failure.hint = Text("{0} {1}", cause, failure.hint)
+            failure.hint = Text(t"{cause} {failure.hint}")
 
     show_lines(failure, lines, str(program.path))
     return failure
@@ -249,11 +249,9 @@ def _blame_busiest_sender(failure: Failure, lab: Lab) -> Sequence[int]:
     sent, method, received, lines = max(sends, key=sends.__getitem__)
     problem = failure.problem
     if received:
-        failure.problem = Text(
-            "{0} The main cause is that {1} sends {2} for each {3}.", problem, method, sent, received
-        )
+        failure.problem = Text(t"{problem} The main cause is that {method} sends {sent} for each {received}.")
     else:
-        failure.problem = Text("{0} The main cause is that {1} sends {2}.", problem, method, sent)
+        failure.problem = Text(t"{problem} The main cause is that {method} sends {sent}.")
 
     if method == "on_timer":
         failure.hint = Text(
@@ -274,17 +272,15 @@ def _interrupted_event(cluster: Cluster, name: str) -> str:
 
     method, arguments = core.calling
     raft = core.raft
-    event = Text("runs {0}", method)
+    event = Text(t"runs {method}")
     if len(arguments) == 2:
-        event = Text("receives {0} from {1}", show(arguments[1]), arguments[0])
+        event = Text(t"receives {show(arguments[1])} from {arguments[0]}")
     now_s = f"{cluster.world.now_s:6.2f}"
-    return Text("{0} s  {1} ({2}, term {3}) {4}", now_s, name, raft.role, raft.current_term, event)
+    return Text(t"{now_s} s  {name} ({raft.role}, term {raft.current_term}) {event}")
 
 
 def show_lines(failure: Failure, lines: Sequence[int], file: str) -> None:
     """Add the offending line, which comes first in `lines`, and its callers."""
     failure.line, *callers = lines or [0]
     failure.code = linecache.getline(file, failure.line).strip()
-    failure.callers = [
-        Text("line {0}: {1}", line, linecache.getline(file, line).strip()) for line in callers[:CALLERS_MAX]
-    ]
+    failure.callers = [Text(t"line {line}: {linecache.getline(file, line).strip()}") for line in callers[:CALLERS_MAX]]

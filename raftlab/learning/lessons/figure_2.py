@@ -202,7 +202,7 @@ def _check(server: Solo, case: Case, check: Check) -> None:
     except RuleBrokenError as error:
         name = type(case.message).__name__
         error.handler = handler
-        error.args = (Text("n1 receives {0} as a {1} in term {2}: {3}", name, Text(case.role), case.term, said(error)),)
+        error.args = (Text(t"n1 receives {name} as a {Text(case.role)} in term {case.term}: {said(error)}"),)
         raise
 
 

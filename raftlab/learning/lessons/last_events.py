@@ -46,5 +46,5 @@ def _with_gaps(events: Sequence[str], places: set[int]) -> list[str]:
     shown: list[str] = []
     for is_shown, group in groupby(range(len(events)), places.__contains__):
         run = [events[place] for place in group]
-        shown += run if is_shown or len(run) == 1 else [Text("… {0} events omitted", len(run))]
+        shown += run if is_shown or len(run) == 1 else [Text(t"… {len(run)} events omitted")]
     return shown

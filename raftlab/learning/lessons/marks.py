@@ -34,31 +34,24 @@ class LessonMarks(msgspec.Struct, frozen=True, kw_only=True):
         """Why a teacher should review this score, or ""."""
         joined = ""
         for warning in self._warnings():
-            joined = Text("{0} {1}", joined, warning) if joined else warning
+            joined = Text(t"{joined} {warning}") if joined else warning
         return joined
 
     def _warnings(self) -> Iterator[str]:
         if self.not_run:
             yield Text(
-                "Scenarios that could not run earn no points ({0} in lesson {1}). {2} If they still do not run, ask "
-                "your teacher to review the grade.",
-                len(self.not_run),
-                self.lesson,
-                self.why_not_run,
+                t"Scenarios that could not run earn no points ({len(self.not_run)} in lesson {self.lesson}). "
+                t"{self.why_not_run} If they still do not run, ask your teacher to review the grade."
             )
         if self.excused:
             yield Text(
-                "These scenarios of lesson {0} do not apply to this solution's design, so they are excluded from the "
-                "maximum and their rules are unchecked: {1}.",
-                self.lesson,
-                ", ".join(self.excused),
+                t"These scenarios of lesson {self.lesson} do not apply to this solution's design, "
+                t"so they are excluded from the maximum and their rules are unchecked: {', '.join(self.excused)}."
             )
         if self.incomplete:
             yield Text(
-                "These scenarios of lesson {0} earned their points, but some of their cases could not run: {1}. {2}",
-                self.lesson,
-                ", ".join(self.incomplete),
-                self.why_incomplete,
+                t"These scenarios of lesson {self.lesson} earned their points, but some of their cases could not run: "
+                t"{', '.join(self.incomplete)}. {self.why_incomplete}"
             )
 
     @property

@@ -120,7 +120,7 @@ def _do(cluster: Cluster, step: Step) -> None:
 
 def _command(cluster: Cluster, name: str) -> None:
     if cluster.start(name):
-        cluster.note(Text("{0} accepts a command", name))
+        cluster.note(Text(t"{name} accepts a command"))
 
 
 def _command_everywhere(cluster: Cluster, _name: str) -> None:
@@ -132,7 +132,7 @@ def _add_member(cluster: Cluster, _name: str) -> None:
     members = cluster.members()
     if members and len(members) < len(cluster.names):
         names = cluster.names[: len(members) + 1]
-        cluster.note(Text("change the membership to {0}", ", ".join(names)))
+        cluster.note(Text(t"change the membership to {', '.join(names)}"))
         cluster.propose_members(*names)
 
 

@@ -24,9 +24,9 @@ class Services:
     def start(self, name: str, snapshot: str = "", applied: int = 0) -> ServiceReplica:
         """Start a server, or restart it from a snapshot."""
         if applied:
-            self.note("__init__", Text("{0} starts from a snapshot up to entry {1}", name, applied))
+            self.note("__init__", Text(t"{name} starts from a snapshot up to entry {applied}"))
         else:
-            self.note("__init__", Text("{0} starts with no data", name))
+            self.note("__init__", Text(t"{name} starts with no data"))
         return ServiceReplica(self, name, snapshot, applied)
 
     def note(self, method: str, event: str) -> None:
@@ -72,12 +72,14 @@ class ServiceReplica:
             expected = self._reference.apply(request)
 
             what = f"{request.op} {request.key} {request.value!r}"
-            applies = "{0} applies entry {1}: {2}, request {3} from {4}"
-            self._cluster.note("apply", Text(applies, self.name, index, what, request.number, request.client))
+            self._cluster.note(
+                "apply",
+                Text(t"{self.name} applies entry {index}: {what}, request {request.number} from {request.client}"),
+            )
 
             found = self._service.apply(index, request)
-            problem = "{0} returned {1} for entry {2}; expected {3}."
-            expect(expected in (None, found), problem, self.name, repr(found), index, repr(expected))
+            problem = t"{self.name} returned {found!r} for entry {index}; expected {expected!r}."
+            expect(expected in (None, found), problem)
 
     def read(self, key: str, read_index: int | None = None) -> None:
         """Read a key. By default, the last log entry must be visible."""
@@ -86,7 +88,7 @@ class ServiceReplica:
         self._reads[self._read_count] = Read(key, index)
         self._cluster.note(
             "read",
-            Text("{0} receives read {1} for key {2} with read_index {3}", self.name, self._read_count, key, index),
+            Text(t"{self.name} receives read {self._read_count} for key {key} with read_index {index}"),
         )
         self._service.read(self._read_count, key, index)
 
@@ -94,25 +96,22 @@ class ServiceReplica:
         """Check the response to a read."""
         read = self._reads.pop(number, None)
         if read is None:
-            raise RuleBrokenError(Text("{0} answered read {1}, which is not pending.", self.name, number))
+            raise RuleBrokenError(Text(t"{self.name} answered read {number}, which is not pending."))
 
-        found = Text("{0} answered read {1} after applying entry {2}", self.name, number, self.applied)
-        expect(self.applied >= read.read_index, "{0}; it must wait for entry {1}.", found, read.read_index, unsafe=True)
+        found = Text(t"{self.name} answered read {number} after applying entry {self.applied}")
+        expect(self.applied >= read.read_index, t"{found}; it must wait for entry {read.read_index}.", unsafe=True)
 
         allowed = self._reference.values_since(read.read_index, read.key)
-        problem = "{0} returned {1} for a read of {2}; expected {3}."
-        expect(value in allowed, problem, self.name, repr(value), read.key, repr(max(allowed)))
+        problem = t"{self.name} returned {value!r} for a read of {read.key}; expected {max(allowed)!r}."
+        expect(value in allowed, problem)
 
     def check_reads(self) -> None:
         for number, read in self._reads.items():
             problem = Text(
-                "{0} has not answered read {1} even though it has applied entry {2}.",
-                self.name,
-                number,
-                read.read_index,
+                t"{self.name} has not answered read {number} even though it has applied entry {read.read_index}."
             )
             raise RuleBrokenError(problem)
 
     def snapshot(self) -> str:
-        self._cluster.note("snapshot", Text("{0} takes a snapshot", self.name))
+        self._cluster.note("snapshot", Text(t"{self.name} takes a snapshot"))
         return self._service.snapshot()

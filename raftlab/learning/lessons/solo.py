@@ -135,7 +135,7 @@ class Solo:
     def reboot(self, peers: list[str]) -> None:
         """Start again with the current term, vote and log. Only lesson 3 tests whether the class has saved them."""
         raft = self.raft
-        self.events.append(Text("crash {0}", ME))
+        self.events.append(Text(t"crash {ME}"))
         self._timer_s = math.inf
         self._boot(peers, raft.current_term, raft.voted_for, list(raft.log))
 
@@ -149,7 +149,7 @@ class Solo:
             has_last = any((entry.index, entry.term) == (last.index, last.term) for entry in log)
             log = [last, *(entry for entry in log if has_last and entry.index > last.index)]
 
-        self.events.append(Text("crash {0}", ME))
+        self.events.append(Text(t"crash {ME}"))
         self._timer_s = math.inf
         self._boot(sorted(latest_members(log) - {ME}), term, voted_for, list(log))
 
@@ -158,8 +158,8 @@ class Solo:
         return self._snapshot.index
 
     def _boot(self, peers: list[str], term: int, voted_for: str | None, log: list[Entry]) -> None:
-        started = Text("n1 starts in term {0} with {1}", term, _log(log))
-        self.events.append(Text("{0}; it voted for {1}", started, voted_for) if voted_for else started)
+        started = Text(t"n1 starts in term {term} with {_log(log)}")
+        self.events.append(Text(t"{started}; it voted for {voted_for}") if voted_for else started)
         self.saved: tuple[int, str | None, list[Entry]] = (term, voted_for, list(log))
         if voted_for == ME:
             self._asked_for_vote |= {(peer, term) for peer in peers}
@@ -261,10 +261,14 @@ class Solo:
         index = request.prev_log_index
         position = index - log[0].index
         if request.term == self.raft.current_term and 0 <= position < len(log):  # a later leader may change the log
-            problem = "n1 sends prev_log_term={0} to {1}, but its entry {2} is from term {3}."
             term = log[position].term
             sent = request.prev_log_term
-            expect(term == sent, problem, sent, to, index, term, decided="sent", rule=advice.PREVIOUS_ENTRY)
+            expect(
+                term == sent,
+                t"n1 sends prev_log_term={sent} to {to}, but its entry {index} is from term {term}.",
+                decided="sent",
+                rule=advice.PREVIOUS_ENTRY,
+            )
 
     def _check_saved(self, to: str, message: Message) -> None:
         """Check that the disk has everything that this message promises."""
@@ -273,30 +277,31 @@ class Solo:
 
         check = partial(expect, decided="sent", rule=SAVES, unsafe=True)
         term, voted_for, log = self.saved
-        problem = "n1 sends term {0} to {1}, but its persisted term is {2}."
-        check(message.term <= term, problem, message.term, to, term)
+        problem = t"n1 sends term {message.term} to {to}, but its persisted term is {term}."
+        check(message.term <= term, problem)
 
         vote = self._promised_vote(to, message)
         problem = (
-            "n1 votes for {0}, but its persisted vote is {1}. After a crash, it could vote again in the same term."
+            t"n1 votes for {vote}, but its persisted vote is {voted_for}. "
+            t"After a crash, it could vote again in the same term."
         )
-        check(vote in ("", voted_for), problem, vote, voted_for)
+        check(vote in ("", voted_for), problem)
 
         acknowledged = message.match_index if isinstance(message, AppendReply) and message.success else 0
         if acknowledged <= self.snapshot_index:
             return  # the node has saved the snapshot
         problem = (
-            "n1 acknowledges entry {0}, but its on-disk log ends at entry {1}. A crash would lose the entry even "
-            "though the leader counts this replica."
+            t"n1 acknowledges entry {acknowledged}, but its on-disk log ends at entry {log[-1].index}. "
+            t"A crash would lose the entry even though the leader counts this replica."
         )
-        check(acknowledged <= log[-1].index, problem, acknowledged, log[-1].index)
+        check(acknowledged <= log[-1].index, problem)
 
         start_index = max(log[0].index, self.raft.log[0].index)
         on_disk, in_memory = (
             [entry for entry in each if start_index < entry.index <= acknowledged] for each in (log, self.raft.log)
         )
         is_equal = on_disk == in_memory
-        check(is_equal, "n1 acknowledges entry {0}, but its on-disk log contains different entries.", acknowledged)
+        check(is_equal, t"n1 acknowledges entry {acknowledged}, but its on-disk log contains different entries.")
 
     def _promised_vote(self, to: str, message: Message) -> str:
         """The vote that this message promises, or "". While it waited in an outbox, the election may have ended."""
@@ -320,13 +325,12 @@ class Solo:
         if isinstance(message, AppendEntries):
             self._terms_of_others.add(message.term)
         before = len(self.sent)
-        self._handle(Text("{0} sends {1}", sender, show(message)), "on_message", sender, message)
+        self._handle(Text(t"{sender} sends {show(message)}"), "on_message", sender, message)
         if isinstance(message, VoteReply | AppendReply):
             replies = [each for _, each in self.sent[before:] if isinstance(each, VoteReply | AppendReply)]
             expect(
                 not replies,
-                "n1 replies to a {0}. Replying to a reply causes an infinite loop of messages.",
-                type(message).__name__,
+                t"n1 replies to a {type(message).__name__}. Replying to a reply causes an infinite loop of messages.",
                 decided="sent",
                 rule=advice.ONLY_REQUESTS,
             )
@@ -343,7 +347,7 @@ class Solo:
             raise ScriptError(f"{sender} acknowledges entry {message.match_index}, which n1 never sent to it")
         if isinstance(message, VoteReply) and message.vote_granted:
             is_asked = self.wait(REACTION_S, lambda: (sender, message.term) in self._asked_for_vote)
-            expect_progress(is_asked, "n1 does not send {0} to {1}.", "RequestVote", sender)
+            expect_progress(is_asked, t"n1 does not send RequestVote to {sender}.")
 
     def _last_sent(self, peer: str) -> int:
         """The highest index that n1's requests to this peer cover in the current term; -1 without a request."""
@@ -352,7 +356,7 @@ class Solo:
     def command(self, command: bytes | Configuration = b"x") -> bool:
         self.sent = []
         what = "a command" if isinstance(command, bytes) else show(command)
-        return self._handle(Text("a client sends {0} to n1", what), "on_command", command) is not False
+        return self._handle(Text(t"a client sends {what} to n1"), "on_command", command) is not False
 
     def read(self, number: int) -> None:
         self.sent = []
@@ -369,7 +373,7 @@ class Solo:
         self.handles("snapshot", problem)
         self._snapshot = last
         self.sent = []
-        self._handle(Text("n1 has a snapshot up to entry {0} (term {1})", last.index, last.term), "on_snapshot", last)
+        self._handle(Text(t"n1 has a snapshot up to entry {last.index} (term {last.term})"), "on_snapshot", last)
 
     def install(self, last: Entry) -> None:
         """LEADER wins the next term and sends a snapshot. As on a node, the class first sees a heartbeat."""
@@ -399,7 +403,7 @@ class Solo:
         receivers: dict[str, list[str]] = {}
         for to, message in self.sent[before:]:
             receivers.setdefault(show(message), []).append(to)
-        self.events += [Text("n1 sends {0} to {1}", message, ", ".join(names)) for message, names in receivers.items()]
+        self.events += [Text(t"n1 sends {message} to {', '.join(names)}") for message, names in receivers.items()]
         self._note_violation(method)
         return result
 
@@ -540,8 +544,8 @@ class Solo:
             self._now_s += MESSAGE_S
             self.receive(peer, self._acknowledgment(peer, stored))  # a leader may wait for this before it sends more
 
-        problem = "n1 does not send entry {0} to {1} within {2} s."
-        expect_progress(self._last_sent(peer) >= index, problem, index, peer, COPY_S, rule=advice.SENDS_ENTRIES)
+        problem = t"n1 does not send entry {index} to {peer} within {COPY_S} s."
+        expect_progress(self._last_sent(peer) >= index, problem, rule=advice.SENDS_ENTRIES)
         return partial(self.receive, peer, self._acknowledgment(peer, index))
 
     def _acknowledgment(self, peer: str, index: int) -> AppendReply:
@@ -556,12 +560,12 @@ class Solo:
 
     def handles(self, event: str, otherwise: str) -> None:
         """Check that the server supports an optional event. A program must declare that, so a method is not enough."""
-        problem = Text(advice.UNDECLARED_EVENT, event) if self._uses_json() else otherwise
+        problem = Text(advice.UNDECLARED_EVENT, event=event) if self._uses_json() else otherwise
         expect(hasattr(self.raft, f"on_{event}"), problem)
 
     def missing_entry(self, problem: str) -> str:
         """Add the usual cause in other languages to the description of a log that is too short."""
-        return Text("{0} {1}", problem, advice.UNREPORTED_ENTRY) if self._uses_json() else problem
+        return Text(t"{problem} {advice.UNREPORTED_ENTRY}") if self._uses_json() else problem
 
     def _uses_json(self) -> bool:
         return isinstance(self.raft, Program) and not self.raft.methods
@@ -574,22 +578,23 @@ class Solo:
         """The latest such message, waiting briefly for one if necessary."""
         self.wait(self._reaction_s(), lambda: self.messages(to, kind))
         found = self.messages(to, kind)
-        expect_progress(found, "n1 does not send {0} to {1}.", kind.__name__, to)
+        expect_progress(found, t"n1 does not send {kind.__name__} to {to}.")
         return found[-1]
 
     def replies(self, because: str, **fields: object) -> None:
         """Check the reply to the last message."""
         self.wait(REACTION_S, lambda: self.messages(self._sender, VoteReply | AppendReply))
         replies = self.messages(self._sender, VoteReply | AppendReply)
-        problem = "n1 does not call node.send to reply to the {0} from {1}."
-        expect_progress(replies, problem, self._received, self._sender, rule=REPLIES)
+        problem = t"n1 does not call node.send to reply to the {self._received} from {self._sender}."
+        expect_progress(replies, problem, rule=REPLIES)
 
         for name, expected in fields.items():
             found = getattr(replies[-1], name)
-            problem = "n1 replies {0}={1}; expected {2}, because {3}."
             unsafe = self._is_unsafe(name, found, expected)
             if found != expected:
-                raise _error(Text(problem, name, found, expected, because), "sent", unsafe=unsafe)
+                raise _error(
+                    Text(t"n1 replies {name}={found}; expected {expected}, because {because}."), "sent", unsafe=unsafe
+                )
 
     def refuses_vote(self, because: str) -> None:
         """Check that the vote is not granted. Only lesson 1 deducts a point for a missing reply."""
@@ -601,7 +606,7 @@ class Solo:
         for name, expected in attributes.items():
             found = getattr(self.raft, name)
             if found != expected:
-                problem = Text("{0} is {1}; expected {2}, because {3}.", name, repr(found), repr(expected), because)
+                problem = Text(t"{name} is {found!r}; expected {expected!r}, because {because}.")
                 unsafe = self._is_unsafe(name, found, expected)
                 self.becomes(partial(self._has, attributes), problem, name, unsafe, may_lag=True)
 
@@ -648,7 +653,7 @@ class Solo:
 
     def has_log(self, because: str, *terms: int) -> None:
         found = [each.term for each in self.raft.log[1:]]
-        problem = Text("The terms in n1's log are {0}; expected {1}, because {2}.", found, list(terms), because)
+        problem = Text(t"The terms in n1's log are {found}; expected {list(terms)}, because {because}.")
         decided = "" if self._lines("log") == self._correct_lines.get("log") else "log"
         explained = self.missing_entry(problem) if len(found) < len(terms) else problem
         expect(found == list(terms), explained, decided=decided, unsafe=True)
@@ -665,12 +670,10 @@ class Solo:
             ("last_log_index", request.last_log_index, last.index),
             ("last_log_term", request.last_log_term, last.term),
         ):
-            because = Text("n1's last entry has {0} {1}", name.removeprefix("last_log_"), expected)
+            because = Text(t"n1's last entry has {name.removeprefix('last_log_')} {expected}")
             because = because if last.index else Text("n1's log is empty")
-            problem = "n1 sends {0}={1}; expected {2}, because {3}."
-            expect(
-                found == expected, problem, name, found, expected, because, decided="sent", rule=advice.DESCRIBES_LOG
-            )
+            problem = t"n1 sends {name}={found}; expected {expected}, because {because}."
+            expect(found == expected, problem, decided="sent", rule=advice.DESCRIBES_LOG)
 
 
 def _error(problem: str, decided: str, *, unsafe: bool, may_lag: bool = True) -> RuleBrokenError:
@@ -697,20 +700,20 @@ def show(message: Message | Configuration) -> str:
         case AppendEntries(term, index, previous, entries, commit, round_):
             before = f"term={term}, prev_log_index={index}, prev_log_term={previous}"
             after = f"leader_commit={commit}" + (f", round={round_}" if round_ else "")
-            return Text("AppendEntries({0}, {1}, {2})", before, _terms(entries) or "no entries", after)
+            return Text(t"AppendEntries({before}, {_terms(entries) or 'no entries'}, {after})")
         case Configuration(members):
-            return Text("the configuration {0}", ", ".join(members))
+            return Text(t"the configuration {', '.join(members)}")
         case _:
             return str(message).replace(", round=0)", ")")  # only lesson 5 uses it
 
 
 def _log(log: list[Entry]) -> str:
     entries = _terms(log[1:]) or "an empty log"
-    return Text("a snapshot up to entry {0} and {1}", log[0].index, entries) if log[0].index else entries
+    return Text(t"a snapshot up to entry {log[0].index} and {entries}") if log[0].index else entries
 
 
 def _terms(entries: Sequence[Entry]) -> str:
     terms = [each.term for each in entries]
     if len(terms) > SHOWN_TERMS_MAX:
-        return Text("{0} entries from terms {1} to {2}", len(terms), terms[0], terms[-1])
-    return Text("entries from terms {0}", terms) if terms else ""
+        return Text(t"{len(terms)} entries from terms {terms[0]} to {terms[-1]}")
+    return Text(t"entries from terms {terms}") if terms else ""

@@ -122,15 +122,15 @@ class _Limit:
 
 def did_not_return(limit_s: float, place: str = "", *, may_wait: bool) -> Text:
     """Describe an exceeded time limit. `place` is in another of the student's files."""
-    problem = Text("Your class did not return within {0} s{1}. Look for an infinite loop.", limit_s, place)
-    return Text("{0} If it is waiting for something, use node.set_timer instead.", problem) if may_wait else problem
+    problem = Text(t"Your class did not return within {limit_s} s{place}. Look for an infinite loop.")
+    return Text(t"{problem} If it is waiting for something, use node.set_timer instead.") if may_wait else problem
 
 
 def check_failures(failures: int, name: Text) -> None:
     """Raise ProgramError if the program has failed to respond too often to try another scenario."""
     if failures >= FAILURES_MAX:
         problem = Text(
-            "The scenario did not run because {1} has already failed to respond {0} times.", FAILURES_MAX, name.lower()
+            t"The scenario did not run because {name.lower()} has already failed to respond {FAILURES_MAX} times."
         )
         raise ProgramError(problem)
 

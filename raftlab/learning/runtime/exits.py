@@ -24,20 +24,19 @@ def explain_exit(code: int | None, printed: str, stem: str) -> Text:
     if code and causes:
         return _crash(causes[-1], stem)
 
-    problem = Text("{0} exited instead of waiting for the next event.", Text("Your program"))
+    problem = Text("Your program exited instead of waiting for the next event.")
     if code is None:
         return problem
     if code < 0:
-        problem = Text("Your program was killed by signal {0}.", -code)
-        return Text("{0} {1}", problem, PROCESS_LIMITS) if -code in (signal.SIGKILL, signal.SIGXCPU) else problem
+        problem = Text(t"Your program was killed by signal {-code}.")
+        return Text(t"{problem} {PROCESS_LIMITS}") if -code in (signal.SIGKILL, signal.SIGXCPU) else problem
 
-    problem = Text("{0} Its exit code was {1}.", problem, code)
+    problem = Text(t"{problem} Its exit code was {code}.")
     if code:
         return problem
     return Text(  # earlier Go templates return from main, and students keep their copies
-        "{0} If main returns when it cannot encode a response, print that error. A command must be valid JSON, "
-        "and a null command is a no-op.",
-        problem,
+        t"{problem} If main returns when it cannot encode a response, print that error. A command must be valid JSON, "
+        t"and a null command is a no-op."
     )
 
 
@@ -45,5 +44,5 @@ def _crash(cause: re.Match[str], stem: str) -> Text:
     reason = cause[1][:PRINTED_CHARACTERS_MAX]
     trace = cause.string[cause.start() :]
     if place := re.search(rf"\b{re.escape(stem)}\.\w+:\d+", trace):
-        return Text("Your program crashed at {0}: {1}", place[0], reason)
-    return Text("Your program crashed: {0}", reason)
+        return Text(t"Your program crashed at {place[0]}: {reason}")
+    return Text(t"Your program crashed: {reason}")

@@ -2,6 +2,7 @@
 
 import contextlib
 from collections.abc import Iterator, Sequence
+from string.templatelib import Template
 
 from raft_zmq.errors import RaftLabError
 from raftlab.rules import Rule
@@ -78,23 +79,27 @@ class TooManyMessagesError(RaftLabError):
 
 def expect(
     condition: object,
-    otherwise: str,
-    *parts: object,
+    otherwise: str | Template,
+    *,
     decided: str = "",
     rule: tuple[str, str] | None = None,
     unsafe: bool = False,
 ) -> None:
-    """Raise RuleBrokenError with this message template and its arguments unless the condition is true."""
+    """Raise RuleBrokenError with this message unless the condition is true."""
     if not condition:
-        raise RuleBrokenError(Text(otherwise, *parts) if parts else otherwise, decided, rule, unsafe=unsafe)
+        raise RuleBrokenError(_message(otherwise), decided, rule, unsafe=unsafe)
 
 
 def expect_progress(
-    condition: object, otherwise: str, *parts: object, decided: str = "", rule: tuple[str, str] | None = None
+    condition: object, otherwise: str | Template, *, decided: str = "", rule: tuple[str, str] | None = None
 ) -> None:
     """Like `expect`, for what a server must get done. It costs a point, but is not proof of a bug."""
     if not condition:
-        raise SlowServerError(Text(otherwise, *parts) if parts else otherwise, decided, rule)
+        raise SlowServerError(_message(otherwise), decided, rule)
+
+
+def _message(sentence: str | Template) -> str:
+    return Text(sentence) if isinstance(sentence, Template) else sentence
 
 
 @contextlib.contextmanager

@@ -67,11 +67,11 @@ def raised(error: BaseException, student_class: type, file: str, call: str) -> R
     frames = list(traceback.walk_tb(error.__traceback__))[::-1]
     if frames[0][0].f_code.co_name == "_handle":  # the class has not been called
         code = getattr(getattr(student_class, call.partition("(")[0], None), "__code__", None)
-        return Raised(Text("The node calls {0}. {1}.", call, said(error)), [code.co_firstlineno] if code else [])
+        return Raised(Text(t"The node calls {call}. {said(error)}."), [code.co_firstlineno] if code else [])
     lines, place = student_lines(((frame.f_code.co_filename, line) for frame, line in frames), file)
     hint = next(text for kind, text in HINTS.items() if isinstance(error, kind))
-    problem = Text("Your class raised {0}: {1}", type(error).__name__, said(error))
-    return Raised(Text("{0}{1}", problem, place) if place else problem, lines, hint)
+    problem = Text(t"Your class raised {type(error).__name__}: {said(error)}")
+    return Raised(Text(t"{problem}{place}") if place else problem, lines, hint)
 
 
 class Event(msgspec.Struct, omit_defaults=True):
@@ -165,7 +165,7 @@ class Guest:
             if inspect.iscoroutinefunction(method):
                 line = method.__code__.co_firstlineno
                 raise UnusableError(
-                    Text("{0} is a coroutine, so calling it does not run it. Remove the async keyword.", name), line
+                    Text(t"{name} is a coroutine, so calling it does not run it. Remove the async keyword."), line
                 )
 
     def _state(self) -> dict[str, Any]:
@@ -182,14 +182,20 @@ class Guest:
         if not isinstance(log, list) or not log or not isinstance(log[-1], Entry):
             raise UnusableError(Text("log must be a list of Entry objects that starts with the sentinel entry log[0]."))
         if not isinstance(log[-1].command, bytes | Configuration):
-            problem = 'The command of entry {0} is {1}; expected bytes. For a no-op entry, use b"".'
-            raise UnusableError(Text(problem, log[-1].index, f"{log[-1].command!r:.80}"))
-        if not self._has_started and (log[0] != known[0] or log[-1].index != known[-1].index):
-            problem = (
-                "After __init__, the log contains entries {0} to {1}; expected {2} to {3}. Keep the log passed to "
-                "__init__, including its first entry."
+            raise UnusableError(
+                Text(
+                    t"The command of entry {log[-1].index} is {log[-1].command!r:.80}; expected bytes. "
+                    t'For a no-op entry, use b"".'
+                )
             )
-            raise UnusableError(Text(problem, log[0].index, log[-1].index, known[0].index, known[-1].index))
+        if not self._has_started and (log[0] != known[0] or log[-1].index != known[-1].index):
+            raise UnusableError(
+                Text(
+                    t"After __init__, the log contains entries {log[0].index} to {log[-1].index}; "
+                    t"expected {known[0].index} to {known[-1].index}. Keep the log passed to __init__, "
+                    t"including its first entry."
+                )
+            )
         equal = common_length(known, log)
         if equal in (0, len(log)) or log[equal].index != log[0].index + equal:  # a buggy class may leave gaps
             state["log"] = list(log)
@@ -206,7 +212,7 @@ class Guest:
         It is validated here, so that the traceback points to the student's line.
         """
         if not isinstance(to, str):
-            raise TypeError(Text("node.send: expected a server name, found {0}.", repr(to)))
+            raise TypeError(Text(t"node.send: expected a server name, found {to!r}."))
         self._add(Send(to=to, message=translate.checked(message), lines=self._callers()))
 
     def set_timer(self, seconds: float) -> None:
@@ -248,10 +254,10 @@ class Guest:
 def _checked(values: dict[str, Any]) -> dict[str, Any]:
     for name, value in values.items():
         if value is MISSING:
-            raise UnusableError(Text("Your class has no attribute {0}. The node reads it after each event.", name))
+            raise UnusableError(Text(t"Your class has no attribute {name}. The node reads it after each event."))
     values["role"] = role_name(values["role"])
     try:
         attributes = msgspec.convert(values, Attributes)
     except msgspec.ValidationError as error:
-        raise UnusableError(Text("An attribute of your class has the wrong type: {0}.", error)) from None
+        raise UnusableError(Text(t"An attribute of your class has the wrong type: {error}.")) from None
     return {**msgspec.structs.asdict(attributes), "voted_for": attributes.voted_for or ""}

@@ -68,9 +68,8 @@ def _require_go_program(source: Path) -> None:
 
     reject_go_rpc_project(source, _project_files(_go_root(source), ".go"))
     problem = Text(
-        "{0} is not a program. Specify the file with the main function. To test a server with its own protocol, run: "
-        "raftlab server new",
-        source,
+        t"{source} is not a program. Specify the file with the main function. To test a server with its own protocol, "
+        t"run: raftlab server new"
     )
     raise SettingsError(problem)
 
@@ -233,7 +232,7 @@ def _build(source: Path, program: Path) -> None:
     language = LANGUAGES[source.suffix.lower()]
     if shutil.which(language.compiler) is None:
         raise SettingsError(
-            Text("Cannot build {0}: `{1}` is not on PATH. Install {2}.", source, language.compiler, language.version)
+            Text(t"Cannot build {source}: `{language.compiler}` is not on PATH. Install {language.version}.")
         )
     command = language.command(source, program)
     found, code = run(command, BUILD_S_MAX, cwd=source.parent, env=environment(), preexec_fn=limit_process)
@@ -241,15 +240,18 @@ def _build(source: Path, program: Path) -> None:
 
     if code is None:
         problem = f"the compiler timed out after {BUILD_S_MAX:g} s."
-        raise SettingsError(Text("Cannot build {0}: {1}", source, problem))
+        raise SettingsError(Text(t"Cannot build {source}: {problem}"))
     if code < 0:
-        found = Text("The compiler was killed by signal {0}. {1}\n{2}", -code, PROCESS_LIMITS, found)
+        found = Text(t"The compiler was killed by signal {-code}. {PROCESS_LIMITS}\n{found}")
     if code and not source.suffix.islower():
         renamed = source.with_suffix(source.suffix.lower()).name
-        found = Text("{0}\nRename the file to {1}, because compilers expect a lowercase extension.", found, renamed)
+        found = Text(t"{found}\nRename the file to {renamed}, because compilers expect a lowercase extension.")
     if code:
-        problem = Text("Cannot build {0}:\n{1}\nIf the error is in the template's own code, install {2} or newer.")
-        raise SettingsError(Text(problem, source, found, language.version))
+        problem = Text(
+            t"Cannot build {source}:\n{found}\n"
+            t"If the error is in the template's own code, install {language.version} or newer."
+        )
+        raise SettingsError(problem)
     reject_go_rpc_build(source, program)
     if language.launch is not None:
         _write_launcher(program, language.launch(source, program))

@@ -24,7 +24,7 @@ MEMORY_BYTES_MAX = 1 << 30
 FILE_BYTES_MAX = 100 << 20
 FILES_MAX = 256
 PROCESS_LIMITS = Text(
-    "Each process is limited to {0} s of CPU time and {1} GB of memory.", PROCESS_S_MAX, MEMORY_BYTES_MAX >> 30
+    t"Each process is limited to {PROCESS_S_MAX} s of CPU time and {MEMORY_BYTES_MAX >> 30} GB of memory."
 )
 LINE_BYTES_MAX = 64 << 20  # per response
 

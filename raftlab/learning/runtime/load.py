@@ -91,13 +91,13 @@ def extend_import_path(file: Path) -> None:
 def compile_file(file: Path) -> CodeType:
     """Raises SettingsError."""
     if file.is_dir():
-        raise SettingsError(Text("Cannot read {0}: it is a folder. Specify a file inside it.", file))
+        raise SettingsError(Text(t"Cannot read {file}: it is a folder. Specify a file inside it."))
     if not file.is_file():
         quoted = shlex.quote(str(file))
-        raise SettingsError(Text("Cannot read {0}: no such file. Create it with: raftlab new {1}", file, quoted))
+        raise SettingsError(Text(t"Cannot read {file}: no such file. Create it with: raftlab new {quoted}"))
     if file.suffix.lower() != ".py":
         known = ", ".join(LANGUAGES)
-        problem = Text("Cannot import {0}: expected an executable, or a file name that ends in .py, {1}.", file, known)
+        problem = Text(t"Cannot import {file}: expected an executable, or a file name that ends in .py, {known}.")
         raise SettingsError(problem)
     _check_encoding(file)
     with _importing(file):
@@ -120,7 +120,7 @@ def class_in(code: CodeType, file: Path, method: str) -> type:
     found = [each for each in servers if not any(each in other.__mro__[1:] for other in servers)]
     if len(found) != 1:
         names = ", ".join(each.__name__ for each in found) or "0"
-        raise SettingsError(Text("{0}: expected one class with the method {1}, found {2}.", file, method, names))
+        raise SettingsError(Text(t"{file}: expected one class with the method {method}, found {names}."))
     return found[0]
 
 
@@ -129,7 +129,7 @@ def _importing(file: Path) -> Iterator[None]:
     try:
         yield
     except (Exception, SystemExit) as error:
-        raise SettingsError(Text("Cannot import {0}", describe(error, file))) from error
+        raise SettingsError(Text(t"Cannot import {describe(error, file)}")) from error
 
 
 def _check_encoding(file: Path) -> None:
@@ -147,8 +147,8 @@ def describe(error: BaseException, file: Path) -> str:
     """Describe the exception, with the innermost line of the student's file in its traceback."""
     problem = said(error) if isinstance(error, ProgramError) else traceback.format_exception_only(error)[-1].strip()
     lines, place = lines_before(error, file)
-    problem = Text("{0}{1}", problem, place) if place else problem
-    return Text("{0}, line {1}: {2}", file, lines[0], problem) if lines else problem
+    problem = Text(t"{problem}{place}") if place else problem
+    return Text(t"{file}, line {lines[0]}: {problem}") if lines else problem
 
 
 def lines_before(error: BaseException, file: Path) -> tuple[list[int], str]:

@@ -133,6 +133,4 @@ def role_of(raft: LearnerRaft) -> Role:
     try:
         return _ROLES[role_name(raft.role)]
     except KeyError, TypeError:
-        raise RuleBrokenError(
-            Text("role is {0}; expected follower, candidate or leader.", repr(raft.role)), "role"
-        ) from None
+        raise RuleBrokenError(Text(t"role is {raft.role!r}; expected follower, candidate or leader."), "role") from None

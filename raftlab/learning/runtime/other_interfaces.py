@@ -37,10 +37,9 @@ def reject_go_rpc_project(path: Path, files: Iterable[Path]) -> None:
 
 def runs_as_server(path: Path, like: str, *arguments: Path) -> SettingsError:
     command = shlex.join(["raftlab", "server", "new", "--like", like, *map(str, arguments)])
+    named = path.resolve() if path == Path() else path
     problem = Text(
-        "{0} does not implement the interface that these lessons require. Test it as a server instead: {1}",
-        path.resolve() if path == Path() else path,
-        command,
+        t"{named} does not implement the interface that these lessons require. Test it as a server instead: {command}"
     )
     return SettingsError(problem)
 

@@ -145,7 +145,7 @@ class Host:
         except ProgramError as error:
             self.close()
             raise ProgramError(
-                Text("{0} It printed: {1}", said(error), "".join(printed)) if printed else said(error)
+                Text(t"{said(error)} It printed: {''.join(printed)}") if printed else said(error)
             ) from None
         return handles
 
@@ -175,7 +175,7 @@ class Host:
             socket.send_fds(self._control, [watched.to_bytes(NUMBER_BYTES)], theirs)
         except OSError:
             self.failures += 1
-            raise ProgramError(Text("{0} killed the process that starts its servers.", self.name)) from None
+            raise ProgramError(Text(t"{self.name} killed the process that starts its servers.")) from None
         finally:
             for descriptor in theirs:
                 os.close(descriptor)
@@ -191,13 +191,13 @@ class Host:
         found = re.findall(r'File "([^"\n]+)", line (\d+)', trace)
         lines, place = student_lines(((path, int(line)) for path, line in found), str(self._file))
         if reason := re.search("Fatal Python error: .*", trace):
-            problem = Text("Your class crashed its process: {0}.", reason[0])
+            problem = Text(t"Your class crashed its process: {reason[0]}.")
         elif "most recent call first" in trace:
             self.failures += 1
             problem = did_not_return(self._exceeded_limit_s(), place, may_wait=self._is_interrupted)
         else:
-            problem = Text("{0} exited instead of waiting for the next event.", self.name)
-            problem = problem if has_printed else Text("{0} {1}", problem, PROCESS_LIMITS)
+            problem = Text(t"{self.name} exited instead of waiting for the next event.")
+            problem = problem if has_printed else Text(t"{problem} {PROCESS_LIMITS}")
         return ProgramError(problem, lines)
 
     def _exceeded_limit_s(self) -> float:
@@ -331,7 +331,7 @@ class ServerProcess(ABC):
     def _count_timeout(self) -> Text:
         """Count a timeout as a failure of the program, and describe it."""
         self._host.failures += 1
-        return Text("{0} did not respond within {1} s.", self._host.name, RESPONSE_S_MAX)
+        return Text(t"{self._host.name} did not respond within {RESPONSE_S_MAX} s.")
 
 
 class ClassProcess(ServerProcess):
@@ -384,13 +384,11 @@ class ProgramProcess(ServerProcess):
 
     def _interrupt(self) -> None:
         self._host.interrupt()
-        problem = Text(
-            "{0} Look for an infinite loop or a blocking call where it handles the {1} event.",
-            self._count_timeout(),
-            f"`{self._event_type}`",
-        )
+        timeout = self._count_timeout()
+        event = f"`{self._event_type}`"
+        problem = Text(t"{timeout} Look for an infinite loop or a blocking call where it handles the {event} event.")
         if not self._host.has_responded:
-            problem = Text("{0} Write one line per event, and flush standard output after each line.", problem)
+            problem = Text(t"{problem} Write one line per event, and flush standard output after each line.")
         raise ProgramError(problem)
 
 

@@ -58,12 +58,12 @@ def _objects(values: object) -> list[dict[str, Any]]:
 def explain_invalid(name: str, line: bytes, error: Exception) -> Text:
     """Say why the line is not a valid response, with the fix if the error shows it."""
     found = line[:FOUND_BYTES_MAX].decode(errors="replace").strip()
-    problem = Text("{0}: invalid response: {1}. Found: {2}", name, error, found)
+    problem = Text(t"{name}: invalid response: {error}. Found: {found}")
     if _is_in_command(line, str(error)):
-        return Text('{0}. Store each command exactly as you received it. For a no-op, use "".', problem)
+        return Text(t'{problem}. Store each command exactly as you received it. For a no-op, use "".')
     lacks_state = re.fullmatch(r"Object missing required field `\w+`", str(error))
     if lacks_state or not line.startswith(b'{"'):
-        return Text("{0}. Print your own messages to standard error.", problem)
+        return Text(t"{problem}. Print your own messages to standard error.")
     return problem
 
 

@@ -83,7 +83,7 @@ class ServiceGuest:
 
     def answer(self, read: int, value: str) -> None:
         if not isinstance(value, str):
-            raise TypeError(Text("node.answer: expected a string, found {0}.", f"{value!r:.80}"))
+            raise TypeError(Text(t"node.answer: expected a string, found {value!r:.80}."))
         self._answers.append((int(read), value))
 
     def _handle(self, event: dict[str, Any]) -> str:
@@ -101,5 +101,5 @@ class ServiceGuest:
             case _:
                 assert_never(kind)
         if not isinstance(result, str):
-            raise TypeError(Text("It returned {0}; expected a string", f"{result!r:.80}"))
+            raise TypeError(Text(t"It returned {result!r:.80}; expected a string"))
         return result

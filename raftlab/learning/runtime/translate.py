@@ -24,7 +24,7 @@ def checked(message: Message) -> Message:
     kind = type(message).__name__
     if not isinstance(message, Message):
         raise TypeError(
-            Text("node.send: expected a RequestVote, VoteReply, AppendEntries or AppendReply, found {0}", kind)
+            Text(t"node.send: expected a RequestVote, VoteReply, AppendEntries or AppendReply, found {kind}")
         )
     try:
         message = _decoder.decode(_encoder.encode(message))
@@ -33,9 +33,9 @@ def checked(message: Message) -> Message:
         for entry in entries if isinstance(entries, list | tuple) else ():
             if not isinstance(entry, Entry):
                 raise TypeError(
-                    Text("node.send: expected entries to contain Entry objects, found {0}", f"{entry!r:.80}")
+                    Text(t"node.send: expected entries to contain Entry objects, found {entry!r:.80}")
                 ) from None
-        raise TypeError(Text("node.send: this {0} is invalid: {1}", kind, error)) from None
+        raise TypeError(Text(t"node.send: this {kind} is invalid: {error}")) from None
     check_entries(message)
     return message
 
@@ -49,11 +49,16 @@ def check_entries(message: Message) -> None:
     for position, entry in enumerate(message.entries):
         expected = previous + 1 + position
         if entry.index != expected:
-            problem = "node.send: entries[{0}].index is {1}; expected {2}, because prev_log_index is {3}"
-            raise ValueError(Text(problem, position, entry.index, expected, previous))
+            raise ValueError(
+                Text(
+                    t"node.send: entries[{position}].index is {entry.index}; expected {expected}, "
+                    t"because prev_log_index is {previous}"
+                )
+            )
         if not 0 <= entry.term <= NUMBER_MAX:
-            problem = "node.send: entries[{0}].term is {1}; expected a number from 0 to {2}"
-            raise ValueError(Text(problem, position, entry.term, NUMBER_MAX))
+            raise ValueError(
+                Text(t"node.send: entries[{position}].term is {entry.term}; expected a number from 0 to {NUMBER_MAX}")
+            )
 
 
 def shortened(request: AppendEntries, bytes_max: int) -> AppendEntries:

@@ -72,5 +72,5 @@ def student_lines(trace: Iterable[tuple[str, int]], file: str) -> tuple[list[int
         if path == file:
             lines.append(line)
         elif not lines and not place and Path(path).is_relative_to(Path(file).parent) and "site-packages" not in path:
-            place = Text(" ({0}, line {1})", Path(path).name, line)
+            place = Text(t" ({Path(path).name}, line {line})")
     return lines[:LINES_MAX], place

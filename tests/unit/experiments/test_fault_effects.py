@@ -273,7 +273,7 @@ def test_connection_around_the_proxy_is_named():
 
 def test_failure_without_a_cause_is_printed_as_json(capsys):
     """Then the reason is a sentence that can be translated."""
-    with json_output([Row("mine", "failed", Text("{0} leads term {1}.", "n1", 3))]):
+    with json_output([Row("mine", "failed", Text("{leader} leads term {term}.", leader="n1", term=3))]):
         pass
     assert json.loads(capsys.readouterr().out)["experiments"][0]["why"] == "n1 leads term 3."
 

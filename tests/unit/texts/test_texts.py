@@ -6,6 +6,7 @@ import json
 import re
 from collections.abc import Iterator
 from pathlib import Path
+from string.templatelib import Interpolation, Template
 
 import polib
 import pytest
@@ -46,15 +47,24 @@ SAYS = {"expect": 1, "expect_progress": 1, "RuleBrokenError": 0}  # the place of
 TRANSLATIONS = {name: texts.translations(name) for name in LANGUAGES if name != "en"}
 
 
+def template_of(node: ast.TemplateStr) -> str:
+    """The key of a t-string in the catalog."""
+    pieces = (
+        Interpolation("", each.str) if isinstance(each, ast.Interpolation) else each.value for each in node.values
+    )
+    return Text(Template(*pieces)).template
+
+
 def of_python() -> Iterator[str]:
-    """The template of each `Text("…")`."""
+    """The template of each t-string and `Text("…")`."""
     sources = (file.read_text(encoding="utf-8") for file in ROOT.rglob("*.py"))
-    for source in (source for source in sources if "Text(" in source):
+    for source in (source for source in sources if re.search(r'Text\(|\bt"', source)):
         for node in ast.walk(ast.parse(source)):
-            if isinstance(node, ast.Call) and getattr(node.func, "id", "") == "Text":
-                match node.args[0]:
-                    case ast.Constant(str(template)):
-                        yield template
+            match node:
+                case ast.TemplateStr():
+                    yield template_of(node)
+                case ast.Call(ast.Name("Text"), [ast.Constant(str(template))]):
+                    yield template
 
 
 def of_page() -> Iterator[str]:
@@ -86,7 +96,8 @@ def of_lessons() -> Iterator[str]:
     for file in (*(ROOT / "learning/lessons/scenarios").glob("*.py"), *(ROOT / f"{name}.py" for name in SPEAKING)):
         nodes = list(ast.walk(ast.parse(file.read_text(encoding="utf-8"))))
         others = {id(node.value) for node in nodes if isinstance(node, ast.Expr)}  # docstrings
-        others |= {id(part) for node in nodes if isinstance(node, ast.JoinedStr) for part in ast.walk(node)}
+        with_parts = (node for node in nodes if isinstance(node, ast.JoinedStr | ast.TemplateStr))
+        others |= {id(piece) for node in with_parts for piece in node.values}
         found = (node.value for node in nodes if isinstance(node, ast.Constant) and id(node) not in others)
         yield from (text for text in found if isinstance(text, str) and re.match(r"[\w§{].* ", text))
     for scenario in (scenario for lesson in (*LESSONS, SERVICE_LESSON) for scenario in lesson.scenarios()):
@@ -139,6 +150,13 @@ def test_each_text_has_a_translation_with_the_same_parts(language):
 def test_no_text_is_translated_twice(language):
     entries = polib.pofile(str(texts.FOLDER / f"{language}.po"))
     assert len(entries) == len(TRANSLATIONS[language])
+
+
+def test_t_string_numbers_each_expression_once_and_formats_its_parts():
+    leader, time_s, value = "n1", 0.5, "{0}"
+    text = Text(t"{leader} read {value!r} at {time_s:.2f} s, and {leader} waited {2 * time_s} s.")
+    assert text == "n1 read '{0}' at 0.50 s, and n1 waited 1 s."
+    assert text.template == "{0} read {1} at {2} s, and {0} waited {3} s."
 
 
 def test_parts_are_translated():

@@ -17,14 +17,14 @@ def broken_by_commit(known: Knowledge, before: State, after: State) -> Iterator[
     """Check that the server can know that its new commit index is committed."""
     me, index = known.me, after.commit_index
     if index > after.log[-1].index:
-        problem = Text("{0} committed entry {1}, but its log ends at entry {2}.", me, index, after.log[-1].index)
+        problem = Text(t"{me} committed entry {index}, but its log ends at entry {after.log[-1].index}.")
         yield rules.COMMITS_WHAT_WAS_COMMITTED, problem
         return
     if index <= known.snapshot.index or _was_told(known, after) or _has_counted(known, before, after):
         return
 
     if not known.terms[after.term].has_won:
-        problem = Text("{0} committed entry {1}, but no leader has both verified and committed it.", me, index)
+        problem = Text(t"{me} committed entry {index}, but no leader has both verified and committed it.")
         yield rules.COMMITS_WHAT_WAS_COMMITTED, problem
         return
 
@@ -32,16 +32,18 @@ def broken_by_commit(known: Knowledge, before: State, after: State) -> Iterator[
     members = latest_members(after.log)
     if not is_majority(holders, members):
         problem = Text(
-            "{0} committed entry {1}, but knows only of copies on {2}. The members are {3}.",
-            me,
-            index,
-            names(holders),
-            names(members),
+            t"{me} committed entry {index}, but knows only of copies on {names(holders)}. "
+            t"The members are {names(members)}."
         )
         yield COUNTS_REPLICAS, problem
     elif not members <= holders:  # an older entry is safe if every server has it (§5.4.2)
-        template = "{0}, the leader in term {1}, committed entry {2} from term {3} by counting replicas."
-        yield rules.LEADER_COMMITS_ITS_OWN_TERM, Text(template, me, after.term, index, after.term_at(index))
+        yield (
+            rules.LEADER_COMMITS_ITS_OWN_TERM,
+            Text(
+                t"{me}, the leader in term {after.term}, "
+                t"committed entry {index} from term {after.term_at(index)} by counting replicas."
+            ),
+        )
 
 
 def _was_told(known: Knowledge, state: State) -> bool:
@@ -65,5 +67,5 @@ def _has_counted(known: Knowledge, before: State, after: State) -> bool:
 
 def broken_by_announcement(known: Knowledge, state: State, index: int) -> Iterator[Broken]:
     if index > state.commit_index:
-        problem = Text("{0} sent leader_commit={1}, but its commit index is {2}.", known.me, index, state.commit_index)
+        problem = Text(t"{known.me} sent leader_commit={index}, but its commit index is {state.commit_index}.")
         yield ANNOUNCES_COMMIT, problem

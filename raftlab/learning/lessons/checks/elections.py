@@ -30,23 +30,20 @@ DESCRIBES_LOG = replace(rules.ELECTION_RESTRICTION, hint=advice.DESCRIBES_LOG[1]
 def broken_by_call(known: Knowledge, before: State, after: State) -> Iterator[Broken]:
     me = known.me
     if after.term < before.term:
-        problem = Text("{0} went back from term {1} to term {2}.", me, before.term, after.term)
+        problem = Text(t"{me} went back from term {before.term} to term {after.term}.")
         yield rules.TERM_NEVER_GOES_BACK, problem
 
     if changes_vote(before, after) and _may_be_counted(known, before.vote, after):
         if after.vote:
             yield rules.VOTE_NEVER_CHANGES, _votes_twice(me, after.term, before.vote, after.vote)
         elif not rules_out_rivals(after.log[-1].term, after.term):
-            problem = Text("{0} voted in term {1} for {2} and then cleared that vote.", me, after.term, before.vote)
+            problem = Text(t"{me} voted in term {after.term} for {before.vote} and then cleared that vote.")
             yield KEEPS_VOTE, problem
 
     if after.role == "leader" and not known.has_won(after.term, before, after):
         problem = Text(
-            "{0} became the leader of term {1} with the votes of {2}, but the members are {3}.",
-            me,
-            after.term,
-            names(known.votes(after.term)),
-            names(latest_members(after.log)),
+            t"{me} became the leader of term {after.term} with the votes of {names(known.votes(after.term))}, "
+            t"but the members are {names(latest_members(after.log))}."
         )
         yield COUNTS_VOTES, problem
 
@@ -68,7 +65,7 @@ def _may_be_counted(known: Knowledge, candidate: str | None, state: State) -> bo
 
 
 def _votes_twice(me: str, term: int, first: str | None, second: str) -> Text:
-    return Text("{0} voted in term {1} for {2} and again for {3}.", me, term, first, second)
+    return Text(t"{me} voted in term {term} for {first} and again for {second}.")
 
 
 def broken_by_vote(known: Knowledge, state: State, candidate: str) -> Iterator[Broken]:
@@ -77,9 +74,7 @@ def broken_by_vote(known: Knowledge, state: State, candidate: str) -> Iterator[B
     term = known.terms[state.term]
     if candidate not in term.candidates:
         if candidate in known.stale_candidates:
-            problem = Text(
-                "{0} voted for {1} in term {2}, but has no request from that term.", me, candidate, state.term
-            )
+            problem = Text(t"{me} voted for {candidate} in term {state.term}, but has no request from that term.")
             yield REJECTS_OLDER_TERM, problem
         return
 
@@ -90,14 +85,8 @@ def broken_by_vote(known: Knowledge, state: State, candidate: str) -> Iterator[B
     last_term, last_index = theirs = term.candidates[candidate]
     if theirs < state.end and not term.leader:  # a leader may have changed the log while the vote was in an outbox
         problem = Text(
-            "{0} voted for {1}, whose log ends with entry {2} from term {3}. Its own log ends with entry {4} from "
-            "term {5}.",
-            me,
-            candidate,
-            last_index,
-            last_term,
-            state.log[-1].index,
-            state.log[-1].term,
+            t"{me} voted for {candidate}, whose log ends with entry {last_index} from term {last_term}. "
+            t"Its own log ends with entry {state.log[-1].index} from term {state.log[-1].term}."
         )
         yield COMPARES_LOGS, problem
 
@@ -105,12 +94,8 @@ def broken_by_vote(known: Knowledge, state: State, candidate: str) -> Iterator[B
 def broken_by_vote_request(known: Knowledge, state: State, request: RequestVote) -> Iterator[Broken]:
     if (request.last_log_term, request.last_log_index) > state.end and not known.terms[state.term].leader:
         problem = Text(
-            "{0} requested votes with last_log_index={1} and last_log_term={2}, but its log ends with entry {3} from "
-            "term {4}.",
-            known.me,
-            request.last_log_index,
-            request.last_log_term,
-            state.log[-1].index,
-            state.log[-1].term,
+            t"{known.me} requested votes with last_log_index={request.last_log_index} and "
+            t"last_log_term={request.last_log_term}, "
+            t"but its log ends with entry {state.log[-1].index} from term {state.log[-1].term}."
         )
         yield DESCRIBES_LOG, problem

@@ -100,7 +100,7 @@ class Checked(CheckedReads):
             if LESSON_OF[rule] not in self.checked_lessons:
                 continue
             if rule is logs.SENDS_ITS_LOG and not self.methods:  # a program in another language reports its log
-                problem = Text("{0} {1}", problem, advice.UNREPORTED_ENTRY)
+                problem = Text(t"{problem} {advice.UNREPORTED_ENTRY}")
             if self.violations is None:
                 raise violated(rule, problem)
             self.violations.append(violated(rule, problem))
@@ -109,14 +109,14 @@ class Checked(CheckedReads):
 def broken_by_start(me: str, stored: State, after: State) -> Iterator[Broken]:
     """A server may start an election at once, but it forgets nothing."""
     if after.term < stored.term:
-        lost = Text("term {0}", stored.term)
+        lost = Text(t"term {stored.term}")
     elif elections.changes_vote(stored, after):
-        lost = Text("its vote for {0} in term {1}", stored.vote, stored.term)
+        lost = Text(t"its vote for {stored.vote} in term {stored.term}")
     elif after.lacks(last := stored.log[-1]):
-        lost = Text("entry {0} from term {1}", last.index, last.term)
+        lost = Text(t"entry {last.index} from term {last.term}")
     else:
         return
-    yield KEEPS_STORED_STATE, Text("{0} started without {1}, which is on its disk.", me, lost)
+    yield KEEPS_STORED_STATE, Text(t"{me} started without {lost}, which is on its disk.")
 
 
 def broken_by_call(known: Knowledge, before: State, after: State) -> Iterator[Broken]:
@@ -139,7 +139,7 @@ def broken_by_message(known: Knowledge, state: State, to: str, message: Message)
         case VoteReply(vote_granted=True):
             yield from elections.broken_by_vote(known, state, to)
         case AppendEntries() if not known.has_won(state.term, state):
-            problem = Text("{0} sent AppendEntries in term {1}, which it has not won.", known.me, state.term)
+            problem = Text(t"{known.me} sent AppendEntries in term {state.term}, which it has not won.")
             yield elections.ONLY_WINNERS_LEAD, problem
         case AppendEntries():
             yield from logs.broken_by_request(known, state, message)

@@ -47,18 +47,18 @@ def _broken_by_deletion(known: Knowledge, before: State, after: State, deleted: 
     if entry is None:
         return
 
-    what = Text("{0} deleted entry {1} from term {2}", known.me, entry.index, entry.term)
+    what = Text(t"{known.me} deleted entry {entry.index} from term {entry.term}")
     if entry.index <= before.commit_index:
-        yield rules.COMMITTED_ENTRIES_STAY, Text("{0}, although its commit index was {1}.", what, before.commit_index)
+        yield rules.COMMITTED_ENTRIES_STAY, Text(t"{what}, although its commit index was {before.commit_index}.")
     elif after.role == "leader" and after.term == before.term:
-        yield rules.LEADER_APPEND_ONLY, Text("{0} as the leader of term {1}.", what, after.term)
+        yield rules.LEADER_APPEND_ONLY, Text(t"{what} as the leader of term {after.term}.")
     elif _is_known_conflict(known, before, entry):
         return
     elif after.log[0].index != before.log[0].index:
-        problem = Text("{0}, although its log contained the snapshot's last entry, {1}.", what, after.log[0].index)
+        problem = Text(t"{what}, although its log contained the snapshot's last entry, {after.log[0].index}.")
         yield rules.SNAPSHOT_KEEPS_WHAT_MATCHES, problem
     else:
-        yield rules.TRUNCATES_ONLY_A_CONFLICT, Text("{0}, although no leader has sent a conflicting one.", what)
+        yield rules.TRUNCATES_ONLY_A_CONFLICT, Text(t"{what}, although no leader has sent a conflicting one.")
 
 
 def _is_known_conflict(known: Knowledge, state: State, entry: Entry) -> bool:
@@ -75,7 +75,7 @@ def _broken_by_entry(known: Knowledge, before: State, after: State, previous: En
     """Check that a new entry is the server's own as a leader, or follows the same entry as in a leader's log."""
     me = known.me
     if entry.index != previous.index + 1:
-        problem = Text("{0} put entry {1} into its log directly after entry {2}.", me, entry.index, previous.index)
+        problem = Text(t"{me} put entry {entry.index} into its log directly after entry {previous.index}.")
         yield rules.LOG_MATCHING, problem
         return
 
@@ -89,20 +89,16 @@ def _broken_by_entry(known: Knowledge, before: State, after: State, previous: En
     sent_term = known.terms[after.term].leader_log.get(entry.index, entry.term)
     if entry.term == after.term != sent_term:
         problem = Text(
-            "{0} stored entry {1} with term {2}, but it was sent with term {3}.", me, entry.index, entry.term, sent_term
+            t"{me} stored entry {entry.index} with term {entry.term}, but it was sent with term {sent_term}."
         )
         yield STORES_WHAT_WAS_SENT, problem
     elif previous == after.log[0] != before.log[0]:
-        problem = Text("{0} kept entry {1}, although its log lacked the snapshot's last entry.", me, entry.index)
+        problem = Text(t"{me} kept entry {entry.index}, although its log lacked the snapshot's last entry.")
         yield DROPS_CONFLICTING_LOG, problem
     else:
         problem = Text(
-            "{0} has entry {1} from term {2} after one from term {3}, but no leader has sent that, and {0} has not won "
-            "that term.",
-            me,
-            entry.index,
-            entry.term,
-            previous.term,
+            t"{me} has entry {entry.index} from term {entry.term} after one from term {previous.term}, "
+            t"but no leader has sent that, and {me} has not won that term."
         )
         yield rules.LOG_MATCHING, problem
 
@@ -111,7 +107,7 @@ def broken_by_request(known: Knowledge, state: State, request: AppendEntries) ->
     """Check that a leader sends what its log has."""
     for entry in request.entries:
         if state.lacks(entry):
-            problem = Text("{0} sent entry {1} with term {2}, unlike in its log.", known.me, entry.index, entry.term)
+            problem = Text(t"{known.me} sent entry {entry.index} with term {entry.term}, unlike in its log.")
             yield SENDS_ITS_LOG, problem
 
 
@@ -119,9 +115,7 @@ def broken_by_acknowledgment(known: Knowledge, state: State, index: int) -> Iter
     is_committed = index <= max(state.log[0].index, min(state.commit_index, state.log[-1].index))
     if not is_committed and not known.matches_leader(state.term, state, index):
         problem = Text(
-            "{0} acknowledged entry {1} in term {2}, but no request has verified that it has the leader's entry there.",
-            known.me,
-            index,
-            state.term,
+            t"{known.me} acknowledged entry {index} in term {state.term}, "
+            t"but no request has verified that it has the leader's entry there."
         )
         yield ACKNOWLEDGES_VERIFIED, problem

@@ -23,11 +23,8 @@ def broken_by_new_log(known: Knowledge, before: State, after: State) -> Iterator
         members = latest_members([known.snapshot]) if is_snapshot else before.members_at(start.index)
         if members and members != set(start.command.members):
             problem = Text(
-                "{0} has the members {1} in log[0], but the members at entry {2} are {3}.",
-                known.me,
-                names(start.command.members),
-                start.index,
-                names(members),
+                t"{known.me} has the members {names(start.command.members)} in log[0], "
+                t"but the members at entry {start.index} are {names(members)}."
             )
             yield COMPACTS_CONFIGURATION, problem
 
@@ -47,9 +44,9 @@ def _broken_by_change(me: str, state: State, change: Entry) -> Iterator[Broken]:
         return
 
     committed = state.members_at(min(state.commit_index, change.index - 1))
-    what = Text("{0} changed the members from {1} to {2}", me, names(old), names(new))
+    what = Text(t"{me} changed the members from {names(old)} to {names(new)}")
     if len(old ^ new) > 1:
-        yield rules.MAJORITIES_OVERLAP, Text("{0} in one step.", what)
+        yield rules.MAJORITIES_OVERLAP, Text(t"{what} in one step.")
     elif state.term_at(state.commit_index) != state.term or committed != old:
-        problem = Text("{0} before it had committed the previous change and an entry from its term.", what)
+        problem = Text(t"{what} before it had committed the previous change and an entry from its term.")
         yield rules.ONE_CHANGE_AT_A_TIME, problem

@@ -116,11 +116,9 @@ class CheckedReads(Program):
     def _check_confirmed(self, read: PendingRead) -> None:
         if not read.is_confirmed():
             problem = Text(
-                "{0} served a read, but only {1} had confirmed its leadership since the read arrived. The members are "
-                "{2}.",
-                self._me,
-                ", ".join(sorted(read.confirmed_by)),
-                ", ".join(sorted(latest_members(self.log))),
+                t"{self._me} served a read, "
+                t"but only {', '.join(sorted(read.confirmed_by))} had confirmed its leadership since the read "
+                t"arrived. The members are {', '.join(sorted(latest_members(self.log)))}."
             )
             raise violated(UNCONFIRMED_READ, problem)
 
@@ -128,9 +126,7 @@ class CheckedReads(Program):
         inherited = [entry.index for entry in self.log if entry.term < self.current_term]
         if self.role == "leader" and inherited and self.commit_index < inherited[-1]:
             problem = Text(
-                "{0} served a read at commit_index {1}, but an earlier leader may have committed entry {2}.",
-                self._me,
-                self.commit_index,
-                inherited[-1],
+                t"{self._me} served a read at commit_index {self.commit_index}, "
+                t"but an earlier leader may have committed entry {inherited[-1]}."
             )
             raise violated(EARLY_READ, problem)

@@ -20,12 +20,11 @@ def check_order(name: str, last_applied: int, event: Applied | Restored) -> None
     Commands must be applied in order without gaps. As in the course's tester, any valid snapshot may intervene.
     """
     if isinstance(event, Applied) and event.index != last_applied + 1:
-        problem = Text("{0} applies index {1} after index {2}.", name, event.index, last_applied)
+        problem = Text(t"{name} applies index {event.index} after index {last_applied}.")
         raise InvariantBrokenError(STATE_MACHINE_SAFETY, problem)
     if isinstance(event, Restored) and event.index != event.content_index:
         problem = Text(
-            "{0} delivers a snapshot for index {1}, but the service did not take that snapshot at that index.",
-            name,
-            event.index,
+            t"{name} delivers a snapshot for index {event.index}, "
+            t"but the service did not take that snapshot at that index."
         )
         raise InvariantBrokenError(EQUAL_STATES, problem)

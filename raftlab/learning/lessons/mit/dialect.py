@@ -73,9 +73,7 @@ class Rpc:
     def args(self, sender: int, receiver: int, **values: object) -> Body:
         """Arguments with these values. A field may be missing if its value is zero, as in a part A solution."""
         if self._unfillable:
-            problem = Text(
-                "The grader does not know how to fill in the {0} field of {1}.", self._unfillable[0], self.method
-            )
+            problem = Text(t"The grader does not know how to fill in the {self._unfillable[0]} field of {self.method}.")
             raise UnreadableError(problem)
         for name, value in values.items():
             if value and name not in self.fields:
@@ -114,7 +112,7 @@ class Dialect:
         if leader < 0:
             raise UnreadableError(Text("The solution does not elect a leader yet, so its RPCs are unknown."))
         if len(methods) != 2:
-            problem = Text("Expected the two RPCs from Figure 2, but the servers call: {0}.", ", ".join(methods))
+            problem = Text(t"Expected the two RPCs from Figure 2, but the servers call: {', '.join(methods)}.")
             raise UnreadableError(problem)
 
         vote_method, append_method = methods
@@ -182,7 +180,7 @@ class Dialect:
 
     def _encode_entry(self, entry: Entry) -> Body:
         if not self._entry:
-            raise NoLogError(Text("Found no slice of log entries in the arguments of {0}.", self.append.method))
+            raise NoLogError(Text(t"Found no slice of log entries in the arguments of {self.append.method}."))
 
         encoded = self._entry | {_term_field(self._entry): entry.term + self.first_term}
         for field, observed in self._entry.items():
@@ -295,7 +293,7 @@ def _entry_with_command(args: Body) -> Body:
 
 
 def _missing(method: str, name: str, kind: type[UnreadableError] = UnreadableError) -> UnreadableError:
-    return kind(Text("{0} has no field whose name resembles Figure 2's {1}.", method, name))
+    return kind(Text(t"{method} has no field whose name resembles Figure 2's {name}."))
 
 
 def _unknown_numbering() -> UnreadableError:

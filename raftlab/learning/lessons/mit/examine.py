@@ -133,7 +133,7 @@ class Examiner:
 
         failure.unsafe = False
         failure.invariant = ""  # otherwise, the lesson that teaches it would count it as unsafe
-        failure.problem = Text("{0} {1}", failure.problem, wording.NEVER_SENT)
+        failure.problem = Text(t"{failure.problem} {wording.NEVER_SENT}")
         return result
 
     def _attempt(

@@ -27,6 +27,10 @@ def commits_only_stored(new_server: Callable[..., MitSolo]) -> None:
         leader.replicate_to(follower)
 
         if leader.wait(SETTLE_S, lambda: leader.raft.commit_index > compacted):
-            problem = "n1 acknowledges entry {0} without storing it, and your leader then commits that entry."
             with advice.hinting(advice.ACKNOWLEDGES_VERIFIED):
-                expect(follower.end_of_log().index > compacted, problem, compacted + 1, unsafe=True)
+                expect(
+                    follower.end_of_log().index > compacted,
+                    t"n1 acknowledges entry {compacted + 1} without storing it, "
+                    t"and your leader then commits that entry.",
+                    unsafe=True,
+                )

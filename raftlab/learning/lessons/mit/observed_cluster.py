@@ -26,7 +26,7 @@ from raftlab.learning.lessons.mit.simulation import (
     Started,
     StateChanged,
 )
-from raftlab.learning.lessons.mit.wording import DEADLOCK
+from raftlab.learning.lessons.mit.wording import deadlock
 from raftlab.learning.runtime.failure import RuleBrokenError, expect
 from raftlab.rules import ELECTION_SAFETY, STATE_MACHINE_SAFETY, TERM_NEVER_GOES_BACK
 from raftlab.simulator.network import NORMAL, Conditions
@@ -71,7 +71,7 @@ class MitCluster(BaseCluster):
         self._boot(self.names)
 
     def note(self, what: str, at_s: float | None = None) -> None:
-        self.events.append(Text("{0} s  {1}", f"{at_s or self.simulation.now_s:6.2f}", what))
+        self.events.append(Text(t"{at_s or self.simulation.now_s:6.2f} s  {what}"))
 
     # -- observation ---------------------------------------------------------------------------------------------------
 
@@ -111,26 +111,24 @@ class MitCluster(BaseCluster):
 
     def _check_state(self, server: ObservedServer, state: StateChanged) -> None:
         if state.term < server.term:
-            problem = Text("{0}'s term decreases from {1} to {2}.", server.name, server.term, state.term)
+            problem = Text(t"{server.name}'s term decreases from {server.term} to {state.term}.")
             raise InvariantBrokenError(TERM_NEVER_GOES_BACK, problem)
 
         server.term = state.term
         server.is_leader = state.is_leader
         server.changed_s = state.at_s
         if state.is_leader:
-            self.note(Text("{0} leads term {1}", server.name, state.term), state.at_s)
+            self.note(Text(t"{server.name} leads term {state.term}"), state.at_s)
             first = self._leaders.setdefault(state.term, server.name)
             if first != server.name:
-                problem = Text("Both {0} and {1} are leaders in term {2}.", first, server.name, state.term)
+                problem = Text(t"Both {first} and {server.name} are leaders in term {state.term}.")
                 raise InvariantBrokenError(ELECTION_SAFETY, problem)
 
     def _check_command(self, name: str, event: Applied) -> None:
         command, first = self._committed.setdefault(event.index, (event.command, name))
         if command != event.command:
             found, expected = (repr(each.strip()) for each in (event.command, command))
-            problem = Text(
-                "{0} applies {1} at index {2}, where {3} applied {4}.", name, found, event.index, first, expected
-            )
+            problem = Text(t"{name} applies {found} at index {event.index}, where {first} applied {expected}.")
             raise InvariantBrokenError(STATE_MACHINE_SAFETY, problem)
 
     # -- faults --------------------------------------------------------------------------------------------------------
@@ -153,7 +151,7 @@ class MitCluster(BaseCluster):
         self._update_network()
 
     def mute(self, name: str) -> None:
-        self.note(Text("all messages from {0} are dropped", name))
+        self.note(Text(t"all messages from {name} are dropped"))
         self._muted = name
         self._update_network()
 
@@ -162,7 +160,7 @@ class MitCluster(BaseCluster):
 
     def crash(self, *names: str) -> None:
         for name in filter(self.is_up, names):
-            self.note(Text("crash {0}", name))
+            self.note(Text(t"crash {name}"))
             disk = self.simulation.kill(self._servers[name].instance)
             self._take_events()
             self._servers[name] = ObservedServer(name, disk=disk)
@@ -195,9 +193,12 @@ class MitCluster(BaseCluster):
 
     def leader(self) -> str:
         """Wait until a majority follows one connected leader. Returns its name."""
-        problem = "{0} of {1} servers are connected but did not elect a leader within {2} s."
         is_elected = self._wait_until(lambda: any(map(self._is_followed, self.leaders())), LEADER_S)
-        expect(is_elected, problem, len(self._reachable()), len(self.names), LEADER_S)
+        expect(
+            is_elected,
+            t"{len(self._reachable())} of {len(self.names)} servers are connected but did not elect a leader within "
+            t"{LEADER_S} s.",
+        )
         return self.leaders()[0].name
 
     def _is_followed(self, leader: ObservedServer) -> bool:
@@ -223,7 +224,7 @@ class MitCluster(BaseCluster):
         self._started.clear()
         self.simulation.start(server.instance, command.decode())
         self._take_events()
-        expect(self._wait_until(lambda: self._started, LEADER_S), DEADLOCK, "Start", name, LEADER_S)
+        expect(self._wait_until(lambda: self._started, LEADER_S), deadlock("Start", name, LEADER_S))
 
         if not self._started[0].is_leader:
             return 0
@@ -245,8 +246,8 @@ class MitCluster(BaseCluster):
                 return index
 
         for each in self._reachable():
-            self.note(Text("{0} is in term {1} and has applied index {2}", each.name, each.term, each.last_applied))
-        problem = Text("The {0} connected servers did not all apply a command within {1} s.", servers, AGREE_S)
+            self.note(Text(t"{each.name} is in term {each.term} and has applied index {each.last_applied}"))
+        problem = Text(t"The {servers} connected servers did not all apply a command within {AGREE_S} s.")
         raise RuleBrokenError(problem)
 
     def _is_applied(self, index: int, command: bytes, servers: int) -> bool:
@@ -262,8 +263,8 @@ class MitCluster(BaseCluster):
         def is_done() -> bool:
             return len({server.last_applied for server in self._reachable()}) == 1 or self.terms() != terms
 
-        problem = "A follower did not receive the latest entries within {0} s."
-        expect(self._wait_until(is_done, AGREE_S), problem, AGREE_S)
+        problem = t"A follower did not receive the latest entries within {AGREE_S} s."
+        expect(self._wait_until(is_done, AGREE_S), problem)
 
     def wait_applied(self, name: str) -> None:
         server = self._servers[name]

@@ -278,10 +278,10 @@ class Simulation:
             # Go writes the first line of a fatal error only to stderr.
             cause = re.findall(r"^(?:panic|fatal error): .*", report + self._end_of_output(), re.MULTILINE)
             lines = _solution_lines(report)
-            return CrashError(Text("The solution crashed: {0}", (cause or report.split("\n", 1))[0]), lines)
+            return CrashError(Text(t"The solution crashed: {(cause or report.split('\n', 1))[0]}"), lines)
 
-        problem = Text("The solution exited with code {0}.", code)
-        return CrashError(Text("{0} {1}", problem, PROCESS_LIMITS) if code < 0 else problem, [])
+        problem = Text(t"The solution exited with code {code}.")
+        return CrashError(Text(t"{problem} {PROCESS_LIMITS}") if code < 0 else problem, [])
 
     def _end_of_output(self) -> str:
         """The end of the process's output, including the crash report if there is one."""

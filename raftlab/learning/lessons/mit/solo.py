@@ -30,7 +30,7 @@ from raftlab.learning.lessons.mit.simulation import (
     Started,
     StateChanged,
 )
-from raftlab.learning.lessons.mit.wording import DEADLOCK, NEVER_SENT, PERSIST
+from raftlab.learning.lessons.mit.wording import NEVER_SENT, PERSIST, deadlock
 from raftlab.learning.lessons.solo import (
     COPY_S,
     HEARTBEAT_S,
@@ -94,7 +94,7 @@ class MitSolo(Solo):
         A solution's disk format is private, so the server gets into this state through RPCs.
         """
         super().start(*terms, term=term, voted_for=voted_for, servers=servers, snapshot=snapshot)
-        self.events = [Text("n1 starts in term {0} with {1}", 0, Text("an empty log"))]
+        self.events = [Text("n1 starts in term 0 with an empty log")]
         checks_disk = self._checks_disk
         self._checks_disk = False
 
@@ -132,7 +132,7 @@ class MitSolo(Solo):
 
     def reboot(self, peers: list[str]) -> None:  # noqa: ARG002 - a solution's peers never change
         """Crash the server and start it from its Persister. Replies to its earlier calls are lost."""
-        self.events.append(Text("crash {0}", ME))
+        self.events.append(Text(t"crash {ME}"))
         self._instance = self.simulation.make(0, self._servers, self.simulation.kill(self._instance))
         self._peers.open = []
         self._last_applied = 0
@@ -170,7 +170,7 @@ class MitSolo(Solo):
         self._peers.add(call)
         if call.request is None:
             self.snapshots.append(call.to)
-            self._show(Text("n1 sends {0} to {1}", call.event.method, call.to))
+            self._show(Text(t"n1 sends {call.event.method} to {call.to}"))
         else:
             self.raft.see_request(call.request)
             self._record(call.to, call.request, call.event)
@@ -201,7 +201,7 @@ class MitSolo(Solo):
 
     def _record(self, to: str, message: Message, event: Called | Replied) -> None:
         self.sent.append((to, message))
-        self._show(Text("n1 sends {0} to {1}", _show(message), to))
+        self._show(Text(t"n1 sends {_show(message)} to {to}"))
         self.lines = event.lines
         if isinstance(message, AppendEntries):
             self._check_previous(to, message)
@@ -268,7 +268,7 @@ class MitSolo(Solo):
             self._keep_following(sender, message)
 
     def _request(self, sender: str, request: Request) -> None:
-        self._show(Text("{0} sends {1}", sender, show(request)))
+        self._show(Text(t"{sender} sends {show(request)}"))
         self._call_handler(sender, request, *self._dialect.encode(request, index_of_server(sender), 0))
 
         hears_leader = self.simulation.now_s < self._heard_leader_s + HEARTBEAT_S
@@ -281,7 +281,7 @@ class MitSolo(Solo):
         self._handling = (sender, request)
         self.simulation.request(self._instance, method, args)
         self._take_events()
-        expect(self.wait(COPY_S, lambda: self._handling is None), DEADLOCK, method, ME, COPY_S)
+        expect(self.wait(COPY_S, lambda: self._handling is None), deadlock(method, ME, COPY_S))
 
     def _keep_following(self, leader: str, request: AppendEntries) -> None:
         """Give the server time to apply entries. Repeating the request prevents an election, and changes nothing."""
@@ -302,12 +302,12 @@ class MitSolo(Solo):
         self.sent = []
         self._started = []
         self._shown.clear()
-        self.events.append(Text("a client sends {0} to n1", Text("a command")))
+        self.events.append(Text("a client sends a command to n1"))
 
         entry = Entry(self.raft.log[-1].index + 1, self.raft.current_term, b"x")
         self.simulation.start(self._instance, command_of(entry))
         self._take_events()
-        expect(self.wait(COPY_S, lambda: self._started), DEADLOCK, "Start", ME, COPY_S)
+        expect(self.wait(COPY_S, lambda: self._started), deadlock("Start", ME, COPY_S))
 
         if self._started[0].is_leader and not self.raft.has(entry):
             self.raft.log.append(entry)
@@ -382,15 +382,15 @@ class MitSolo(Solo):
 
     def _await_request(self, index: int, is_sent: Callable[[], object]) -> None:
         if not self.wait(COPY_S, is_sent):
-            raise ExcusedError(Text("The leader never sends a request that ends at entry {0}.", index))
+            raise ExcusedError(Text(t"The leader never sends a request that ends at entry {index}."))
 
     def _answer(self, answer: Answer) -> None:
         call = answer.call
         body = self._probes.reply(answer)
         if answer.reply is not None:
-            self._show(Text("{0} sends {1}", call.to, _show(answer.reply, names_entries=True)))
+            self._show(Text(t"{call.to} sends {_show(answer.reply, names_entries=True)}"))
         else:
-            self._show(Text("{0} acknowledges the snapshot", call.to))
+            self._show(Text(t"{call.to} acknowledges the snapshot"))
 
         self._peers.open.remove(call)
         self.simulation.reply(call.event, body)
@@ -409,7 +409,7 @@ class MitSolo(Solo):
         if self.raft.commit_index != index:
             raise unreachable()
 
-        self.events.append(Text("the service calls Snapshot({0})", index))
+        self.events.append(Text(t"the service calls Snapshot({index})"))
         self.simulation.snapshot(self._instance, index)
         self.handler = []
         self._keep_following(LEADER, commit)
@@ -440,10 +440,10 @@ class MitSolo(Solo):
         end = self.raft.log[-1] if has_last else last  # every kind of leader sends heartbeats for the end of its log
         if has_last:  # the snapshot arrives while the service is still applying earlier entries
             self._request(LEADER, AppendEntries(last.term, end.index, end.term, (), last.index - 1))
-        self.events.append(Text("{0} sends a snapshot up to entry {1} (term {2})", LEADER, last.index, last.term))
+        self.events.append(Text(t"{LEADER} sends a snapshot up to entry {last.index} (term {last.term})"))
         self._call_handler(LEADER, None, call.method, readdressed(call.args, index_of_server(LEADER), 0))
         if has_last:  # only then, so that this failure does not hide a safety violation in the other cases
-            self.is_now(Text("the message has term {0}", term), current_term=term, role="follower")
+            self.is_now(Text(t"the message has term {term}"), current_term=term, role="follower")
         self._keep_following(LEADER, AppendEntries(term, end.index, end.term, (), 0))
 
         is_saved = has_last or self.simulation.disk(self._instance).snapshot
@@ -490,7 +490,6 @@ class MitSolo(Solo):
             self._compare_end(because, found, ends[0])
 
     def _compare_end(self, because: str, found: Entry, last: Entry) -> None:
-        problem = "n1's log ends with entry {0} from term {1}; expected entry {2} from term {3}, because {4}."
         is_equal = (found.index, found.term) == (last.index, last.term)
 
         # A majority committed the snapshot without n1, and still rejects every candidate that lacks it. So n1 may
@@ -498,7 +497,12 @@ class MitSolo(Solo):
         understates = last == self._lacked and (found.term, found.index) < (last.term, last.index)
         invents_entries = found.index > max(last.index, self._last_index_before)
         is_safe = understates and not invents_entries
-        expect(is_equal, problem, found.index, found.term, last.index, last.term, because, unsafe=not is_safe)
+        expect(
+            is_equal,
+            t"n1's log ends with entry {found.index} from term {found.term}; "
+            t"expected entry {last.index} from term {last.term}, because {because}.",
+            unsafe=not is_safe,
+        )
 
 
 def _never_called() -> ImpossibleCaseError:
@@ -511,5 +515,5 @@ def _show(message: Message, *, names_entries: bool = False) -> str:
         return show(message)
     reply = f"AppendReply(term={message.term}, success={message.success})"
     if names_entries and message.success:
-        return Text("{0} for the entries up to {1}", reply, message.match_index)
+        return Text(t"{reply} for the entries up to {message.match_index}")
     return reply

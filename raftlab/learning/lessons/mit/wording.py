@@ -23,7 +23,6 @@ PROBLEMS = {
     "n1 is the leader, but on_command returned False.": Text("n1 is the leader, but Start rejected the command."),
 }
 
-DEADLOCK = Text("{0} does not return on {1} within {2} s. Look for a deadlock.")
 NEVER_SENT = Text("This costs only one point, because your leader was not seen to send a request that makes it unsafe.")
 PERSIST = Text("Call persist() after every change to currentTerm, votedFor or the log, before you release the lock.")
 RANDOM_TIMEOUT = Text("Choose a new random election timeout for each election, so that split votes are resolved.")
@@ -48,6 +47,10 @@ HINTS = {
     "SnapshotInstall": RESEND,
     "SnapshotInit": Text("Pass the current snapshot to every call of Save, including after a restart."),
 }
+
+
+def deadlock(method: str, server: str, limit_s: float) -> Text:
+    return Text(t"{method} does not return on {server} within {limit_s} s. Look for a deadlock.")
 
 
 def problem(text: str) -> str:

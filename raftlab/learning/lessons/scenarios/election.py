@@ -46,9 +46,9 @@ def newer_term(lab: Lab) -> None:
     server = lab.server(term=3, voted_for="n1")
     term = max(3, server.raft.current_term) + 2  # an MIT solution gets its vote from an election, in a term of its own
     server.receive("n2", RequestVote(term, 0, 0))
-    server.is_now(Text("the message has term {0}", term), current_term=term, role="follower")
+    server.is_now(Text(t"the message has term {term}"), current_term=term, role="follower")
     with advice.hinting("" if accepts_equal_log else advice.EQUAL_LOGS):
-        server.replies(Text("n1 has not voted in term {0} yet", term), vote_granted=True)
+        server.replies(Text(t"n1 has not voted in term {term} yet"), vote_granted=True)
 
     check_all(lab, (case for case in cases(Message, NEWER) if case.role == "follower"), _follows)
 
@@ -63,9 +63,11 @@ def newer_term(lab: Lab) -> None:
 def _votes_again(server: Solo, case: Case) -> None:
     term = case.message.term
     if (server.raft.role, server.raft.current_term) == ("follower", term):  # otherwise, see StepDown
-        problem = "n1 has not voted in term {0} yet, but refuses to vote."
         last = server.raft.log[-1]
-        expect_progress(server.grants_vote("n2", RequestVote(term, last.index, last.term)), problem, term)
+        expect_progress(
+            server.grants_vote("n2", RequestVote(term, last.index, last.term)),
+            t"n1 has not voted in term {term} yet, but refuses to vote.",
+        )
 
 
 def _follows(server: Solo, case: Case) -> None:
@@ -73,15 +75,14 @@ def _follows(server: Solo, case: Case) -> None:
         return
 
     term = case.message.term
-    because = Text("the message has term {0}" if term > case.term else "n2 is the leader in term {0}", term)
+    because = Text(t"the message has term {term}" if term > case.term else t"n2 is the leader in term {term}")
     with advice.hinting(advice.NEWER_TERM[1] if term > case.term else ""):
         server.is_now(because, role="follower", current_term=term)
     leads = any(request.term == term for request in server.messages("n2", AppendEntries))
-    problem = "n1 sends AppendEntries in term {0}, which it has not won."
     with advice.hinting(advice.CHECKS_ROLE):
-        expect(not leads, problem, term, decided="sent", unsafe=True)
+        expect(not leads, t"n1 sends AppendEntries in term {term}, which it has not won.", decided="sent", unsafe=True)
     if isinstance(case.message, RequestVote) and not case.log:
-        server.replies(Text("n1 has not voted in term {0} yet", term), vote_granted=True, term=term)
+        server.replies(Text(t"n1 has not voted in term {term} yet"), vote_granted=True, term=term)
 
     if case.role == "candidate" and term > case.term:  # otherwise, n3 has voted for n2
         server.receive("n3", VoteReply(case.term, True))
@@ -100,7 +101,7 @@ def older_term(lab: Lab) -> None:
 
 
 def _ignores(server: Solo, case: Case) -> None:
-    because = Text("the message has term {0}", case.message.term)
+    because = Text(t"the message has term {case.message.term}")
     if isinstance(case.message, RequestVote | AppendEntries):
         outcome = "success" if isinstance(case.message, AppendEntries) else "vote_granted"
         server.replies(because, **{outcome: False}, term=case.term)
@@ -131,7 +132,7 @@ def election_timer(lab: Lab) -> None:
     server.time_out()
     if server.raft.role != "candidate":  # StartElection follows; until then, only a follower's part is required
         server.receive("n3", RequestVote(NEWER, 0, 0))
-        server.replies(Text("n1 has not voted in term {0} yet", NEWER), vote_granted=True)
+        server.replies(Text(t"n1 has not voted in term {NEWER} yet"), vote_granted=True)
         return
 
     selected = [case for case in cases(RequestVote | AppendEntries, OLDER, TERM, NEWER) if case.vote == "n2"]
@@ -153,20 +154,22 @@ def _times_out(server: Solo, case: Case) -> None:
             request = replace(request, term=request.term + 1) if request.term > TERM else request
             must_reset = server.grants_vote("n3", request)
             because = "it rejects n3's requests"
-            problem = "n1 starts an election even though it granted a vote only {0} s earlier."
+            problem = t"n1 starts an election even though it granted a vote only {REACTION_S} s earlier."
         else:
             server.receive("n2", request)
             must_reset = request.term >= TERM
             because = "n2 is a stale leader"
-            problem = "n1 starts an election even though the current leader sends AppendEntries every {0} s."
+            problem = t"n1 starts an election even though the current leader sends AppendEntries every {REACTION_S} s."
 
         server.wait(REACTION_S)
         if server.raft.role == "candidate":
-            expect(not must_reset, problem, REACTION_S, rule=RESETS_TIMER)
+            expect(not must_reset, problem, rule=RESETS_TIMER)
             return
 
-    problem = "n1 does not start an election within {0} s. It keeps resetting its timer even though {1}."
-    expect(must_reset, problem, ELECTION_S, because, decided="timer")
+    problem = (
+        t"n1 does not start an election within {ELECTION_S} s. It keeps resetting its timer even though {because}."
+    )
+    expect(must_reset, problem, decided="timer")
 
 
 def follower_among_built_in_nodes(lab: Lab) -> None:
@@ -178,10 +181,7 @@ def follower_among_built_in_nodes(lab: Lab) -> None:
     leader = cluster.leader()
     cluster.wait()
     expect(
-        len(cluster.terms()) == 1,
-        "{0} is the leader, but n3 is in a different term: {1}.",
-        leader,
-        sorted(cluster.terms()),
+        len(cluster.terms()) == 1, t"{leader} is the leader, but n3 is in a different term: {sorted(cluster.terms())}."
     )
 
     cluster.crash(leader)
@@ -205,24 +205,27 @@ def start_election(lab: Lab) -> None:
     """
     server = lab.server(1, 3, term=4)
     for problem in (
-        "n1 does not start an election within {0} s. Call node.set_timer at startup and in each election.",
-        "n1 does not start a second election within {0} s. Call node.set_timer in each election.",
+        t"n1 does not start an election within {ELECTION_S} s. Call node.set_timer at startup and in each election.",
+        t"n1 does not start a second election within {ELECTION_S} s. Call node.set_timer in each election.",
     ):
         before = server.raft.current_term
         server.time_out()
         term = server.raft.current_term
-        expect_progress(term > before, problem, ELECTION_S, decided="timer")
+        expect_progress(term > before, problem, decided="timer")
         server.is_now("the election timeout has expired", role="candidate", current_term=term, voted_for="n1")
         for peer in ("n2", "n3"):
             request = server.message(peer, RequestVote)
-            other_term = "n1 requests a vote from {0} in term {1}; expected term {2}."
-            expect_progress(request.term == term, other_term, peer, request.term, term)
+            other_term = t"n1 requests a vote from {peer} in term {request.term}; expected term {term}."
+            expect_progress(request.term == term, other_term)
             server.describes_log(request)
 
     if isinstance(lab, Lab):
         _sets_all_timers(server)
-    wrong_unit = "n1 sets its timer to {0} s. node.set_timer takes seconds, not milliseconds."
-    expect_progress(not lab.milliseconds, wrong_unit, f"{max(lab.milliseconds, default=0):.0f}", decided="timer")
+    wrong_unit = (
+        t"n1 sets its timer to {max(lab.milliseconds, default=0):.0f} s. node.set_timer takes seconds, "
+        t"not milliseconds."
+    )
+    expect_progress(not lab.milliseconds, wrong_unit, decided="timer")
 
 
 def _sets_all_timers(server: Solo) -> None:
@@ -244,7 +247,7 @@ def count_votes(lab: Lab) -> None:
 
     server.receive("n3", VoteReply(first, True))
     server.receive("n4", VoteReply(first, True))
-    because = Text("both votes are from term {0}, and the current term is {1}", first, term)
+    because = Text(t"both votes are from term {first}, and the current term is {term}")
     server.is_now(because, role="candidate", current_term=term)
 
     server.receive("n2", VoteReply(term, True))
@@ -264,8 +267,8 @@ def count_votes(lab: Lab) -> None:
         server.receive("n5", VoteReply(term, False))
         server.receive(voter, VoteReply(term, True))
         server.wait(REACTION_S)
-        problem = "n1 becomes the leader of term {0} with only 2 of 5 votes from that term (n1 and {1})."
-        expect(server.raft.role != "leader", problem, term, voter, decided="role", unsafe=True)
+        problem = t"n1 becomes the leader of term {term} with only 2 of 5 votes from that term (n1 and {voter})."
+        expect(server.raft.role != "leader", problem, decided="role", unsafe=True)
 
     check_all(lab, cases(VoteReply, OLDER, TERM), _ignores)
 
@@ -275,7 +278,7 @@ def _campaign(server: Solo) -> int:
     before = server.raft.current_term
     server.time_out()
     with advice.checking(advice.STARTS_ELECTION):
-        expect_progress(server.raft.current_term > before, "n1 does not start an election within {0} s.", ELECTION_S)
+        expect_progress(server.raft.current_term > before, t"n1 does not start an election within {ELECTION_S} s.")
     return server.raft.current_term
 
 
@@ -288,11 +291,11 @@ def heartbeats(lab: Lab) -> None:
     server.elect()
     term = server.raft.current_term
     is_prompt = server.wait(4 * server.tick_s, lambda: server.messages("n2", AppendEntries))
-    expect_progress(is_prompt, "n1 does not send {0} to {1}.", "AppendEntries", "n2")
+    expect_progress(is_prompt, "n1 does not send AppendEntries to n2.")
 
     for _ in range(3):
         for peer in ("n2", "n3"):
-            expect(server.message(peer, AppendEntries).term == term, "The heartbeat to {0} has the wrong term.", peer)
+            expect(server.message(peer, AppendEntries).term == term, t"The heartbeat to {peer} has the wrong term.")
         server.heartbeat()
         with advice.hinting(advice.KEEPS_LEADING):
             server.is_now("nothing has deposed the leader", role="leader", current_term=term)
@@ -316,14 +319,14 @@ def step_down(lab: Lab) -> None:
     newer = server.raft.current_term + 6
     server.receive("n3", VoteReply(newer, False))
     with advice.hinting(advice.NEWER_TERM[1]):
-        server.is_now(Text("n3 is in term {0}", newer), current_term=newer, role="follower")
+        server.is_now(Text(t"n3 is in term {newer}"), current_term=newer, role="follower")
 
     server.time_out()
     problem = (
-        "After stepping down, n1 does not start an election within {0} s. Restart the election timer when a leader "
-        "becomes a follower."
+        t"After stepping down, n1 does not start an election within {ELECTION_S} s. "
+        t"Restart the election timer when a leader becomes a follower."
     )
-    expect_progress(server.raft.current_term > newer, problem, ELECTION_S, decided="timer")
+    expect_progress(server.raft.current_term > newer, problem, decided="timer")
 
 
 def _isolated_leader_keeps_vote(lab: Lab) -> None:
@@ -341,12 +344,14 @@ def _isolated_leader_keeps_vote(lab: Lab) -> None:
         return
 
     votes_again = server.grants_vote("n3", rival_request(term))
-    problem = "n1 steps down in term {0} and votes for n3, although it has already voted for itself in that term."
-    expect(not votes_again, problem, term, decided="role", rule=KEEPS_VOTE, unsafe=True)
+    problem = t"n1 steps down in term {term} and votes for n3, although it has already voted for itself in that term."
+    expect(not votes_again, problem, decided="role", rule=KEEPS_VOTE, unsafe=True)
 
-    problem = "n1 steps down in term {0} and clears voted_for, although it has already voted for itself in that term."
+    problem = (
+        t"n1 steps down in term {term} and clears voted_for, although it has already voted for itself in that term."
+    )
     check = expect_progress if rules_out_rivals(server.raft.log[-1].term, term) else partial(expect, unsafe=True)
-    check(server.raft.voted_for, problem, term, decided="role", rule=KEEPS_VOTE)
+    check(server.raft.voted_for, problem, decided="role", rule=KEEPS_VOTE)
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3A -----------------------------------------------------------
@@ -362,12 +367,13 @@ def initial_election(lab: Lab) -> None:
     leader = cluster.leader()
     cluster.wait()
     terms = cluster.terms()
-    expect(len(terms) == 1, "{0} is the leader, but the servers are in different terms: {1}.", leader, sorted(terms))
+    expect(len(terms) == 1, t"{leader} is the leader, but the servers are in different terms: {sorted(terms)}.")
 
     cluster.wait(2 * clusters.ELECTION_S)
-    problem = "The term changed from {0} to {1} even though nothing failed."
     with advice.hinting(advice.FREQUENT_HEARTBEATS):
-        expect(cluster.terms() == terms, problem, terms, cluster.terms())
+        expect(
+            cluster.terms() == terms, t"The term changed from {terms} to {cluster.terms()} even though nothing failed."
+        )
         expect(cluster.leader() == leader, "The leader changed even though nothing failed.")
 
 

@@ -22,7 +22,7 @@ def _configuration(*numbers: int) -> Configuration:
 def _has_peers(server: Solo, because: str, *names: str) -> None:
     """Check the list of peers, ignoring its order. An extra peer is unsafe only if it is counted."""
     found = sorted(server.raft.peers)
-    problem = Text("{0} is {1}; expected {2}, because {3}.", "peers", found, list(names), because)
+    problem = Text(t"peers is {found}; expected {list(names)}, because {because}.")
     server.becomes(lambda: sorted(server.raft.peers) == list(names), problem, "peers", may_lag=set(names) < set(found))
 
 
@@ -36,7 +36,7 @@ def _counts_only_members(server: Solo, members: Configuration) -> None:
     others = [name for name in members.members if name != ME]
     half = others[: len(members.members) // 2 - (ME in members.members)]
     supporters = [*half, *sorted(set(server.raft.peers) - set(others))]
-    because = Text("the members are {0}, and no majority of them has replied", ", ".join(members.members))
+    because = Text(t"the members are {', '.join(members.members)}, and no majority of them has replied")
 
     server.time_out()
     if server.raft.role != "candidate":
@@ -340,7 +340,7 @@ def _change_during_partitions(lab: Lab, changed: str) -> None:
 
     cluster.disconnect(*majority)
     _send_requests(cluster, wait_s=0)
-    cluster.note(Text("change the membership to {0}", ", ".join(members)))
+    cluster.note(Text(t"change the membership to {', '.join(members)}"))
     cluster.propose_members(*members)
     _send_requests(cluster, wait_s=REPLICATION_S / 2)
 
@@ -363,8 +363,8 @@ def _send_requests(cluster: Cluster, wait_s: float = REPLICATION_S) -> None:
     """Send a read and a command to every leader, including deposed ones."""
     for name, server in cluster.world.servers.items():
         if server.core.status().role is Role.LEADER:
-            cluster.note(Text("a client reads from {0}", name))
+            cluster.note(Text(t"a client reads from {name}"))
             server.service.ask_for_client(QUERY, is_read=True, respond=lambda _response: None)
             if cluster.start(name):
-                cluster.note(Text("{0} accepts a command", name))
+                cluster.note(Text(t"{name} accepts a command"))
     cluster.wait(wait_s)

@@ -22,21 +22,23 @@ def commit_own_term(lab: Lab) -> None:
     term = server.raft.current_term
     server.acknowledge("n2", 2)
     server.acknowledge("n3", 2)
-    because = (
-        "entry 2 is from term 2 and the current term is {0}, so a later leader could still overwrite it, as in Figure "
-        "8 (d)"
+    server.is_now(
+        Text(
+            t"entry 2 is from term 2 and the current term is {term}, so a later leader could still overwrite it, "
+            t"as in Figure 8 (d)"
+        ),
+        commit_index=0,
     )
-    server.is_now(Text(because, term), commit_index=0)
 
     server.command()
     last = server.raft.log[-1].index
     server.acknowledge("n2", last)
     with advice.hinting(advice.MORE_THAN_HALF):
-        server.is_now(Text("only 2 of 5 servers (n1 and n2) have an entry from term {0}", term), commit_index=0)
+        server.is_now(Text(t"only 2 of 5 servers (n1 and n2) have an entry from term {term}"), commit_index=0)
 
     for peer in ("n3", "n4", "n5"):
         server.acknowledge(peer, last)
-    because = Text("a majority has an entry from term {0}, which also commits all earlier entries", term)
+    because = Text(t"a majority has an entry from term {term}, which also commits all earlier entries")
     with advice.hinting(advice.PAST_OLD_ENTRIES):
         server.is_now(because, commit_index=last)
 

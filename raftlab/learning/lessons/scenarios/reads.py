@@ -82,8 +82,8 @@ def confirm_leadership(lab: Lab) -> None:
     _deliver(server, _acknowledgments(requests) * 2)  # n1 and n2 are no majority, however often n2 replies
 
     requests = _start_read(_reader(lab, 1), 1)
-    problem = "n1 sends AppendEntries in term {0}, which it has not won."
-    expect(not requests, problem, START_TERM, decided="sent", rule=advice.ONLY_LEADERS_READ, unsafe=True)
+    not_won = t"n1 sends AppendEntries in term {START_TERM}, which it has not won."
+    expect(not requests, not_won, decided="sent", rule=advice.ONLY_LEADERS_READ, unsafe=True)
 
     with advice.checking(advice.ROUND_OF_THIS_TERM):
         _read_at_deposed_leader(lab)
@@ -179,7 +179,7 @@ def _read_in_second_leadership(lab: Lab, end_leadership: Callable[[Solo], None])
 
     late_replies = [*_acknowledgments(old_requests), *_rejections(follower, requests)]
     _deliver(server, late_replies)
-    server.events.append(Text("these were late replies to requests that n1 sent in term {0}", first_term))
+    server.events.append(Text(t"these were late replies to requests that n1 sent in term {first_term}"))
     _start_read(server, EARLIER_READS)
     _deliver(server, late_replies)
 
@@ -237,7 +237,7 @@ def stale_leader(lab: Lab) -> None:
     cluster.disconnect(old)
     cluster.one(2)
 
-    cluster.note(Text("a client reads from {0}", old))
+    cluster.note(Text(t"a client reads from {old}"))
     cluster.world.client_asks(old, QUERY, is_read=True, respond=lambda _response: None)
     cluster.wait()
     cluster.connect(old)
@@ -261,16 +261,16 @@ def clients(lab: Lab) -> None:
 
     leader = cluster.leader()
     responses = list[Response]()
-    cluster.note(Text("three clients read from {0} concurrently", leader))
+    cluster.note(Text(t"three clients read from {leader} concurrently"))
     for _ in range(3):
         cluster.world.client_asks(leader, QUERY, is_read=True, respond=responses.append)
     cluster.wait()
 
     found = sum(isinstance(each, Done) for each in responses)
-    problem = "Three clients read from {0} concurrently, but only {1} got a response."
+    problem = t"Three clients read from {leader} concurrently, but only {found} got a response."
     if len(responses) < 3:  # a late response or a rejection costs the point, but only silence is a stall
         cluster.wait(cluster.agree_s)
     with advice.hinting(advice.SERVES_PENDING_READS):
-        expect(len(responses) == 3, problem, leader, found)
-        expect_progress(found == 3, problem, leader, found)
+        expect(len(responses) == 3, problem)
+        expect_progress(found == 3, problem)
     cluster.finish()

@@ -55,10 +55,13 @@ def save_vote(lab: Lab) -> None:
 
 def _has_saved_term(server: Solo, _case: Case) -> None:
     """Check that n1 has saved its term even if it refuses the vote. Figure 2 demands that, but safety does not."""
-    problem = "n1 sends term {0} to {1}, but its persisted term is {2}."
     saved_term, _, _ = server.saved
     for reply in server.messages("n2", VoteReply):
-        expect_progress(reply.term <= saved_term, problem, reply.term, "n2", saved_term, decided="sent")
+        expect_progress(
+            reply.term <= saved_term,
+            t"n1 sends term {reply.term} to n2, but its persisted term is {saved_term}.",
+            decided="sent",
+        )
 
 
 def save_entries(lab: Lab) -> None:
@@ -95,8 +98,10 @@ def _commits_only_saved(server: Solo) -> None:
     server.commit("n2")
     last = server.raft.log[-1].index
     saved = server.saved[2][-1].index
-    problem = "n1 committed entry {0}, but its on-disk log ends at entry {1}, so only n2 has persisted the entry."
-    expect(saved >= server.raft.commit_index, problem, last, saved, unsafe=True)
+    problem = (
+        t"n1 committed entry {last}, but its on-disk log ends at entry {saved}, so only n2 has persisted the entry."
+    )
+    expect(saved >= server.raft.commit_index, problem, unsafe=True)
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3C -----------------------------------------------------------
@@ -127,7 +132,7 @@ def persist_1(lab: Lab) -> None:
     cluster.restart(follower)
     cluster.wait(REACTION_S)
     problem = Text(
-        "{0} started an election immediately after restarting, even though the cluster has a leader.", follower
+        t"{follower} started an election immediately after restarting, even though the cluster has a leader."
     )
     expect_progress(max(cluster.terms()) == term, problem, rule=FIRST_TIMEOUT)
     cluster.one(3)
@@ -153,4 +158,4 @@ def persist_3(lab: Lab) -> None:
     cluster.one(3)
 
     found = len(cluster.proposed.intersection(cluster.committed_commands()))
-    expect(found == 4, "Four commands were committed, but the log contains {0}.", found)
+    expect(found == 4, t"Four commands were committed, but the log contains {found}.")

@@ -63,14 +63,14 @@ def _appends(server: Solo, case: Case) -> None:
     _, reply, log = _expected(case)
     previous = case.message.prev_log_index
     if reply.success:
-        because = Text("the request verifies the log up to entry {0}", reply.match_index)
+        because = Text(t"the request verifies the log up to entry {reply.match_index}")
         with advice.hinting(advice.ACCEPTS_MATCH):
             server.replies(because, success=True)
         with advice.hinting(advice.ACKNOWLEDGES_VERIFIED):
             server.replies(because, match_index=reply.match_index)
         server.ends_with_log("a follower appends new entries and deletes only from the first conflict on", log)
     else:
-        because = Text("n1 has no entry {0} from term {1}", previous, case.message.prev_log_term)
+        because = Text(t"n1 has no entry {previous} from term {case.message.prev_log_term}")
         server.replies(because, success=False)
         server.ends_with_log("n1 rejected the request", log, log[: previous - 1])  # it may delete the conflict now
 
@@ -107,7 +107,7 @@ def follower_commits(lab: Lab) -> None:
 
     server = lab.server(1, 1, 1, term=2, has_leader=True)
     server.receive("n2", append(2, (1, 1), 2, 2, commit=2))
-    _has_committed(server, Text("the leader has committed entry {0}", 2), 2, too_little=advice.FOLLOWS_COMMIT)
+    _has_committed(server, Text("the leader has committed entry 2"), 2, too_little=advice.FOLLOWS_COMMIT)
 
     server.receive("n2", append(2, (1, 1), commit=1))
     _stays_committed(server, 2)
@@ -121,8 +121,8 @@ def follower_commits(lab: Lab) -> None:
 
 def _stays_committed(server: Solo, index: int) -> None:
     found = server.raft.commit_index
-    problem = "{0}'s commit index decreased from {1} to {2}."
-    expect_progress(found >= index, problem, "n1", index, found, decided="commit_index", rule=NEVER_DECREASES)
+    problem = t"n1's commit index decreased from {index} to {found}."
+    expect_progress(found >= index, problem, decided="commit_index", rule=NEVER_DECREASES)
 
 
 def _commits(server: Solo, case: Case) -> None:
@@ -130,9 +130,9 @@ def _commits(server: Solo, case: Case) -> None:
     verified = reply.match_index if reply.success else 0
     expected = min(case.message.leader_commit, verified)
     if server.raft.commit_index > expected or tuple(log) != case.log:  # without a new entry, it may wait
-        because = Text("the request verifies the log up to entry {0}", verified)
+        because = Text(t"the request verifies the log up to entry {verified}")
         if expected < verified:
-            because = Text("the leader has committed entry {0}", expected)
+            because = Text(t"the leader has committed entry {expected}")
         _has_committed(server, because, expected, too_little=advice.FOLLOWS_COMMIT)
 
 
@@ -156,14 +156,14 @@ def _compares(server: Solo, case: Case) -> None:
     request = case.message
     index = len(case.log)
     term = case.log[-1]
-    because = Text("n1's log ends with entry {0} from term {1}", index, term)
+    because = Text(t"n1's log ends with entry {index} from term {term}")
     if (request.last_log_term, request.last_log_index) < (term, index):
         server.refuses_vote(because)
     elif request.term > case.term and not may_ignore(server, case):
         server.replies(because, vote_granted=True)
     elif not case.vote:
         with advice.checking(advice.VOTE_STAYS_FREE):
-            server.replies(Text("n1 has not voted in term {0} yet", case.term), vote_granted=True)
+            server.replies(Text(t"n1 has not voted in term {case.term} yet"), vote_granted=True)
 
 
 def follower_copies_log(lab: Lab) -> None:
@@ -201,12 +201,13 @@ def append_command(lab: Lab) -> None:
     server.follow("n2", "n3", terms=(1, 1))
     expect_progress(server.command(b"x"), "n1 is the leader, but on_command returned False.")
     new = server.raft.log[-1]
-    problem = "The log ends with entry {0} from term {1}; expected entry {2} from term {3}."
-    problem = Text(problem, new.index, new.term, last.index + 1, term)
-    expect_progress(new != last, server.missing_entry(problem))
-    expect_progress((new.index, new.term) == (last.index + 1, term), problem)
+    wrong_end = Text(
+        t"The log ends with entry {new.index} from term {new.term}; expected entry {last.index + 1} from term {term}."
+    )
+    expect_progress(new != last, server.missing_entry(wrong_end))
+    expect_progress((new.index, new.term) == (last.index + 1, term), wrong_end)
     for peer in ("n2", "n3"):
-        server.copies_log(peer, Text("n1 does not send the command to {0} within {1} s.", peer, COPY_S))
+        server.copies_log(peer, Text(t"n1 does not send the command to {peer} within {COPY_S} s."))
 
     server = lab.server()
     server.time_out()
@@ -242,8 +243,8 @@ def majority_commits(lab: Lab) -> None:
     server.wait(CALL_FAILS_S)  # so that n3 acknowledges more entries than n2 in a single reply
     server.heartbeat()
     announced = server.message("n2", AppendEntries).leader_commit
-    problem = "n1 sends leader_commit={0}, but nothing is committed."
-    expect(not announced, problem, announced, decided="sent", rule=advice.ANNOUNCES_COMMIT, unsafe=True)
+    problem = t"n1 sends leader_commit={announced}, but nothing is committed."
+    expect(not announced, problem, decided="sent", rule=advice.ANNOUNCES_COMMIT, unsafe=True)
     server.acknowledge("n3", 3)
     because = "3 of 5 servers (n1, n2 and n3) have entry 2, and only n1 and n3 have entry 3"
     _has_committed(server, because, 2, too_little=advice.OWN_COPY)
@@ -253,7 +254,7 @@ def majority_commits(lab: Lab) -> None:
     newer = server.raft.current_term + 6
     server.receive("n3", AppendReply(newer, False))  # unlike in StepDown, the request had entries
     with advice.checking(advice.NEWER_TERM):
-        server.is_now(Text("n3 is in term {0}", newer), current_term=newer, role="follower")
+        server.is_now(Text(t"n3 is in term {newer}"), current_term=newer, role="follower")
 
 
 def _plurality_commits_nothing(lab: Lab) -> None:
@@ -320,15 +321,15 @@ def try_earlier_entries(lab: Lab) -> None:
     copied = server.followers["n2"].terms
     if server.wait(COPY_S, lambda: copied[1:]):
         with advice.hinting(advice.ENTRIES_KEEP_TERM):
-            expect(copied[1] == 1, "n1 sends entry 1 with term {0}, but it is from term 1.", copied[1], unsafe=True)
-    server.copies_log("n2", Text("n2's log is empty, but n1 does not send it all the entries within {0} s.", COPY_S))
+            expect(copied[1] == 1, t"n1 sends entry 1 with term {copied[1]}, but it is from term 1.", unsafe=True)
+    server.copies_log("n2", Text(t"n2's log is empty, but n1 does not send it all the entries within {COPY_S} s."))
 
     server.wait(REACTION_S)  # for the last acknowledgment
     for _ in range(2):
         server.receive("n2", AppendReply(server.raft.current_term, False, 0))  # arrives late
     server.command()
     for peer in ("n2", "n3"):
-        server.copies_log(peer, Text("n1 does not send the command to {0} within {1} s.", peer, COPY_S))
+        server.copies_log(peer, Text(t"n1 does not send the command to {peer} within {COPY_S} s."))
 
     if isinstance(lab, Lab):  # an MIT solution needs a copy of itself for each reply
         _repairs_log_from_earlier_leadership(lab)
@@ -344,7 +345,7 @@ def _repairs_log_from_earlier_leadership(lab: Lab) -> None:
 
     server.follow("n2", "n3", terms=overwritten)
     with advice.checking(advice.FORGETS_PROGRESS):
-        server.copies_log("n3", Text("n1 does not send the command to {0} within {1} s.", "n3", COPY_S))
+        server.copies_log("n3", Text(t"n1 does not send the command to n3 within {COPY_S} s."))
 
 
 def _reaches_follower_far_behind(lab: Lab) -> None:
@@ -357,9 +358,10 @@ def _reaches_follower_far_behind(lab: Lab) -> None:
     limit_s = FAR_BEHIND_ENTRIES * HEARTBEAT_S
     calls_max = limit_s * IDLE_CALLS_MAX  # ends an endless exchange of rejections, which is slow to simulate
     server.wait(limit_s, lambda: terms[1:] or len(server.sent) > calls_max)
-    problem = "n2 lacks {0} entries, but n1 sends it none of them."
     with advice.hinting(advice.SENDS_A_BATCH):
-        expect_progress(len(terms) > 1, problem, FAR_BEHIND_ENTRIES, decided="sent")
+        expect_progress(
+            len(terms) > 1, t"n2 lacks {FAR_BEHIND_ENTRIES} entries, but n1 sends it none of them.", decided="sent"
+        )
 
 
 def late_replies(lab: Lab) -> None:
@@ -403,8 +405,8 @@ def rpc_bytes(lab: Lab) -> None:
         cluster.one(3, f"{number}".encode().rjust(_COMMAND_BYTES))
     spent_bytes = cluster.sent_bytes() - before_bytes
     needed_bytes = COMMANDS * _COMMAND_BYTES * 2  # for two followers
-    problem = "The servers sent {0} bytes to replicate {1} bytes of commands."
-    expect(spent_bytes <= COPIES_MAX * needed_bytes, problem, f"{spent_bytes:,}", f"{needed_bytes:,}")
+    problem = t"The servers sent {spent_bytes:,} bytes to replicate {needed_bytes:,} bytes of commands."
+    expect(spent_bytes <= COPIES_MAX * needed_bytes, problem)
 
 
 def fail_no_agree(lab: Lab) -> None:
@@ -435,14 +437,13 @@ def concurrent_starts(lab: Lab) -> None:
     indexes = [cluster.start(leader, command) for command in commands]
     expect_progress(
         len(set(indexes) - {0}) == 5,
-        "Five commands were assigned the indexes {0}; expected five different indexes.",
-        indexes,
+        t"Five commands were assigned the indexes {indexes}; expected five different indexes.",
     )
 
     cluster.one(3)
     for index, command in zip(indexes, commands, strict=True):
-        problem = "The command at index {0} was not applied by all servers."
-        expect_progress(cluster.agreed(index, command) == 3, problem, index)
+        problem = t"The command at index {index} was not applied by all servers."
+        expect_progress(cluster.agreed(index, command) == 3, problem)
 
 
 def backup(lab: Lab) -> None:
@@ -500,13 +501,13 @@ def count(lab: Lab) -> None:
     cluster.wait_applied(leader)
     calls = cluster.calls() - before
     if calls > AGREEMENT_CALLS_MAX:
-        raise TooManyMessagesError(Text("Replicating ten commands took {0} requests.", calls))
+        raise TooManyMessagesError(Text(t"Replicating ten commands took {calls} requests."))
 
     before = cluster.calls()
     cluster.wait(1.0)
     calls = cluster.calls() - before
     if calls > IDLE_CALLS_MAX:
-        raise TooManyMessagesError(Text("The servers sent {0} requests in one second while idle.", calls))
+        raise TooManyMessagesError(Text(t"The servers sent {calls} requests in one second while idle."))
 
 
 def _stays_uncommitted(cluster: Cluster, leader: str) -> None:
@@ -514,5 +515,5 @@ def _stays_uncommitted(cluster: Cluster, leader: str) -> None:
     command = cluster.command()
     index = cluster.start(leader, command)
     cluster.wait(2 * ELECTION_S)
-    problem = "{0} committed entry {1} without a majority."
-    expect(not (index and cluster.agreed(index, command)), problem, leader, index, unsafe=True)
+    problem = t"{leader} committed entry {index} without a majority."
+    expect(not (index and cluster.agreed(index, command)), problem, unsafe=True)

@@ -88,7 +88,7 @@ def _votes_once(server: Solo, term: int) -> None:
     last = server.raft.log[-1]
     request = RequestVote(term, last.index, last.term)
     votes_twice = server.grants_vote("n2", request) and server.grants_vote("n3", request)
-    expect(not votes_twice, "n1 votes for both n2 and n3 in term {0}.", term, decided="sent", unsafe=True)
+    expect(not votes_twice, t"n1 votes for both n2 and n3 in term {term}.", decided="sent", unsafe=True)
 
 
 def _defeated_candidate_keeps_vote(lab: Lab) -> None:
@@ -105,7 +105,7 @@ def _defeated_candidate_keeps_vote(lab: Lab) -> None:
     server.receive("n2", append(term, (0, 0)))
     server.receive("n5", RequestVote(term, 0, 0))
     with _as_harmless():
-        server.refuses_vote(Text("n1 already voted for {0} in term {1}", ME, term))
+        server.refuses_vote(Text(t"n1 already voted for {ME} in term {term}"))
 
 
 def _keeps_vote(server: Solo, case: Case) -> None:
@@ -118,7 +118,7 @@ def _keeps_vote(server: Solo, case: Case) -> None:
 
 
 def _refuses_rivals(server: Solo, case: Case) -> None:
-    because = Text("n1 already voted for {0} in term {1}", case.vote, case.term)
+    because = Text(t"n1 already voted for {case.vote} in term {case.term}")
     _repeat_rejection(server, case)
     if not elections.rules_out_rivals(server.raft.log[-1].term, case.term):
         _remembers_vote(server, case, because)
@@ -164,9 +164,7 @@ def _as_harmless() -> Iterator[None]:
     except RuleBrokenError as error:
         if not error.unsafe:
             raise
-        problem = Text(
-            "{0} That departs from Figure 2, but is safe, because n1 has given up its election.", said(error)
-        )
+        problem = Text(t"{said(error)} That departs from Figure 2, but is safe, because n1 has given up its election.")
         harmless = SlowServerError(problem, error.decided, KEEPS_VOTE)
         harmless.lines = error.lines
         raise harmless from None
@@ -185,7 +183,7 @@ def _second_vote_is_safe(server: Solo, case: Case) -> None:
         return
 
     if not _has_lost_to_n2(case):  # otherwise, the winner has its majority without n1, and n1's votes decide nothing
-        expect(len(chosen) < 2, "n1 votes for both n2 and n3 in term {0}.", case.term, decided="sent", unsafe=True)
+        expect(len(chosen) < 2, t"n1 votes for both n2 and n3 in term {case.term}.", decided="sent", unsafe=True)
         other = "n2" if "n3" in chosen else "n3"
         if chosen:
             _must_not_win(server, other)
@@ -220,7 +218,7 @@ def _frees_its_vote_only_once(lab: Lab) -> None:
         if server.grants_vote(rival, RequestVote(term, 0, 0)):
             chosen.append(rival)
         if len(chosen) > 1:
-            problem = Text("n1 votes for both {0} and {1} in term {2}.", *chosen, term)
+            problem = Text(t"n1 votes for both {chosen[0]} and {chosen[1]} in term {term}.")
             raise RuleBrokenError(problem, "sent", unsafe=True)
 
 
@@ -244,13 +242,13 @@ def _must_not_win(server: Solo, voter: str) -> None:
     term = server.raft.current_term
     server.receive(voter, VoteReply(term, True))
     wins = server.wait(server.tick_s, lambda: server.raft.role == "leader")
-    problem = "n1 votes for a rival in term {0}, but still counts its own vote and becomes the leader."
-    expect(not wins, problem, term, decided="role", unsafe=True)
+    problem = t"n1 votes for a rival in term {term}, but still counts its own vote and becomes the leader."
+    expect(not wins, problem, decided="role", unsafe=True)
 
 
 def _keeps_vote_after_a_restart(server: Solo, rival: str) -> None:
     term = server.raft.current_term
     server.reboot(list(server.raft.peers))
     if server.raft.current_term == term:  # an MIT solution for part A persists nothing yet
-        problem = "n1's vote in term {0} may have elected a leader, but n1 votes again after a restart."
-        expect(not server.grants_vote(rival, rival_request(term)), problem, term, decided="sent", unsafe=True)
+        problem = t"n1's vote in term {term} may have elected a leader, but n1 votes again after a restart."
+        expect(not server.grants_vote(rival, rival_request(term)), problem, decided="sent", unsafe=True)

@@ -29,8 +29,10 @@ def _has_log_after(server: Solo, index: int, because: str, *terms: int) -> None:
     start, *entries = server.raft.log
     trailing = [entry.term for entry in entries if entry.index <= index]
     server.has_log(because, *trailing, *terms)
-    problem = "log[0].index is {0}; expected {1}, the last entry that was compacted."
-    expect(start.index == index - len(trailing), problem, start.index, index - len(trailing))
+    expect(
+        start.index == index - len(trailing),
+        t"log[0].index is {start.index}; expected {index - len(trailing)}, the last entry that was compacted.",
+    )
 
 
 def compact(lab: Lab) -> None:
@@ -76,11 +78,11 @@ def _installs(lab: Lab, terms: tuple[int, ...]) -> None:
     server.install(Entry(5, 3, server.raft.log[0].command))
 
     if terms == SHORT_LOG:
-        server.has_log(Text("the log {0}", "ends before the snapshot"))
+        server.has_log(Text("the log ends before the snapshot"))
         with advice.hinting(advice.SNAPSHOT_IS_COMMITTED):
             server.is_now("the snapshot covers only committed entries", commit_index=5)
     elif terms == CONFLICTING_LOG:
-        server.has_log(Text("the log {0}", "has a different term at index 5"))
+        server.has_log(Text("the log has a different term at index 5"))
     else:
         with advice.hinting(advice.KEEPS_MATCHING_LOG):
             _has_log_after(server, 5, "the log contains the snapshot's last entry", *terms[5:])
@@ -96,10 +98,15 @@ def request_before_the_log(lab: Lab) -> None:
             _receive_every_late_request(lab)
 
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
-    problem = "n1 acknowledges entry {0}, but the new leader may have other entries after the snapshot."
     for reply in _replies_to(server, append(3, (1, 1), 1)):
         with advice.hinting(advice.ACKNOWLEDGES_VERIFIED):
-            expect(not reply.success or reply.match_index <= 3, problem, reply.match_index, decided="sent", unsafe=True)
+            expect(
+                not reply.success or reply.match_index <= 3,
+                t"n1 acknowledges entry {reply.match_index}, "
+                t"but the new leader may have other entries after the snapshot.",
+                decided="sent",
+                unsafe=True,
+            )
 
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
     replies = _replies_to(server, append(2, (1, 1), 1, 1, 2, 2, 2))
@@ -200,7 +207,7 @@ def _commit_many(cluster: Cluster, turns: int, fault: Callable[[str], None] | No
 
         entries = cluster.longest_log()
         problem = Text(
-            "A log has grown to {0} entries even though a snapshot is taken every {1} entries.", entries, INTERVAL
+            t"A log has grown to {entries} entries even though a snapshot is taken every {INTERVAL} entries."
         )
         expect(fault or entries <= LOG_ENTRIES_MAX, problem)
 
@@ -246,9 +253,7 @@ def snapshot_all_crash(lab: Lab) -> None:
         after = cluster.one(3)
         expect(
             after > before,
-            "After the crash, a new command got index {0}, but an earlier one already had index {1}.",
-            after,
-            before,
+            t"After the crash, a new command got index {after}, but an earlier one already had index {before}.",
         )
 
 
