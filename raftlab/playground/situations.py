@@ -41,13 +41,13 @@ class QuizQuestion:
     def choices(self) -> Sequence[str]:
         return self.run.running()
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         """Run the copy forward, and return the answer."""
         raise NotImplementedError
 
     def answer(self) -> list[str]:
         """What happens next."""
-        return self.find(self.run.copy())
+        return self.answer_from(self.run.copy())
 
     def show(self) -> Iterator[float]:
         """Play out the outcome after the answer. Yields how many seconds to let the cluster run."""
@@ -75,7 +75,7 @@ class FirstLeader(QuizQuestion):
     def prepare(self) -> None:
         self.run.wait(0.1)
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         return [copy.leader()]
 
 
@@ -98,7 +98,7 @@ class Votes(QuizQuestion):
     def choices(self) -> Sequence[str]:
         return "1", "2", "3", "4", "5"
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         copy.leader()
         return [str(len(copy.events("became_leader")[-1][1]["votes"]))]
 
@@ -168,7 +168,7 @@ class WhoCanWin(ShorterLogs):
     )
     many = True
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         return [name for name in copy.running() if copy.can_win(name)]
 
 
@@ -185,7 +185,7 @@ class WhoVotes(ShorterLogs):
         super().prepare()
         self.parts["candidate"] = self.run.choose(*self.run.running())
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         candidate = self.parts["candidate"]
         copy.end_timer(candidate)
         copy.wait(ELECTION_S)
@@ -216,7 +216,7 @@ class IsCommitted(QuizQuestion):
     def choices(self) -> Sequence[str]:
         return YES, NO
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         """Run the copy forward, and answer whether the leader commits its last entry.
 
         Only a commit as the leader counts. Its successor may commit the entry later, or replace it.
@@ -295,7 +295,7 @@ class MayBeLost(QuizQuestion):
         run.cluster.act("heal")
         self.parts = {"failed": leader}
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         kept = [copy.commands(name) for name in copy.running() if copy.can_win(name)]
         return [text for text in copy.commands(self.parts["failed"]) if not all(text in each for each in kept)]
 
@@ -325,7 +325,7 @@ class TwoLeaders(QuizQuestion):
     def choices(self) -> Sequence[str]:
         return "0", "1", "2"
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         copy.wait(LATER_S)
         return [str(sum(map(copy.leads, copy.running())))]
 
@@ -379,7 +379,7 @@ class TwoLogs(QuizQuestion):
     def choices(self) -> Sequence[str]:
         return self.parts["lost"], self.parts["kept"], Text("both")
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         copy.cluster.act("heal")
         copy.wait(2 * AGREEMENT_S)
         return copy.commands(self.parts["old"])
@@ -402,7 +402,7 @@ class OldRead(TwoLogs):
     def choices(self) -> Sequence[str]:
         return Text("its value of x"), Text("nothing")
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         copy.cluster.act("read", self.parts["old"])
         copy.wait(AGREEMENT_S)
         names = {name for _, _, name, _ in copy.cluster.take_records().events}
@@ -469,7 +469,7 @@ class Figure8(QuizQuestion):
     def choices(self) -> Sequence[str]:
         return Text("it stays"), Text("it is replaced")
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         self.let_n5_win(copy)
         copy.wait(2 * AGREEMENT_S)
         return [self.choices()[copy.server("n2").core.log.term_at(2) != 1]]
@@ -497,7 +497,7 @@ class Figure8Safe(Figure8):
     def choices(self) -> Sequence[str]:
         return YES, NO
 
-    def find(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: Run) -> list[str]:
         self.let_n5_win(copy)
         copy.wait(ELECTION_S)
         return [YES if copy.leads("n5") else NO]

@@ -314,7 +314,7 @@ def test_figure_8_is_as_its_text_says():
     task = Figure8.for_course()
     assert [name for name in task.run.running() if task.run.server(name).core.log.last_index == 3] == ["n1", "n2"]
     copy = task.run.copy()
-    task.find(copy)
+    task.answer_from(copy)
     assert set(copy.events("became_leader")[-1][1]["votes"]) == {"n3", "n4", "n5"}
 
 

@@ -1,6 +1,7 @@
 """Checks of the client scenario and the histories."""
 
 import re
+from collections.abc import Sequence
 
 from msgspec import UNSET
 from msgspec.structs import replace
@@ -181,6 +182,7 @@ def linearizability(run: Run) -> Checked:
     may_lose_writes = run.primary and run.primary.asynchronous  # a new primary may be behind
     found = anomalies.wrong_values() if may_lose_writes else anomalies.of_keys()
     violations = [_with_setting(run, render(anomaly, to_utc)) for anomaly in found]
+    doubts = _doubts_about_order(run.histories, [] if may_lose_writes else anomalies.undecided_keys())
 
     unknown = sum(operation.result == "unknown" for operation in operations)
     completed = sum(operation.result == "ok" for operation in operations)
@@ -188,17 +190,21 @@ def linearizability(run: Run) -> Checked:
         f"{counted(completed, 'operation')} by {count_clients(operations)} on "
         f"{counted(len(run.histories.by_key), 'key')}; {unknown} more without a response"
     )
+    return Checked(completed, detail, violations, doubts)
 
-    limits = filter(None, [run.histories.limit])
-    missing = [*run.histories.weighed.questions, *_undecided(run.histories), *limits]
-    if not may_lose_writes:
-        missing += [
+
+def _doubts_about_order(histories: Histories, undecided_stale_keys: Sequence[str]) -> list[str]:
+    """Why a history without a violation may still not be linearizable."""
+    doubts = [*histories.weighed.questions, *_undecided(histories)]
+    if histories.limit:
+        doubts.append(histories.limit)
+    for key in undecided_stale_keys:
+        doubts.append(
             f"key {key}: the search with stale reads ran out of time or memory. Use more keys in the workload."
-            for key in anomalies.undecided_keys()
-        ]
-    if not any(operation.result == "ok" and operation.output is not UNSET for operation in operations):
-        missing.append("No response contains a value, so there is nothing to check. Add reads to the workload.")
-    return Checked(completed, detail, violations, missing)
+        )
+    if not any(operation.result == "ok" and operation.output is not UNSET for operation in histories.operations):
+        doubts.append("No response contains a value, so there is nothing to check. Add reads to the workload.")
+    return doubts
 
 
 def _with_setting(run: Run, found: Violation) -> Violation:

@@ -27,18 +27,19 @@ def between_responses(faults: Sequence[Fault], operations: Sequence[Operation]) 
     """Shorten each fault that stops nodes, because they can still respond while the lab installs or clears it."""
     responses = sorted((done.end / 1e9, done.node) for done in operations if done.node and done.result == "ok")
 
-    def responded(fault: Fault, *span: str) -> list[str]:
-        first, last = (bisect_left(responses, (to_unix_s(ts), "")) for ts in span)
+    def response_times(fault: Fault, from_ts: str, to_ts: str) -> list[str]:
+        first = bisect_left(responses, (to_unix_s(from_ts), ""))
+        last = bisect_left(responses, (to_unix_s(to_ts), ""))
         return [utc(at_s) for at_s, node in responses[first:last] if node in fault.nodes]
 
     def shortened(fault: Fault) -> Fault:
-        begin, end = fault.acted or ("", "")
-        if begin >= end or not action_named(fault.action).stops:
+        installed_ts, clearing_ts = fault.acted or ("", "")
+        if installed_ts >= clearing_ts or not action_named(fault.action).stops:
             return fault
 
-        ts = max(responded(fault, fault.ts, begin), default=fault.ts)
-        end_ts = min(responded(fault, end, fault.end_ts), default=fault.end_ts)
-        return replace(fault, ts=ts, end_ts=end_ts)
+        last_response_before = max(response_times(fault, fault.ts, installed_ts), default=fault.ts)
+        first_response_after = min(response_times(fault, clearing_ts, fault.end_ts), default=fault.end_ts)
+        return replace(fault, ts=last_response_before, end_ts=first_response_after)
 
     return [*map(shortened, faults)]
 

@@ -187,12 +187,15 @@ class Host:
         send_signal(self._process, signal.SIGPROF if self.is_class else signal.SIGKILL)
 
     def explain(self, trace: str, has_printed: bool = False) -> ProgramError:
-        """Explain why a Python process exited, based on its stack dump."""
-        found = re.findall(r'File "([^"\n]+)", line (\d+)', trace)
-        lines, place = student_lines(((path, int(line)) for path, line in found), str(self._file))
-        if reason := re.search("Fatal Python error: .*", trace):
-            problem = Text(t"Your class crashed its process: {reason[0]}.")
-        elif "most recent call first" in trace:
+        """Explain why a Python process exited. `trace` is the stack that faulthandler dumped, if any."""
+        frames = re.findall(r'File "([^"\n]+)", line (\d+)', trace)
+        lines, place = student_lines(((path, int(line)) for path, line in frames), str(self._file))
+
+        crash = re.search("Fatal Python error: .*", trace)
+        has_timed_out = "most recent call first" in trace  # without a crash, only a time limit dumps the stack
+        if crash:
+            problem = Text(t"Your class crashed its process: {crash[0]}.")
+        elif has_timed_out:
             self.failures += 1
             problem = did_not_return(self._exceeded_limit_s(), place, may_wait=self._is_interrupted)
         else:

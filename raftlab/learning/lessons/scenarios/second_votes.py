@@ -138,6 +138,7 @@ def _refuses_rivals(server: Solo, case: Case) -> None:
 
 
 def _remembers_vote(server: Solo, case: Case, because: str) -> None:
+    """Fail if n1 has cleared its vote. Any other value passes, because only its replies can do harm."""
     if not server.raft.voted_for:
         with advice.hinting(KEEPS_VOTE[1]):
             server.is_now(because, voted_for=case.vote)
