@@ -15,7 +15,9 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
+from raftlab.remote import programs
 from raftlab.remote.kubernetes.release import lab_context
+from tests.kubectl import Kubectl, serving
 
 # pytest-xdist sets a terminal width of 80 columns for its workers, but tests check tables without a limit.
 os.environ.pop("COLUMNS", None)
@@ -168,6 +170,15 @@ def no_leftover_signal_handler() -> Iterator[None]:
     before = signal.getsignal(signal.SIGTERM)
     yield
     signal.signal(signal.SIGTERM, before)
+
+
+@pytest.fixture
+def kubectl(monkeypatch: pytest.MonkeyPatch) -> Iterator[Kubectl]:
+    """An empty cluster in memory, which answers every call of kubectl."""
+    with serving() as kubectl:
+        monkeypatch.setattr(programs, "run", kubectl.run)
+        monkeypatch.setenv("PATH", str(kubectl.path.parent), prepend=":")
+        yield kubectl
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

@@ -8,31 +8,12 @@ import pytest
 from roles.upgrade.filter_plugins.upgrade_filters import compare_images
 from tests.ansible.conftest import ROOT, fake_docker, write_playbook
 from tests.integration.conftest import RunningCluster
+from tests.kubectl import Program, chart_nodes, node_pod
 from tests.sampling import nightly
 
 ELSEWHERE = {"kube_context": "none"}
 COPY = "a.volumes.tar.gz"  # unlike a backup, it is not read before the step begins
-NODES = {
-    "metadata": {"name": "raft", "annotations": {"raft-zmq/replicas": "1"}},
-    "spec": {
-        "replicas": 1,
-        "template": {"spec": {"containers": [{"name": "raft", "image": "localhost:5001/server:1"}]}},
-    },
-}
-POD = {"status": {"containerStatuses": [{"name": "raft", "started": True}]}}
-KUBECTL = f"""#!/bin/sh
-case "$*" in
-  *" get statefulset"*) echo '{json.dumps({"items": [NODES]})}' ;;
-  *" get pods "*jsonpath*) [ -e "${{0%/*}}/options" ] && echo server:2 b || echo server:1 a ;;
-  *" get pods "*) echo '{json.dumps({"items": [POD]})}' ;;
-  *" exec "*" -- raftctl "*)
-    while [ "$1" != raftctl ]; do shift; done; shift
-    exec {sys.executable} -m raft_zmq.cli.ctl --config="$CLUSTER" "$@" ;;
-  *" get secrets "*) echo '{{"items": []}}' ;;
-  *" rollout status "* | *" diff "* | *" get secret "*) ;;
-  *) echo "unexpected command: $*" >&2; exit 1 ;;
-esac
-"""
+NODES = chart_nodes(replicas=1, containers=[{"name": "raft", "image": "localhost:5001/server:1"}])
 # Like Helm, it reads the values. Ansible fails if a command has ended before its input is written.
 HELM = """#!/bin/sh
 case "$*" in
@@ -46,17 +27,29 @@ esac
 """
 
 
-def install_stubs(folder, version="v3.19.5", own_values=None, changed_values='{"a": 1}'):
+@pytest.fixture(autouse=True)
+def release(kubectl, tmp_path):
+    kubectl.objects = [NODES, node_pod("raft-0", containerStatuses=[{"name": "raft", "started": True}])]
+    kubectl.replies["get pods .*jsonpath"] = lambda _: "server:2 b" if (tmp_path / "options").exists() else "server:1 a"
+    (tmp_path / "kubectl").symlink_to(kubectl.path)
+
+
+def connect(kubectl, config):
+    """Let raftctl in the pods use this client configuration."""
+    raftctl = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={config}"]
+    kubectl.replies["-- raftctl "] = lambda call: Program([*raftctl, *call.program[1:]])
+
+
+def install_helm(folder, version="v3.19.5", own_values=None, changed_values='{"a": 1}'):
     helm = HELM.format(folder=folder, version=version, own_values=json.dumps(own_values), changed_values=changed_values)
-    for name, script in (("kubectl", KUBECTL), ("helm", helm)):
-        (folder / name).write_text(script)
-        (folder / name).chmod(0o755)
+    (folder / "helm").write_text(helm)
+    (folder / "helm").chmod(0o755)
 
 
 @pytest.fixture
 def install_empty(play, tmp_path):
     """Run only the part of a restore that installs the release."""
-    install_stubs(tmp_path)
+    install_helm(tmp_path)
     decide = {"import_role": {"name": "decide"}, "vars": {"decide_step": "restore"}}
     playbook = write_playbook(tmp_path, [decide, {"import_role": {"name": "restore", "tasks_from": "install_empty"}}])
     options = {"environment": fake_docker(tmp_path, "echo amd64"), "lab_tools_dir": str(tmp_path)}
@@ -102,7 +95,7 @@ def test_unusable_request_is_rejected(play, playbook, variables, problem):
 )
 def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, options):
     """Helm 4 accepts the first option only with the second one, if Helm 3 installed the release."""
-    install_stubs(tmp_path, version)
+    install_helm(tmp_path, version)
     values = {"large": "x" * 100_000}  # more than a pipe holds, so a command that does not read them always fails
     done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), lab_chart_values=values, **ELSEWHERE)
     assert done.returncode == 0, done.output
@@ -114,7 +107,7 @@ def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, opti
 
 @pytest.mark.upgrades
 def test_upgrade_without_a_change_adds_no_revision(play, tmp_path):
-    install_stubs(tmp_path, changed_values="null")
+    install_helm(tmp_path, changed_values="null")
 
     done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), **ELSEWHERE)
 
@@ -126,7 +119,7 @@ def test_upgrade_without_a_change_adds_no_revision(play, tmp_path):
 @pytest.mark.nightly
 @pytest.mark.upgrades
 def test_check_mode_shows_the_differences(play, tmp_path):
-    install_stubs(tmp_path)
+    install_helm(tmp_path)
 
     done = play("playbooks/upgrade.yml", "--check", "--diff", lab_tools_dir=str(tmp_path), **ELSEWHERE)
 
@@ -154,7 +147,7 @@ def test_upgrade_says_whether_the_images_changed(before, after, said):
 @pytest.mark.nightly
 @pytest.mark.upgrades
 def test_upgrade_does_not_log_the_installed_values(play, tmp_path):
-    install_stubs(tmp_path, own_values={"extraEnv": [{"name": "TOKEN", "value": "confidential"}]})
+    install_helm(tmp_path, own_values={"extraEnv": [{"name": "TOKEN", "value": "confidential"}]})
     verbose = {"ANSIBLE_VERBOSITY": "1"}
 
     done = play("playbooks/upgrade.yml", environment=verbose, lab_tools_dir=str(tmp_path), **ELSEWHERE)
@@ -166,7 +159,7 @@ def test_upgrade_does_not_log_the_installed_values(play, tmp_path):
 @pytest.mark.nightly
 @pytest.mark.upgrades
 def test_upgrade_says_why_helm_cannot_read_the_values(play, tmp_path):
-    install_stubs(tmp_path)
+    install_helm(tmp_path)
     (tmp_path / "helm").write_text("#!/bin/sh\necho 'Error: release: not found' >&2; exit 1")
 
     done = play("playbooks/upgrade.yml", lab_tools_dir=str(tmp_path), **ELSEWHERE)
@@ -232,14 +225,13 @@ def test_restore_that_could_revive_keys_prints_both_commands(install_empty, tmp_
 
 
 @pytest.mark.backups
-def test_failed_backup_keeps_the_previous_one(play, tmp_path):
-    (tmp_path / "kubectl").write_text(KUBECTL)
-    (tmp_path / "kubectl").chmod(0o755)
+def test_failed_backup_keeps_the_previous_one(play, kubectl, tmp_path):
+    connect(kubectl, tmp_path / "missing.yaml")
     backup = tmp_path / "backup"
     backup.write_text("previous")
     options = {**ELSEWHERE, "lab_tools_dir": str(tmp_path), "backup": str(backup)}
 
-    done = play("playbooks/backup.yml", environment={"CLUSTER": str(tmp_path / "missing.yaml")}, **options)
+    done = play("playbooks/backup.yml", **options)
 
     assert done.returncode != 0
     assert "missing.yaml" in done.output
@@ -248,14 +240,14 @@ def test_failed_backup_keeps_the_previous_one(play, tmp_path):
 
 @pytest.mark.backups
 @pytest.mark.slow
-def test_backup_is_restored(play, tmp_path):
+def test_backup_is_restored(play, kubectl, tmp_path):
     """A backup may have any name, even that of an archive."""
-    install_stubs(tmp_path)
+    install_helm(tmp_path)
     cluster = RunningCluster(tmp_path / "my cluster", ["n1"], {"auth": "none"})
+    connect(kubectl, cluster.config_file)
     options = {**ELSEWHERE, "lab_tools_dir": str(tmp_path), "backup": str(tmp_path / "my backup.tar.gz")}
     options["checkout"] = tmp_path  # this callback writes to `build`, which a running lab may use
     options["environment"] = {
-        "CLUSTER": str(cluster.config_file),
         "ANSIBLE_STDOUT_CALLBACK": "lab",
         "ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg",
     }

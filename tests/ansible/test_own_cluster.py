@@ -8,19 +8,19 @@ import pytest
 
 from roles.validate.filter_plugins.validate_filters import next_steps
 from tests.ansible.conftest import ROOT, fake_docker
+from tests.kubectl import Exit
 
 MINIKUBE = {"name": "minikube", "context": {"cluster": "minikube", "user": "minikube"}}
 
 
 @pytest.fixture
-def refusal(play, tmp_path):
+def refusal(play, kubectl, tmp_path):
     """Run a playbook on a machine without a lab. It must fail without a request to any cluster."""
 
+    (tmp_path / "kubectl").symlink_to(kubectl.path)
+
     def refusal(playbook, context, docker="true", **settings):
-        response = f"echo '{json.dumps(context)}'" if context else "exit 1"
-        (tmp_path / "calls").touch()
-        (tmp_path / "kubectl").write_text(f'#!/bin/sh\necho "$1 $2" >>{tmp_path}/calls\n{response}\n')
-        (tmp_path / "kubectl").chmod(0o755)
+        kubectl.replies["config view"] = json.dumps(context) if context else Exit("")
         fake_docker(tmp_path, docker)
 
         settings |= dict.fromkeys(("lab_tools_dir", "lab_build_dir", "lab_artifacts_dir"), str(tmp_path))
@@ -28,7 +28,7 @@ def refusal(play, tmp_path):
         done = play(f"{ROOT}/{playbook}", checkout=tmp_path, environment=environment, lab_platform="auto", **settings)
 
         assert done.returncode == 2, done.output
-        assert set((tmp_path / "calls").read_text().splitlines()) <= {"config view"}
+        assert all(call.words == ["config", "view"] for call in kubectl.calls)
         return done.output
 
     return refusal

@@ -1,65 +1,125 @@
-"""`playbooks/scale.yml` with a stand-in for kubectl, which rejects harmful commands (tests/ansible/kubectl.py)."""
+"""`playbooks/scale.yml` with a release that rejects what would harm a real one."""
 
 import json
-import sys
-from pathlib import Path
 
 import pytest
 
 from tests.ansible.conftest import ROOT
+from tests.kubectl import Exit, chart_nodes, made
 
 pytestmark = pytest.mark.scaling
 
+INTERRUPTED = Exit("", 130)  # as after Ctrl-C; the playbook repeats a command with exit code 1 for a minute
+
+
+def names(number):
+    return [f"raft-{ordinal}" for ordinal in range(number)]
+
+
+class Release:
+    """Its pods, members and volumes. The change with the number `stop_at` takes effect, but does not return."""
+
+    def __init__(self, kubectl, size):
+        self.kubectl = kubectl
+        self.members = names(size)
+        self.down, self.changes, self.stop_at = [], [], 0
+        self.nodes = chart_nodes(replicas=size)
+        kubectl.objects = [self.nodes, made("PersistentVolumeClaim", "data-postgres-0")]
+        self.add_volumes(self.members)
+        kubectl.replies = {
+            "raftctl .*status": self._statuses,
+            "raftctl .*members remove": self._remove,
+            " scale ": self._scale,
+            " delete ": self._check_deletion,
+        }
+
+    def pods(self):
+        return names(self.nodes["spec"]["replicas"])
+
+    def volumes(self):
+        return [found["metadata"]["name"].removeprefix("data-") for found in self.kubectl.objects[1:]]
+
+    def add_volumes(self, nodes):
+        labels = self.nodes["metadata"]["labels"]
+        self.kubectl.objects += [made("PersistentVolumeClaim", f"data-{node}", labels) for node in nodes]
+
+    def _statuses(self, _):
+        def status(node):
+            role = "leader" if node == self.members[-1] else "follower"
+            state = {"node_id": node, "role": role, "term": 1, "ready": node not in self.down}
+            return {"status": state | {"voters": self.members, "learners": []}}
+
+        return json.dumps([*map(status, self.pods())])
+
+    def _remove(self, call):
+        removed = [word for word in call.program[call.program.index("remove") + 1 :] if not word.startswith("--")]
+        assert set(removed) < set(self.members), "unknown members"
+        self.members = [node for node in self.members if node not in removed]
+        return self._changed(f"remove {' '.join(removed)}")
+
+    def _scale(self, call):
+        wanted = names(int(call.options["replicas"]))
+        new = wanted[len(self.pods()) :]
+        assert set(self.members) <= set(wanted), "stops a member"
+        assert not set(new) & set(self.volumes()), "a node with old data does not join"
+        self.members += new
+        self.add_volumes(new)
+        self.nodes["spec"]["replicas"] = len(wanted)
+        return self._changed("scale")
+
+    def _check_deletion(self, call):
+        used = {f"persistentvolumeclaim/data-{node}" for node in (*self.members, *self.pods(), "postgres-0")}
+        assert not used & set(call.words), "deletes data that is in use"
+        self.changes.append("delete")
+
+    def _changed(self, change):
+        self.changes.append(change)
+        return INTERRUPTED if len(self.changes) == self.stop_at else ""
+
 
 @pytest.fixture
-def scale(play, tmp_path):
-    """Scale a release of that size, and return the result with the release's state."""
-    program = tmp_path / "kubectl"
-    program.write_text(f'#!/bin/sh\nexec {sys.executable} {Path(__file__).with_name("kubectl.py")} "$@"\n')
-    program.chmod(0o755)
-    file = tmp_path / "release.json"
+def scale(play, kubectl, tmp_path):
+    (tmp_path / "kubectl").symlink_to(kubectl.path)
 
-    def scale(before, after, **state):
-        members = [f"raft-{number}" for number in range(before)]
-        volumes = [f"persistentvolumeclaim/data-{name}" for name in members]
-        release = {"pods": before, "members": members, "volumes": volumes, "changes": [], "down": [], "stop_at": 0}
-        if file.exists():
-            release = json.loads(file.read_text())
-        file.write_text(json.dumps(release | state))
+    def scale(size):
         options = {"lab_tools_dir": str(tmp_path), "kube_context": "none", "scale_healthy_timeout_s": "2"}
-        environment = {"RELEASE": str(file), "ANSIBLE_STDOUT_CALLBACK": "lab", "ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg"}
+        environment = {"ANSIBLE_STDOUT_CALLBACK": "lab", "ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg"}
         # In the checkout, this callback would replace the files in `build` of a lab that runs at the same time.
         playbook = f"{ROOT}/playbooks/scale.yml"
-        done = play(playbook, checkout=tmp_path, environment=environment, lab_nodes=str(after), **options)
-        return done, json.loads(file.read_text())
+        return play(playbook, checkout=tmp_path, environment=environment, lab_nodes=str(size), **options)
 
     return scale
 
 
-def test_removal_continues_after_each_interruption(scale):
+def test_removal_continues_after_each_interruption(scale, kubectl):
     """The leader is one of the removed nodes."""
+    release = Release(kubectl, 5)
     for stop_at in (1, 2):
-        done, release = scale(5, 3, stop_at=stop_at)
-        assert (done.returncode, len(release["changes"])) == (2, stop_at), done.output
-    done, release = scale(5, 3)
+        release.stop_at = stop_at
+        done = scale(3)
+        assert (done.returncode, len(release.changes)) == (2, stop_at), done.output
+    done = scale(3)
     assert done.returncode == 0, done.output
-    assert release["members"] == ["raft-0", "raft-1", "raft-2"]
-    assert release["pods"] == len(release["volumes"]) == 3
-    assert release["changes"][0] == "exec statefulset/raft raftctl members remove raft-3 raft-4"
+    assert release.members == release.pods() == names(3)
+    assert release.volumes() == ["postgres-0", *names(3)]
+    assert release.changes[0] == "remove raft-3 raft-4"
 
 
 @pytest.mark.nightly
-def test_added_nodes_get_new_volumes(scale):
+def test_added_nodes_get_new_volumes(scale, kubectl):
     """raft-3 was removed by hand, and its volume is still there."""
-    claims = [f"persistentvolumeclaim/data-raft-{number}" for number in range(4)]
-    done, release = scale(3, 5, volumes=claims)
+    release = Release(kubectl, 3)
+    release.add_volumes(["raft-3"])
+    done = scale(5)
     assert done.returncode == 0, done.output
-    assert release["members"] == [f"raft-{number}" for number in range(5)]
+    assert release.members == names(5)
 
 
-def test_unhealthy_cluster_is_left_as_it_is(scale):
-    done, release = scale(5, 3, down=["raft-1"])
+def test_unhealthy_cluster_is_left_as_it_is(scale, kubectl):
+    release = Release(kubectl, 5)
+    release.down = ["raft-1"]
+    done = scale(3)
     assert done.returncode != 0
     assert "The cluster is not healthy: raft-1 did not become ready within 2 s. Nothing was changed." in done.output
     assert "Action failed" not in done.output
-    assert release["changes"] == []
+    assert release.changes == []

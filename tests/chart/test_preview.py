@@ -10,7 +10,6 @@ from raft_zmq.errors import SettingsError
 from raftlab.foreign.description.server_format import Chart
 from raftlab.foreign.manifests import capabilities
 from raftlab.foreign.manifests.rendering import render_all
-from raftlab.remote.kubernetes.release import Release
 
 pytestmark = pytest.mark.servers
 
@@ -52,14 +51,13 @@ def test_chart_sees_built_in_kinds_and_those_that_the_manifests_define(preview):
     assert [manifest.source for manifest in manifests] == ["kv", "plain.yaml"]
 
 
-def test_chart_sees_another_kind_only_if_the_cluster_has_it(preview, monkeypatch):
+def test_chart_sees_another_kind_only_if_the_cluster_has_it(preview, kubectl, monkeypatch):
     with pytest.raises(SettingsError, match=r"`helm template` cannot render kv: .*a.example/v1/Thing"):
         preview("a.example/v1/Thing")
 
-    output = {
-        "version": '{"serverVersion": {"gitVersion": "v1.34.3"}}',
+    kubectl.replies = {
+        " version --output": '{"serverVersion": {"gitVersion": "v1.34.3"}}',
         "api-resources": "pods     po   v1             true   Pod\nthings        a.example/v1   true   Thing\n",
     }
     monkeypatch.setattr(capabilities, "lab_context", lambda: "kind-lab")
-    monkeypatch.setattr(Release, "kubectl", lambda _, verb, *_arguments, **_options: output[verb])
     assert preview("a.example/v1/Thing")

@@ -1,36 +1,25 @@
 """The pod of playbooks/check.yml, which is derived from the chart's StatefulSet."""
 
-import json
-
 import pytest
 
-from raft_zmq.errors import RaftLabError, SettingsError
+from raft_zmq.errors import SettingsError
 from raftlab.checker.formats.evidence_file import Period
 from raftlab.evidence.probe_pod import Report, describe_pod, run_probe, with_missing_members
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.pods import pod_beside
 from raftlab.remote.kubernetes.release import Release
+from tests.kubectl import Exit
 
 pytestmark = pytest.mark.playbooks
 
 
-class FullNamespace(Release):
-    """Serves rendered manifests, and rejects new pods."""
-
-    def __init__(self, manifests):
-        super().__init__()
-        self._manifests = manifests
-
-    def kubectl(self, *arguments, **_):
-        match arguments[:2]:
-            case "get", "statefulsets":
-                status = {"replicas": 3, "updatedReplicas": 3, "readyReplicas": 3}
-                return json.dumps({"items": [self._manifests["StatefulSet", "raft"] | {"status": status}]})
-            case "get", "configmap":
-                return self._manifests["ConfigMap", "raft"]["data"]["raft.yaml"]
-            case "create", _:
-                raise RaftLabError("exceeded quota")
-        return json.dumps({"items": []})
+def probe_in_a_full_namespace(kubectl, manifests):
+    status = {"replicas": 3, "updatedReplicas": 3, "readyReplicas": 3}
+    kubectl.objects = [manifests["StatefulSet", "raft"] | {"status": status}, manifests["ConfigMap", "raft"]]
+    for found in kubectl.objects:
+        found["metadata"] = found["metadata"] | {"namespace": "raft"}
+    kubectl.replies[" create "] = Exit("exceeded quota")
+    run_probe(Release(), "raft")
 
 
 def test_pod_is_admitted_like_the_test_pod_and_is_not_a_node(render):
@@ -54,14 +43,14 @@ def test_pod_uses_the_image_of_a_ready_node_after_a_failed_upgrade(render):
     ("settings", "fix"),
     [({"state_machine": "a.py:A"}, "--namespace=raft test raft"), ({"log_level": "error"}, "log_level=info")],
 )
-def test_release_that_cannot_be_checked_is_rejected(render, settings, fix):
+def test_release_that_cannot_be_checked_is_rejected(kubectl, render, settings, fix):
     with pytest.raises(SettingsError, match=fix):
-        run_probe(FullNamespace(render({"raft": settings, "client": {"enabled": False}})), "raft")
+        probe_in_a_full_namespace(kubectl, render({"raft": settings, "client": {"enabled": False}}))
 
 
-def test_full_quota_is_a_finding(render):
+def test_full_quota_is_a_finding(kubectl, render):
     with pytest.raises(DeploymentError, match="quota does not allow"):
-        run_probe(FullNamespace(render()), "raft")
+        probe_in_a_full_namespace(kubectl, render())
 
 
 def test_pod_that_has_not_joined_is_a_problem(render):

@@ -84,15 +84,3 @@ def run_command(capfd: pytest.CaptureFixture[str]) -> Callable[..., tuple[int, s
         return ended.value.code, printed.out, printed.err
 
     return run
-
-
-@pytest.fixture
-def install_kubectl(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[str], None]:
-    """Replace kubectl by a shell script."""
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
-
-    def install(script: str) -> None:
-        (tmp_path / "kubectl").write_text(f"#!/bin/sh\n{script}\n")
-        (tmp_path / "kubectl").chmod(0o755)
-
-    return install

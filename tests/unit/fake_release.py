@@ -1,10 +1,8 @@
 """A Helm release as kubectl shows it, with the logs of the correct run in verify_samples.py."""
 
 import json
-import re
 from functools import partial
 from pathlib import Path
-from subprocess import CompletedProcess
 from types import SimpleNamespace
 
 import msgspec
@@ -15,11 +13,14 @@ from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.evidence.collect import collect
 from raftlab.remote.kubernetes.release import Release
+from tests.kubectl import Exit, chart_nodes, made
 from tests.unit.node_status import STATUS
 from tests.unit.verify_samples import MEMBERS, Sample, Writer, history_lines
 
 INSTALLED = "2026-05-04T12:00:00Z"
 CLIENTS_BEGIN_NS = int(to_unix_s("2026-05-04T12:00:02Z")) * 10**9  # they run for about 4 s
+NO_ROUTE = Exit("Error from server: no route to host")
+LABELS = {"app.kubernetes.io/instance": "demo"}
 BOUND_CLAIM = {
     "metadata": {"annotations": {"volume.kubernetes.io/selected-node": "worker"}},
     "spec": {"volumeName": "pvc-1"},
@@ -52,14 +53,14 @@ def use_clock(monkeypatch, now_s, sleep, monotonic_s=None):
 
 
 class FakeRelease:
-    """`run` replaces the function that starts programs. A container without an entry in `logs` cannot be read."""
+    """A container without an entry in `logs` cannot be read."""
 
-    def __init__(self, parent: Path) -> None:
+    def __init__(self, parent: Path, kubectl) -> None:
         self.folder = parent / "run"
         self.removed = parent / "removed"
         self.sample = Sample()
         self.pods = {}
-        self.logs = {}
+        self.logs = kubectl.logs
         self.journals = {}
         self.statuses = {}  # by pod: the fields that differ from those of a healthy node, or an error of kubectl
         self.installed = INSTALLED
@@ -72,10 +73,17 @@ class FakeRelease:
         self.history = "\n".join(history_lines(list(operations)))
         self.add_pod("demo-raft-client", "client", client=self.sample.client_log, history=self.history)
 
+        kubectl.live_objects = self._objects
+        kubectl.replies[" exec "] = lambda call: self.journals.get(call.words[1], NO_ROUTE)
+        kubectl.replies[" exec .*/status"] = self._status
+        kubectl.replies["^helm "] = NO_ROUTE
+        kubectl.replies[" get (statefulsets,|service )"] = NO_ROUTE  # so the diagnosis judges only the pods
+
     def add_pod(self, name, component, **logs):
-        labels = {"app.kubernetes.io/component": component} if component else {}
+        labels = LABELS | ({"app.kubernetes.io/component": component} if component else {})
         statuses = [{"name": container, "restartCount": 0, "state": {"running": {}}} for container in logs]
         self.pods[name] = {
+            "kind": "Pod",
             "metadata": {"name": name, "labels": labels, "ownerReferences": [{"uid": "set"}]},
             "spec": {"containers": [{"name": container} for container in logs]},
             "status": {"containerStatuses": statuses},
@@ -93,42 +101,25 @@ class FakeRelease:
         with (self.removed / "set" / f"{node}.log").open("a") as file:
             file.write(text_of(lines, stamps=False))
 
-    def run(self, command, **_):
-        match [word for word in command[3:] if word != "--timestamps"]:
-            case ["get", "pods", *_]:
-                return CompletedProcess(command, 0, json.dumps({"items": list(self.pods.values())}), "")
-            case ["get", "statefulsets", *_]:
-                nodes = {
-                    "metadata": {
-                        "name": "raft",
-                        "creationTimestamp": self.installed,
-                        "annotations": {"raft-zmq/replicas": "3"},
-                    },
-                    "spec": {"replicas": len(self.pods.keys() & MEMBERS), "template": self.pods["raft-0"]},
-                }
-                return CompletedProcess(command, 0, json.dumps({"items": [nodes]}), "")
-            case ["get", "configmap", *_]:
-                return CompletedProcess(command, 0, f"data_dir: {self.data_dir}", "")
-            case ["get", "persistentvolumeclaim", *_]:
-                return CompletedProcess(command, 0, json.dumps(BOUND_CLAIM), "")
-            case ["exec", pod, *_, program] if "/status" in program:
-                return self._status_of(pod, command)
-            case ["exec", pod, *_] if pod in self.journals:
-                return CompletedProcess(command, 0, self.journals[pod], "")
-            case ["logs", pod, container, *options]:
-                text = self.logs.get((pod, container.removeprefix("--container="), *options))
-                if text is not None:
-                    text = text if "--timestamps" in command else re.sub(r"(?m)^2\S+Z ", "", text)
-                    return CompletedProcess(command, 0, text, "")
-        return CompletedProcess(command, 1, "", "Error from server: no route to host")
+    def _objects(self):
+        nodes = chart_nodes("raft", LABELS)
+        nodes["metadata"]["creationTimestamp"] = self.installed
+        nodes["metadata"]["uid"] = "set"
+        nodes["spec"]["replicas"] = len(self.pods.keys() & MEMBERS)
+        settings = made("ConfigMap", "raft") | {"data": {"raft.yaml": f"data_dir: {self.data_dir}"}}
+        claims = [made("PersistentVolumeClaim", f"data-{node}", **BOUND_CLAIM["spec"]) for node in MEMBERS]
+        for claim in claims:
+            claim["metadata"] |= BOUND_CLAIM["metadata"]
+        return [nodes, settings, *claims, *self.pods.values()]
 
-    def _status_of(self, pod, command):
+    def _status(self, call):
+        pod = call.words[1]
         changes = self.statuses.get(pod, {})
         if isinstance(changes, str):
-            return CompletedProcess(command, 1, "", changes)
+            return Exit(changes)
 
         fields = {"node_id": pod, "term": 2, "leader_id": "raft-0", "voters": MEMBERS, "peers": ()} | changes
-        return CompletedProcess(command, 0, msgspec.json.encode(msgspec.structs.replace(STATUS, **fields)).decode(), "")
+        return msgspec.json.encode(msgspec.structs.replace(STATUS, **fields)).decode()
 
     def verdict(self, period=None):
         collect(Release(self.context, "shop"), "demo", self.folder, self.removed, period)

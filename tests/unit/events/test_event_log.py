@@ -2,9 +2,8 @@
 
 import json
 import os
-import shutil
 import textwrap
-from collections.abc import Callable, Generator
+from collections.abc import Generator
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +15,7 @@ from raftlab.events import sources
 from raftlab.events.columns import Columns
 from raftlab.events.command import log
 from raftlab.remote.kubernetes.release import Release
+from tests.kubectl import Kubectl, Program, chart_nodes, node_pod
 from tests.unit.verify_samples import Sample
 
 
@@ -91,28 +91,16 @@ def test_follow_shows_new_lines_of_a_local_cluster(tmp_path: Path) -> None:
     batches.close()
 
 
-KUBECTL = """
-spec='"spec": {"containers": [{"name": "raft"}]}'
-case "$*" in
-  *"get statefulsets"*)
-    echo '{"items": [{"metadata": {"annotations": {"raft-zmq/replicas": "3"}}, "spec": {"template": {'$spec'}}}]}' ;;
-  *"get pods"*)
-    echo '{"items": [{"metadata": {"name": "raft-10"}, '$spec'}, {"metadata": {"name": "raft-2"}, '$spec'}]}' ;;
-  *logs*) echo $$ >> "$0.pids"
-          echo '2026-05-04T12:00:01.000031250Z {"ts": "2026-05-04T12:00:01.000000Z", "event": "disk_usable"}'
-          exec sleep 600 ;;
-esac
-"""
-
-
-def test_follow_shows_all_pods(install_kubectl: Callable[[str], None]) -> None:
-    install_kubectl(KUBECTL)
+def test_follow_shows_all_pods(kubectl: Kubectl, tmp_path: Path) -> None:
+    line = '2026-05-04T12:00:01.000031250Z {"ts": "2026-05-04T12:00:01.000000Z", "event": "disk_usable"}'
+    kubectl.objects = [chart_nodes(), node_pod("raft-10"), node_pod("raft-2")]
+    kubectl.replies[" logs "] = Program(["sh", "-c", f"echo $$ >>{tmp_path}/pids; echo '{line}'; exec sleep 600"])
     commands = sources.pod_commands(Release())
     assert list(commands) == ["raft-2", "raft-10"]
     batches = sources.follow(commands)
     assert sorted(names(batches, 2)) == [("raft-10", "disk_usable"), ("raft-2", "disk_usable")]
     batches.close()
-    for pid in Path(f"{shutil.which('kubectl')}.pids").read_text(encoding="utf-8").split():
+    for pid in (tmp_path / "pids").read_text(encoding="utf-8").split():
         with pytest.raises(ProcessLookupError):
             os.kill(int(pid), 0)
 

@@ -15,6 +15,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.events import columns, command
 from raftlab.events.command import log
 from raftlab.events.selection import Selection
+from tests.kubectl import FORBIDDEN, Exit, chart_nodes, node_pod
 
 FILTERS = Path(__file__).parents[3] / "roles/validate/filter_plugins/validate_filters.py"
 
@@ -178,23 +179,14 @@ def test_terminal_gets_the_pager(monkeypatch):
     assert paged == ["first\nsecond"]
 
 
-def test_pods_are_read_without_follow(run, install_kubectl):
-    spec = {"containers": [{"name": "raft"}]}
-    write(
-        run / "statefulsets",
-        {"items": [{"metadata": {"annotations": {"raft-zmq/replicas": "3"}}, "spec": {"template": {"spec": spec}}}]},
+def test_pods_are_read_without_follow(run, kubectl):
+    kubectl.objects = [chart_nodes(), node_pod("n1"), node_pod("n2")]
+    kubectl.logs["n1", "raft"] = (run / "n1.log").read_text()
+    kubectl.logs["n2", "raft"] = "unable to retrieve container logs for containerd://5d1f0c"
+    kubectl.replies[" exec "] = FORBIDDEN
+    kubectl.replies["--previous"] = Exit(
+        'Error from server (BadRequest): previous terminated container "raft" not found'
     )
-    write(run / "pods", {"items": [{"metadata": {"name": name}, "spec": spec} for name in ("n1", "n2")]})
-    install_kubectl(f"""
-        case "$*" in
-          *"get statefulsets"*) cat {run}/statefulsets ;;
-          *"get pods"*) cat {run}/pods ;;
-          *--previous*) echo 'Error from server (BadRequest): previous terminated container "raft" not found' >&2
-                        exit 1 ;;
-          *"logs n1"*) cat {run}/n1.log ;;
-          *) printf 'unable to retrieve container logs for containerd://5d1f0c' ;;
-        esac
-    """)
 
     assert shown("--namespace=raft", "--key=color") == [
         "Warning: Cannot read the log of n2: unable to retrieve container logs for containerd://5d1f0c",

@@ -5,7 +5,6 @@ import pytest
 from raftlab.checker import printed_verdict
 from raftlab.checker.explaining.remedy import CHECK, COLLECT
 from raftlab.checker.verdict import missing_evidence
-from raftlab.remote import programs
 from tests.unit.fake_release import UNSCHEDULABLE, FakeRelease, text_of
 
 DOCKER = """#!/bin/sh
@@ -17,10 +16,9 @@ UNCHECKED = "raft-2 is unchecked: it has no container, and its journal cannot be
 
 
 @pytest.fixture(params=["scaled away", "unschedulable", "without its image"])
-def release(request, tmp_path, monkeypatch):
-    release = FakeRelease(tmp_path)
+def release(request, tmp_path, kubectl, monkeypatch):
+    release = FakeRelease(tmp_path, kubectl)
     release.context = "kind-lab"
-    monkeypatch.setattr(programs, "run", release.run)
 
     (tmp_path / "docker").write_text(DOCKER)
     (tmp_path / "docker").chmod(0o755)
@@ -110,9 +108,8 @@ def test_elsewhere_the_verdict_first_says_that_the_cluster_works(release, tmp_pa
     assert not (tmp_path / "calls").exists()
 
 
-def test_outdated_journal_does_not_stand_in_for_a_node_that_responds(tmp_path, monkeypatch):
-    release = FakeRelease(tmp_path)
-    monkeypatch.setattr(programs, "run", release.run)
+def test_outdated_journal_does_not_stand_in_for_a_node_that_responds(tmp_path, kubectl):
+    release = FakeRelease(tmp_path, kubectl)
     release.add_pod("raft-2", "server", raft=None)  # `kubectl logs` fails
     release.journals["raft-2"] = text_of(release.sample.logs["raft-2"], stamps=False)
 

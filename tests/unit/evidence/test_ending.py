@@ -11,7 +11,6 @@ from raftlab.checker.check import check_run
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import missing_evidence
-from raftlab.remote import programs
 from raftlab.remote.kubernetes.diagnosis.finding import CERTAIN, Finding
 from raftlab.report.page import render
 from tests.unit.fake_release import FakeRelease, use_clock
@@ -27,9 +26,8 @@ STUCK = f"{LED}, but could not commit a write"
 
 
 @pytest.fixture
-def release(tmp_path, monkeypatch):
-    release = FakeRelease(tmp_path)
-    monkeypatch.setattr(programs, "run", release.run)
+def release(tmp_path, kubectl, monkeypatch):
+    release = FakeRelease(tmp_path, kubectl)
     use_clock(monkeypatch, lambda: COLLECTED_S, lambda _: None, itertools.count().__next__)
     return release
 

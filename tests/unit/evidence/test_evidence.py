@@ -10,7 +10,6 @@ from raftlab.checker.formats.evidence_file import Observation, Period, read_mani
 from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import UNKNOWN_IN_GAPS
 from raftlab.evidence.probe import Probe
-from raftlab.remote import programs
 from tests.unit.fake_release import FakeRelease, restarted
 from tests.unit.verify_samples import MEMBERS, Sample, Writer
 
@@ -20,10 +19,8 @@ LATER = "2026-05-04T12:00:40.000000Z"
 
 
 @pytest.fixture
-def release(tmp_path, monkeypatch):
-    release = FakeRelease(tmp_path)
-    monkeypatch.setattr(programs, "run", release.run)
-    return release
+def release(tmp_path, kubectl):
+    return FakeRelease(tmp_path, kubectl)
 
 
 def missing(verdict):

@@ -3,7 +3,6 @@
 import json
 from contextlib import closing
 from itertools import chain, islice
-from unittest.mock import Mock
 
 import pytest
 
@@ -11,7 +10,6 @@ from raftlab.checker.formats.evidence_file import read_manifest
 from raftlab.checker.formats.lines import read_lines
 from raftlab.events import sources
 from raftlab.evidence.node_logs import NodeLogs
-from raftlab.remote import programs
 from raftlab.remote.kubernetes.release import Release
 from tests.unit.fake_release import FakeRelease, restarted, text_of
 from tests.unit.verify_samples import Sample, Writer
@@ -23,10 +21,8 @@ CRASH_LOOP = {"waiting": {"reason": "CrashLoopBackOff"}}
 
 
 @pytest.fixture
-def release(tmp_path, monkeypatch):
-    release = FakeRelease(tmp_path)
-    monkeypatch.setattr(programs, "run", release.run)
-    return release
+def release(tmp_path, kubectl):
+    return FakeRelease(tmp_path, kubectl)
 
 
 @pytest.fixture
@@ -177,17 +173,17 @@ def test_journal_continues_what_the_lab_has_read(release, lab):
     ],
     ids=["same container", "new container", "no line yet", "rotated"],
 )
-def test_lab_reads_the_journal_only_if_lines_may_be_missing(release, lab, monkeypatch, earlier, current, needs_journal):
+def test_lab_reads_the_journal_only_if_lines_may_be_missing(release, lab, kubectl, earlier, current, needs_journal):
     release.set_node(NODE, earlier)
     lab.read([NODE])
     release.journals[NODE] = written(FIRST, SECOND)
     release.set_node(NODE, current)
-    monkeypatch.setattr(programs, "run", run := Mock(wraps=release.run))
+    kubectl.calls.clear()
 
     lab.read([NODE])
 
     assert lab.texts() == {NODE: written(FIRST, SECOND)}
-    assert any("exec" in call.args[0] for call in run.call_args_list) == needs_journal
+    assert any("exec" in call.words for call in kubectl.calls) == needs_journal
 
 
 def test_lab_remembers_where_lines_are_missing(release, lab):

@@ -12,9 +12,9 @@ from tests.unit.verify_samples import MEMBERS
 
 
 @pytest.fixture
-def collected(tmp_path):
+def collected(tmp_path, kubectl):
     def collect(*killed):
-        release = FakeRelease(tmp_path)
+        release = FakeRelease(tmp_path, kubectl)
         for node in killed:
             release.sample.logs[node].pop()
 

@@ -1,10 +1,10 @@
 """Which pods the collector waits for, and for how long."""
 
-import json
-
 import pytest
 
 from raftlab.evidence.settling import CONTROLLER_S, JOIN_S, ROLLOUT_S, Settling
+from raftlab.remote.kubernetes.release import Release
+from tests.kubectl import chart_nodes
 from tests.unit.fake_release import UNSCHEDULABLE, use_clock
 
 JUST_STARTED = {"running": {"startedAt": "1970-01-01T00:00:00Z"}}  # when the test's clock begins
@@ -20,6 +20,7 @@ def waiting(reason):
 def pod(state=JUST_STARTED, *, ready=False, init=None, revision="new", metadata=(), **container):
     labels = {"app.kubernetes.io/component": "server", "controller-revision-hash": revision}
     return {
+        "kind": "Pod",
         "metadata": {"name": "raft-0", "labels": labels, **dict(metadata)},
         "spec": {"containers": [{"name": "raft"}]},
         "status": {
@@ -33,25 +34,22 @@ def pod(state=JUST_STARTED, *, ready=False, init=None, revision="new", metadata=
 class Cluster:
     """A StatefulSet with one replica. It shows each list of pods for a second, and the last one forever."""
 
-    name = "raft"
-
-    def __init__(self, monkeypatch, *stages, generation=1):
-        self.stages, self.now_s, self.calls, self.shown = stages, 0, 0, []
-        self.nodes = {
-            "metadata": {"name": "raft", "generation": generation, "annotations": {"raft-zmq/replicas": "1"}},
-            "spec": {"replicas": 1},
-            "status": {"observedGeneration": 1, "updateRevision": "new"},
-        }
+    def __init__(self, kubectl, monkeypatch):
+        self.stages, self.now_s, self.shown = (), 0, []
+        self.nodes = chart_nodes(replicas=1)
+        self.nodes["metadata"]["generation"] = 1
+        self.nodes["status"] = {"observedGeneration": 1, "updateRevision": "new"}
+        kubectl.live_objects = lambda: [self.nodes, *self.stages[min(self.now_s, len(self.stages) - 1)]]
         use_clock(monkeypatch, lambda: self.now_s, self.sleep)
-        self.settling = Settling(self, [self.nodes], "", ROLLOUT_S, self.shown.append)
+        self.settling = Settling(Release(name="raft"), [self.nodes], "", ROLLOUT_S, self.shown.append)
 
     def sleep(self, seconds):
         self.now_s += round(seconds)
 
-    def kubectl(self, _, kind, *options):
-        self.calls += 1
-        pods = self.stages[min(self.now_s, len(self.stages) - 1)]
-        return json.dumps({"items": pods if kind == "pods" else [self.nodes]})
+
+@pytest.fixture
+def cluster(kubectl, monkeypatch):
+    return Cluster(kubectl, monkeypatch)
 
 
 HEALTHY = pod(ready=True)
@@ -73,11 +71,11 @@ STOPPING = pod(ready=True, metadata={"deletionTimestamp": f"1970-01-01T00:00:{GR
         pod() | {"status": UNSCHEDULABLE},
     ],
 )
-def test_pod_that_works_or_needs_help_is_not_awaited(monkeypatch, settled):
-    cluster = Cluster(monkeypatch, [settled])
+def test_pod_that_works_or_needs_help_is_not_awaited(cluster, kubectl, settled):
+    cluster.stages = [[settled]]
 
     assert cluster.settling.wait() == [settled]
-    assert (cluster.calls, cluster.shown) == (1, [])
+    assert (len(kubectl.calls), cluster.shown) == (1, [])
 
 
 @pytest.mark.parametrize(
@@ -96,8 +94,8 @@ def test_pod_that_works_or_needs_help_is_not_awaited(monkeypatch, settled):
         ([HEALTHY, pod(ready=True, metadata={"name": "raft-1"})], CONTROLLER_S),
     ],
 )
-def test_change_that_never_ends_is_awaited_once_for_a_limited_time(monkeypatch, pods, waited_s):
-    cluster = Cluster(monkeypatch, pods)
+def test_change_that_never_ends_is_awaited_once_for_a_limited_time(cluster, pods, waited_s):
+    cluster.stages = [pods]
 
     cluster.settling.wait()
     cluster.settling.wait()
@@ -105,23 +103,24 @@ def test_change_that_never_ends_is_awaited_once_for_a_limited_time(monkeypatch, 
     assert cluster.now_s == waited_s
 
 
-def test_change_that_the_controller_has_not_seen_is_awaited(monkeypatch):
-    cluster = Cluster(monkeypatch, [HEALTHY], generation=2)
+def test_change_that_the_controller_has_not_seen_is_awaited(cluster):
+    cluster.stages = [[HEALTHY]]
+    cluster.nodes["metadata"]["generation"] = 2
 
     cluster.settling.wait()
 
     assert cluster.now_s == CONTROLLER_S
 
 
-def test_pause_between_the_pods_of_a_rollout_is_awaited(monkeypatch):
-    cluster = Cluster(monkeypatch, *[[OUTDATED]] * 30, [HEALTHY])
+def test_pause_between_the_pods_of_a_rollout_is_awaited(cluster):
+    cluster.stages = [*[[OUTDATED]] * 30, [HEALTHY]]
     cluster.nodes["spec"]["minReadySeconds"] = 30
 
     assert cluster.settling.wait() == [HEALTHY]
 
 
-def test_rollout_is_awaited_to_its_end_and_each_stage_is_shown_once(monkeypatch):
-    cluster = Cluster(monkeypatch, [OUTDATED], *[[STOPPING]] * 20, [], [pod()], [pod()], [HEALTHY])
+def test_rollout_is_awaited_to_its_end_and_each_stage_is_shown_once(cluster):
+    cluster.stages = [[OUTDATED], *[[STOPPING]] * 20, [], [pod()], [pod()], [HEALTHY]]
 
     assert cluster.settling.wait() == [HEALTHY]
     assert cluster.settling.seen_s == cluster.now_s

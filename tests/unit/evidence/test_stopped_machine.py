@@ -7,7 +7,6 @@ import pytest
 from raftlab.checker.formats.evidence_file import Period
 from raftlab.evidence import probe_pod
 from raftlab.evidence.pod_survey import ask_nodes
-from raftlab.remote import programs
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.pods import find_nodes
 from raftlab.remote.kubernetes.release import Release
@@ -20,9 +19,8 @@ PERIOD = Period(begin="2026-05-04T12:00:02.000000Z", members=MEMBERS)
 
 
 @pytest.fixture
-def release(tmp_path, monkeypatch):
-    release = FakeRelease(tmp_path)
-    monkeypatch.setattr(programs, "run", release.run)
+def release(tmp_path, kubectl):
+    release = FakeRelease(tmp_path, kubectl)
     for node in MEMBERS:
         release.statuses[node] = {"leader_id": "raft-1"}
         release.pods[node]["spec"]["nodeName"] = f"machine-of-{node}"

@@ -1,7 +1,5 @@
 """How a release is prepared for an experiment, which may need more pods than Kubernetes gives to it."""
 
-import json
-from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -13,44 +11,23 @@ from raftlab.experiments.our_nodes.kubernetes import Kubernetes
 from raftlab.experiments.plan import catalog
 from raftlab.last_backup import online
 from raftlab.last_backup.online import back_up
+from tests.kubectl import FORBIDDEN, chart_nodes, made
 
-POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1@sha256:4bc4"}]}
-SPEC = {"replicas": 3, "template": {"spec": POD}}
-NODES = {
-    "kind": "StatefulSet",
-    "metadata": {"name": "raft", "uid": "1", "annotations": {"raft-zmq/replicas": "3"}},
-    "spec": SPEC,
-}
+NO_QUOTA = {"type": "Warning", "involvedObject": {"uid": "raft"}, "reason": "FailedCreate", "message": "exceeded quota"}
 
 
 class Cluster:
-    """Stands in for a Release and for the Control of its nodes. A quota allows four pods, which join at once."""
-
-    command = ()
-    is_on_kind = False
-    proxy = None
-    proxied = nullcontext
-    context = "lab"
-    namespace = name = ""
+    """Stands in for the Control of a release's nodes. A quota allows four pods, which join at once."""
 
     def __init__(self):
         self.replicas = 3
         self.backups = []
         self.voters = ["raft-0", "raft-1", "raft-2"]
 
-    def kubectl(self, *arguments, accept=0):
-        if arguments[0] == "scale":
-            self.replicas = int(arguments[2].removeprefix("--replicas="))
-            self.voters = [f"raft-{number}" for number in range(min(self.replicas, 4))]
-        if any("raft-4" in word for word in arguments) and not accept and "--ignore-not-found" not in arguments:
-            raise RaftLabError("NotFound")
-        if arguments[:2] == ("get", "events"):
-            event = {"involvedObject": {"uid": "1"}, "reason": "FailedCreate", "message": "exceeded quota"}
-            return json.dumps({"items": [event]})
-        return json.dumps({"items": [NODES] if arguments[1].startswith("statefulsets") else []})
-
-    def capture(self, *_):
-        return "", "NotFound"
+    def scale(self, call):
+        self.replicas = int(call.options["replicas"])
+        self.voters = [f"raft-{number}" for number in range(min(self.replicas, 4))]
+        return ""
 
     def statuses(self):
         return {"raft-0": SimpleNamespace(role="leader", term=1, outgoing=(), learners=(), voters=self.voters)}
@@ -58,19 +35,20 @@ class Cluster:
     def remove_members(self, names, _limit_s):
         self.voters = [name for name in self.voters if name not in names]
 
-    def raftctl(self, *_):
+    def fault(self, *_):
         return ""
 
-    fault = close = raftctl
+    close = fault
 
 
 @pytest.fixture
-def cluster(monkeypatch, tmp_path):
+def cluster(kubectl, monkeypatch, tmp_path):
     cluster = Cluster()
-    for name in ("Release", "start_beside"):
-        monkeypatch.setattr(release_nodes, name, lambda *_, **__: cluster)
+    nodes = chart_nodes(containers=[{"name": "raft", "image": "raft-zmq-server:1@sha256:4bc4"}])
+    kubectl.objects = [nodes, made("ConfigMap", "raft"), made("Event", "quota") | NO_QUOTA]
+    kubectl.replies = {" scale ": cluster.scale, " exec ": ""}
+    monkeypatch.setattr(release_nodes, "start_beside", lambda *_, **__: None)
     monkeypatch.setattr("raftlab.experiments.our_nodes.raft_nodes.connect", lambda *_, **__: cluster)
-    monkeypatch.setattr(Kubernetes, "_admin", lambda _: "lab")
     monkeypatch.setattr(release_nodes, "RUNS", tmp_path)
     monkeypatch.setattr(online, "back_up", lambda _nodes, file, _wait_s: cluster.backups.append(file))
     monkeypatch.chdir(tmp_path)
@@ -104,9 +82,9 @@ def test_data_is_saved_before_the_first_experiment(cluster, tmp_path):
     assert cluster.backups[0].parent == Path("artifacts"), "people share the directory of a run"
 
 
-def test_no_experiment_runs_without_a_backup(cluster, monkeypatch, tmp_path):
+def test_no_experiment_runs_without_a_backup(cluster, kubectl, monkeypatch, tmp_path):
     monkeypatch.setattr(online, "back_up", back_up)
-    cluster.command = ("false",)
+    kubectl.replies[" status "] = FORBIDDEN
 
     with pytest.raises(RaftLabError, match="no backup could be saved"), Kubernetes() as platform:
         platform.prepare(catalog.read(catalog.find("lost-disk")), 1, tmp_path)

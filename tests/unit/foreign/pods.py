@@ -1,8 +1,5 @@
 """Pods as Kubernetes lists them."""
 
-import json
-from unittest.mock import MagicMock
-
 from raftlab.foreign.description.server_format import RunningServer
 
 SERVER = RunningServer(pods="app=kv", client="client", port=80, manifests=("kv.yaml",))
@@ -17,7 +14,12 @@ def pod(name, uid="", owner=("StatefulSet", "kv"), ready=True, terminating=False
         **({"deletionTimestamp": "2030-01-01T00:00:00Z"} if terminating else {}),
     }
     status = {"podIP": f"ip-of-{uid or name}", "conditions": [{"type": "Ready", "status": str(ready)}]}
-    return {"metadata": metadata, "spec": {"containers": [{"name": "kv", **container}]}, "status": status}
+    return {
+        "kind": "Pod",
+        "metadata": metadata,
+        "spec": {"containers": [{"name": "kv", **container}]},
+        "status": status,
+    }
 
 
 def pod_of_deployment(name, **options):
@@ -26,15 +28,3 @@ def pod_of_deployment(name, **options):
     found = pod(name, owner=("ReplicaSet", replica_set), **options)
     found["metadata"]["labels"]["pod-template-hash"] = replica_set.rpartition("-")[2]
     return found
-
-
-def release_with(*listings):
-    """Each `kubectl get` returns the next listing, and then the last one again."""
-    waiting = list(listings)
-
-    def kubectl(verb, *_):
-        if verb != "get":
-            return ""
-        return json.dumps({"items": waiting.pop(0) if waiting[1:] else waiting[0]})
-
-    return MagicMock(proxy=None, **{"kubectl.side_effect": kubectl})

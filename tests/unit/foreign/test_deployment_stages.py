@@ -30,7 +30,7 @@ from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError, PodsError
 from raftlab.remote.kubernetes.release import Release
 from tests.unit.foreign.pods import SERVER as DESCRIPTION
-from tests.unit.foreign.pods import pod, release_with
+from tests.unit.foreign.pods import pod
 from tests.unit.histories import operation
 
 LAB = "kind-lab"
@@ -303,24 +303,26 @@ def test_rolling_update_that_would_replace_no_pod_is_not_tested(staged):
     ("phase", "expected"),
     [("Running", "pod/shell had not finished after 0 s"), ("Failed", "pod/shell failed")],
 )
-def test_client_that_has_exited_with_0_is_not_blamed(monkeypatch, phase, expected):
+def test_client_that_has_exited_with_0_is_not_blamed(kubectl, monkeypatch, phase, expected):
     phases = {"writer": "Succeeded", "shell": phase}
     pods = [{"kind": "Pod", "metadata": {"name": name}, "status": {"phase": phases[name]}} for name in phases]
+    kubectl.objects = pods
     monkeypatch.setattr(their_client, "CLIENT_S", 0)
 
-    result = their_client.run_client(MagicMock(clients=pods, release=release_with(pods)))
+    result = their_client.run_client(MagicMock(clients=pods, release=Release()))
 
     text = result.why if isinstance(result, Row) else result
     assert text.removeprefix("your client: ").startswith(expected)
 
 
 @pytest.mark.parametrize(("pull_s", "restarts", "waited_s"), [(5, 0, 65), (130, 0, 190), (50, 3, 60)])
-def test_start_timeout_counts_from_the_start_of_the_container(monkeypatch, pull_s, restarts, waited_s):
+def test_start_timeout_counts_from_the_start_of_the_container(kubectl, monkeypatch, pull_s, restarts, waited_s):
     clock = MagicMock(now_s=0.0)
     clock.time = clock.monotonic = lambda: clock.now_s
     monkeypatch.setattr(starting, "time", clock)
     node = pod("kv-0", ready=False)
     node["status"]["startTime"] = "1970-01-01T00:00:00Z"
+    kubectl.objects = [node]
 
     def wait(_selector, _count, timeout_s):
         clock.now_s += timeout_s
@@ -329,7 +331,7 @@ def test_start_timeout_counts_from_the_start_of_the_container(monkeypatch, pull_
             node["status"]["containerStatuses"] = [{"ready": False, "restartCount": restarts, "state": state}]
         raise PodsError("Log: no leader in term 812")
 
-    applied = MagicMock(start_nodes=wait, wait_for_nodes=wait, release=release_with([node]))
+    applied = MagicMock(start_nodes=wait, wait_for_nodes=wait, release=Release())
     with pytest.raises(RaftLabError, match=r"(?s)not ready 60 s after.*start_timeout_s.*term 812"):
         starting.start_nodes(applied, DESCRIPTION, 3)
     assert clock.now_s == waited_s

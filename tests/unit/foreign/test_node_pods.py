@@ -8,7 +8,8 @@ from msgspec.structs import replace
 from raftlab.experiments.other_servers.running_pods import find_impossible
 from raftlab.foreign.pods import running_server
 from raftlab.foreign.pods.node_pods import current_pods
-from tests.unit.foreign.pods import SERVER, pod, pod_of_deployment, release_with
+from raftlab.remote.kubernetes.release import Release
+from tests.unit.foreign.pods import SERVER, pod, pod_of_deployment
 
 EVICTED = {**pod_of_deployment("kv-1-abc-old"), "status": {"phase": "Failed"}}
 
@@ -28,14 +29,15 @@ EVICTED = {**pod_of_deployment("kv-1-abc-old"), "status": {"phase": "Failed"}}
         ([pod_of_deployment("kv-a-x"), pod_of_deployment("kv-a-y")], {"kv-a-x": "kv-a-x", "kv-a-y": "kv-a-y"}),
     ],
 )
-def test_nodes_are_named_after_what_outlives_a_pod(pods, nodes):
-    found = current_pods(release_with(pods), SERVER)
+def test_nodes_are_named_after_what_outlives_a_pod(kubectl, pods, nodes):
+    kubectl.objects = pods
+    found = current_pods(Release(), SERVER)
     assert {node: each["metadata"]["name"] for node, each in found.items()} == nodes
 
 
-def test_pods_of_a_running_database_need_no_workload():
-    pods = [pod("db-1", owner=("Cluster", "db")), pod("db-2", owner=())]
-    assert list(current_pods(release_with(pods), replace(SERVER, manifests=()))) == ["db-1", "db-2"]
+def test_pods_of_a_running_database_need_no_workload(kubectl):
+    kubectl.objects = [pod("db-1", owner=("Cluster", "db")), pod("db-2", owner=())]
+    assert list(current_pods(Release(), replace(SERVER, manifests=()))) == ["db-1", "db-2"]
 
 
 @pytest.mark.parametrize(
@@ -45,19 +47,22 @@ def test_pod_can_be_deleted_if_it_has_a_deployment_of_its_own(names, impossible)
     assert find_impossible(MagicMock(), [*map(pod_of_deployment, names)], "").keys() == impossible
 
 
-def test_deleted_pod_of_a_deployment_is_back_once_the_old_one_is_gone(monkeypatch, tmp_path):
+def test_deleted_pod_of_a_deployment_is_back_once_the_old_one_is_gone(kubectl, monkeypatch, tmp_path):
     old, new = pod_of_deployment("kv-h-old"), pod_of_deployment("kv-h-new")
     both = [pod_of_deployment("kv-h-old", terminating=True), new]
-    release = release_with([old], [pod("clients")], [old], both, both, [new])
+    clients = pod("clients")
+    clients["metadata"]["labels"] = {"job-name": "raftlab-clients"}
+    kubectl.objects = [old, clients]
     monkeypatch.setattr(running_server, "start_process", MagicMock())
     monkeypatch.setattr(running_server, "POLL_S", 0)
-    cluster = running_server.RunningCluster(SERVER, MagicMock(), release, tmp_path, "none")
+    cluster = running_server.RunningCluster(SERVER, MagicMock(), Release(), tmp_path, "none")
 
     cluster.delete(["kv"], with_volumes=False)
-    release.kubectl.assert_called_with("delete", "--wait=false", "pod/kv-h-old")
-    release.kubectl.reset_mock()
+    assert kubectl.calls[-1].line.endswith(" delete --wait=false pod/kv-h-old")
+    listings = [both, both, [new]]
+    kubectl.live_objects = lambda: listings.pop(0)
 
     assert cluster.wait_for(["kv"]) == ""
-    assert release.kubectl.call_count == 3
+    assert listings == []
     cluster.clients.move.assert_called_once_with("kv", "ip-of-kv-h-new:80")
     assert cluster.nodes[0].command[-2:] == ("logs", "deployment/kv")

@@ -12,7 +12,7 @@ from click.testing import CliRunner
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.experiments.commands.experiment import run_named
 from raftlab.experiments.own_deployment import their_client
-from raftlab.experiments.own_deployment.applying import Applied, RejectedManifestError
+from raftlab.experiments.own_deployment.applying import RECORD, Applied, RejectedManifestError
 from raftlab.experiments.own_deployment.folder_checks import read_deployment
 from raftlab.experiments.show import Row
 from raftlab.foreign.description.server_format import Image
@@ -25,6 +25,7 @@ from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.diagnosis.objects import Event
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.release import Release
+from tests.kubectl import Exit, made
 from tests.unit.remote.test_tool_errors import NO_KIND
 
 LAB = "kind-lab"
@@ -32,66 +33,40 @@ HELM_OUTPUT = yaml.safe_load(Path(__file__).with_name("helm_output.yaml").read_t
 SERVER = "manifests: [raft.yaml]\npods: app=raft\nport: 6000\nclient: ./client\nimages: {server: {directory: .}}\n"
 
 
-def made(kind, name, **spec):
-    return {"apiVersion": "v1", "kind": kind, "metadata": {"name": name}, "spec": spec}
-
-
 def nodes(replicas=3):
     return made("StatefulSet", "raft", replicas=replicas, template={"metadata": {"labels": {"app": "raft"}}})
 
 
-class Kubectl:
-    """It remembers what is applied and deleted. `errors` are keyed by the verb."""
-
-    def __init__(self):
-        self.pods, self.changes, self.errors, self.record = [], [], {}, ""
-        self.objects, self.releases = {}, {}  # by KIND/NAME, and the labels of Helm's records by the release's name
-
-    def __call__(self, release, verb, *arguments, text=None, **_):
-        assert release.context == LAB
-        if release.namespace == "kube-system":
-            self.record = json.dumps(json.loads(text)["data"]) if text else self.record
-            return self.record
-        if verb in self.errors:
-            raise RaftLabError(self.errors[verb])
-
-        if verb == "create":
-            return text
-        if verb == "apply":
-            objects = map(json.loads, text.splitlines())
-            self.changes += [f"apply {found['kind']}/{found['metadata']['name']}" for found in objects]
-        if arguments[0] == "secrets":
-            return self.helm_records(verb, arguments[-1].removeprefix("--selector="))
-        if verb == "get" and "--ignore-not-found" in arguments:
-            return json.dumps(self.objects[arguments[0]]) if arguments[0] in self.objects else ""
-        if verb == "patch":
-            self.objects[arguments[0]]["metadata"] |= json.loads(arguments[-1].removeprefix("--patch="))["metadata"]
-        if verb == "delete":
-            self.changes += [f"delete {word}" for word in arguments if not word.startswith("--")]
-        return json.dumps({"items": self.pods if arguments[0] == "pods" else []})
-
-    def helm_records(self, verb, selector):
-        records = [labels | {"owner": "helm", "name": name} for name, labels in self.releases.items()]
-        found = [labels for labels in records if matches(selector, labels)]
-        if verb == "delete":
-            self.changes += [f"forget {labels['name']}" for labels in found]
-            self.releases = {labels["name"]: labels for labels in records if labels not in found}
-        return json.dumps({"items": [{"metadata": {"namespace": "own", "labels": labels}} for labels in found]})
-
-    def deploy(self, *manifests):
-        self.changes = []
-        manifest = Manifest("raft.yaml", "\n".join(map(json.dumps, manifests)), list(manifests))
-        applied = Applied(Release(LAB, "default"), [manifest])
-        applied.start_nodes("app=raft", 0)
-        return applied
+def deploy(*manifests):
+    manifest = Manifest("raft.yaml", "\n".join(map(json.dumps, manifests)), list(manifests))
+    applied = Applied(Release(LAB, "default"), [manifest])
+    applied.start_nodes("app=raft", 0)
+    return applied
 
 
-@pytest.fixture
-def kubectl(monkeypatch):
-    fake = Kubectl()
-    monkeypatch.setattr(Release, "kubectl", lambda *arguments, **options: fake(*arguments, **options))
+def reject(kubectl, **errors):
+    """Let the commands for the user's namespace fail. The keywords are their verbs."""
+    kubectl.replies |= {f"--namespace=default {verb} ": Exit(error) for verb, error in errors.items()}
+
+
+def changes(kubectl):
+    """The changes since the last call, except those of the lab's own record."""
+    found = [change for change in kubectl.changes if change != f"apply ConfigMap/{RECORD}"]
+    kubectl.changes.clear()
+    return found
+
+
+def helm_record(release, **labels):
+    record = made("Secret", f"record-of-{release}", labels | {"owner": "helm", "name": release})
+    record["metadata"]["namespace"] = "own"
+    return record
+
+
+@pytest.fixture(autouse=True)
+def only_the_lab(kubectl, monkeypatch):
     monkeypatch.setattr(their_client, "CLIENT_S", 0)
-    return fake
+    yield
+    assert {call.options["context"] for call in kubectl.calls if call.line.startswith("kubectl")} <= {LAB}
 
 
 @pytest.mark.parametrize(
@@ -114,22 +89,23 @@ def test_invalid_image_name_is_refused(name):
 
 
 def test_namespace_comes_first_and_clients_last(kubectl):
-    applied = kubectl.deploy(made("Pod", "client"), made("Service", "raft"), nodes())
-    assert kubectl.changes == ["apply Namespace/default", "apply Service/raft", "apply StatefulSet/raft"]
+    applied = deploy(made("Pod", "client"), made("Service", "raft"), nodes())
+    assert changes(kubectl) == ["apply Namespace/default", "apply Service/raft", "apply StatefulSet/raft"]
 
     applied.start_clients()
-    assert kubectl.changes[3:] == ["apply Pod/client"]
+    assert changes(kubectl) == ["apply Pod/client"]
 
 
 def test_second_run_first_deletes_the_previous_objects_but_no_data(kubectl):
     kept = [made(kind, "data") for kind in ("PersistentVolumeClaim", "Namespace", "CustomResourceDefinition")]
     generated = {**made("Pod", ""), "metadata": {"generateName": "client-"}}
-    kubectl.deploy(*kept, made("Service", "old"), made("Service", "not valid"), nodes(), generated)
+    deploy(*kept, made("Service", "old"), made("Service", "not valid"), nodes(), generated).start_clients()
+    kubectl.changes.clear()
 
-    kubectl.deploy(nodes())
+    deploy(nodes())
 
     deleted = ["delete Service/old", "delete StatefulSet/raft", "delete Pod/client-lab"]
-    assert kubectl.changes == [*deleted, "apply Namespace/default", "apply StatefulSet/raft"]
+    assert changes(kubectl) == [*deleted, "apply Namespace/default", "apply StatefulSet/raft"]
 
 
 @pytest.mark.parametrize(
@@ -142,28 +118,24 @@ def test_second_run_first_deletes_the_previous_objects_but_no_data(kubectl):
     ],
 )
 def test_only_a_working_cluster_can_reject_a_manifest(kubectl, capsys, errors, is_proven):
-    kubectl.errors = errors
+    reject(kubectl, **errors)
     with pytest.raises(RaftLabError) as raised:
-        kubectl.deploy(nodes())
+        deploy(nodes())
     assert errors["apply"] in capsys.readouterr().out + str(raised.value)
     assert isinstance(raised.value, RejectedManifestError) == is_proven
 
 
-def test_rejected_object_is_named(kubectl, monkeypatch):
-    def reject_services(*arguments, text=None, **options):
-        if arguments[1] == "apply" and '"kind": "Service"' in text:
-            raise RaftLabError("cannot unmarshal string into Go struct field ServicePort.spec.ports.port of type int32")
-        return kubectl(*arguments, text=text, **options)
-
-    monkeypatch.setattr(Release, "kubectl", reject_services)
+def test_rejected_object_is_named(kubectl):
+    error = Exit("cannot unmarshal string into Go struct field ServicePort.spec.ports.port of type int32")
+    kubectl.replies[" apply "] = lambda call: error if '"kind": "Service"' in call.text else None
     with pytest.raises(RejectedManifestError, match=r"^Service peers: .*cannot unmarshal"):
-        kubectl.deploy(nodes(), made("Service", "peers"))
+        deploy(nodes(), made("Service", "peers"))
 
 
 def test_kind_that_needs_an_operator_is_no_failure(kubectl):
-    kubectl.errors = {"create": 'no matches for kind "ServiceMonitor"'}
+    reject(kubectl, create='no matches for kind "ServiceMonitor"')
     with pytest.raises(RaftLabError, match="has no operators") as raised:
-        kubectl.deploy(made("ServiceMonitor", "raft") | {"apiVersion": "monitoring.coreos.com/v1"})
+        deploy(made("ServiceMonitor", "raft") | {"apiVersion": "monitoring.coreos.com/v1"})
     assert not isinstance(raised.value, RejectedManifestError)
 
 
@@ -171,27 +143,27 @@ def test_only_hooks_of_an_installation_run(kubectl):
     def hook(event):
         return made("Job", event) | {"metadata": {"name": event, "annotations": {"helm.sh/hook": event}}}
 
-    applied = kubectl.deploy(hook("pre-install"), hook("post-install"), hook("pre-delete"))
+    applied = deploy(hook("pre-install"), hook("post-install"), hook("pre-delete"))
 
-    assert kubectl.changes[1:] == ["apply Job/pre-install", "apply Job/post-install"]
+    assert changes(kubectl)[1:] == ["apply Job/pre-install", "apply Job/post-install"]
     assert applied.clients == []
 
 
 def test_obsolete_version_is_named(kubectl):
-    kubectl.errors = {"create": NO_KIND}
+    reject(kubectl, create=NO_KIND)
     with pytest.raises(RejectedManifestError, match=r'^raft.yaml: .*"PodDisruptionBudget" in version "policy/v1beta1"'):
-        kubectl.deploy(nodes())
+        deploy(nodes())
 
 
 def test_rejection_names_the_field_but_not_its_value(kubectl):
-    kubectl.errors = {"apply": 'The Secret "kv" is invalid: data[tls.key]: Invalid value: "correct-horse": too short'}
+    reject(kubectl, apply='The Secret "kv" is invalid: data[tls.key]: Invalid value: "correct-horse": too short')
     with pytest.raises(RejectedManifestError, match=r"data\[tls.key\]: Invalid value") as raised:
-        kubectl.deploy(nodes())
+        deploy(nodes())
     assert "correct-horse" not in str(raised.value)
 
 
-def test_diagnosis_has_only_allowed_fields(kubectl, monkeypatch):
-    applied = kubectl.deploy(nodes())
+def test_diagnosis_has_only_allowed_fields(monkeypatch):
+    applied = deploy(nodes())
     warning = Event("Unhealthy", "Readiness probe failed: kv --password correct-horse")
     finding = Finding(problem="", target="pod/kv-0", message="correct-horse", warning=warning, timeout_s=0)
     monkeypatch.setattr("raftlab.remote.kubernetes.diagnosis.RULES", [lambda _: [finding]])
@@ -211,7 +183,7 @@ def test_failed_build_does_not_quote_its_arguments():
 
 
 @pytest.fixture
-def helm(kubectl, tmp_path, monkeypatch):
+def helm(tmp_path, monkeypatch):
     """Install a chart with a shell script as Helm. Returns the objects, and all of Helm's commands so far."""
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
 
@@ -234,32 +206,34 @@ def test_helm_installs_a_chart_with_its_clients(helm, kubectl):
 
     assert install.split()[:3] == [f"--kube-context={LAB}", "--namespace=own", "install"]
     assert "--wait" not in install, "a post-install Job must start before the nodes are ready"
-    assert kubectl.changes == ["apply Namespace/own"]
+    assert changes(kubectl) == ["apply Namespace/own"]
     assert applied.clients == [made("Pod", "client")]
 
 
 def test_second_run_deletes_what_helm_has_installed_but_no_data(helm, kubectl):
     objects = [made("Namespace", "own"), made("PersistentVolumeClaim", "data"), nodes()]
     _, (install,) = helm("", *objects)
-    kubectl.releases["kv"] = dict(word.split("=")[1:] for word in install.split() if word.startswith("--labels="))
-    kubectl.changes = []
+    labels = dict(word.split("=")[1:] for word in install.split() if word.startswith("--labels="))
+    installed = [*objects, made("Service", "not-in-the-preview")]
+    kubectl.objects += [helm_record("kv", **labels), *installed[1:]]
+    kubectl.changes.clear()
 
-    installed = yaml.safe_dump_all([*objects, made("Service", "not-in-the-preview")])
-    _, calls = helm(f"echo '{installed}'", *objects)
+    _, calls = helm(f"echo '{yaml.safe_dump_all(installed)}'", *objects)
 
-    deleted = ["delete StatefulSet/raft", "delete Service/not-in-the-preview", "forget kv"]
-    assert kubectl.changes == [*deleted, "apply Namespace/own"]
+    deleted = ["delete StatefulSet/raft", "delete Service/not-in-the-preview", "delete Secret/record-of-kv"]
+    adopted = ["patch Namespace/own", "patch PersistentVolumeClaim/data"]
+    assert changes(kubectl) == [*deleted, "apply Namespace/own", *adopted]
     assert "uninstall" not in " ".join(calls)
 
 
 def test_release_that_the_user_has_installed_is_never_removed(helm, kubectl, tmp_path):
-    kubectl.releases["kv"] = {}
+    kubectl.objects = [helm_record("kv")]
 
     for _ in range(2):
         with pytest.raises(RaftLabError, match="The lab did not install"):
             helm("echo 'cannot re-use a name that is still in use' >&2; exit 1", nodes())
 
-    assert kubectl.changes == ["apply Namespace/own"] * 2
+    assert changes(kubectl) == ["apply Namespace/own"] * 2
     assert "uninstall" not in (tmp_path / "calls").read_text()
 
 
@@ -269,14 +243,14 @@ def test_chart_adopts_a_kept_object_unless_another_release_has_it(helm, kubectl,
     def owner(name):
         return {"meta.helm.sh/release-name": name, "meta.helm.sh/release-namespace": "own"} if name else {}
 
-    metadata = {"annotations": owner(before)}
-    kubectl.objects[f"{kind}/own"] = {"metadata": metadata}
-    kubectl.releases["by-hand"] = {}
+    kept = {"kind": kind, "metadata": {"name": "own", "annotations": owner(before)}}
+    kubectl.objects = [kept, helm_record("by-hand")]
+    kubectl.replies["--namespace=own apply"] = ""  # the real one keeps the annotations
 
     helm("", made(kind, "own"), made("PersistentVolumeClaim", "new"))
 
-    assert metadata["annotations"] == owner(after)
-    assert metadata.get("labels") == ({"app.kubernetes.io/managed-by": "Helm"} if after == "kv" else None)
+    assert kept["metadata"]["annotations"] == owner(after)
+    assert kept["metadata"].get("labels") == ({"app.kubernetes.io/managed-by": "Helm"} if after == "kv" else None)
 
 
 @pytest.mark.parametrize(
@@ -382,8 +356,9 @@ def client_pod(phase, **status):
     ],
 )
 def test_their_client_passes_only_with_exit_code_0(kubectl, monkeypatch, client, pods, expected):
-    applied = kubectl.deploy(client)
-    kubectl.pods = pods
+    applied = deploy(client)
+    kubectl.objects = pods
+    kubectl.replies[" apply "] = ""  # the pods already have their last state
     monkeypatch.setattr(applied, "diagnose", list)
 
     result = their_client.run_client(applied)
@@ -482,7 +457,7 @@ def test_mistake_is_refused_before_any_change(docker, kubectl, context, file, te
 
     assert error in result["error"]
     assert code != 0
-    assert (docker.called, kubectl.changes, kubectl.record) == (False, [], "")
+    assert (docker.called, kubectl.changes) == (False, [])
 
 
 def test_error_of_docker_is_no_failure_of_the_server(docker, kubectl):

@@ -1,6 +1,5 @@
 """The rolling update, against a model of Kubernetes on a simulated clock."""
 
-import json
 from unittest.mock import MagicMock
 
 import pytest
@@ -12,6 +11,8 @@ from raftlab.experiments.own_deployment import rolling_update
 from raftlab.experiments.own_deployment.rolling_update import RollingUpdate, Span, obstacle, without_quorum
 from raftlab.experiments.own_deployment.stages import ROLLING_UPDATE
 from raftlab.experiments.plan.targets import Fault
+from raftlab.remote.kubernetes.release import Release
+from tests.kubectl import made
 from tests.unit.foreign.pods import SERVER, pod, pod_of_deployment
 from tests.unit.histories import operation
 
@@ -37,22 +38,25 @@ class Kubernetes:
     def age_s(self, node):
         return self.now_s - self.created_s.get(node, float("inf"))
 
-    def kubectl(self, verb, what, *arguments):
-        if verb == "rollout":
-            self.restarted.append(arguments[0])
-            nodes = [arguments[0].partition("/")[2]] if self.has_deployments else reversed(NODES)
-            self.created_s |= {node: self.now_s + 1 + turn * (self.ready_s + 1) for turn, node in enumerate(nodes)}
-        return json.dumps({"items": [*map(self.pod, NODES)]} if what == "pods" else {})
+    def restart(self, call):
+        workload = call.words[2]
+        self.restarted.append(workload)
+        nodes = [workload.partition("/")[2]] if self.has_deployments else reversed(NODES)
+        self.created_s |= {node: self.now_s + 1 + turn * (self.ready_s + 1) for turn, node in enumerate(nodes)}
+        return ""
 
     def pod(self, node):
         age = "old" if self.age_s(node) < 0 else "new"
         options = {"ready": not 0 <= self.age_s(node) < self.ready_s, **self.container}
         return pod_of_deployment(f"{node}-{age}-x", **options) if self.has_deployments else pod(node, age, **options)
 
-    def update(self, monkeypatch):
+    def update(self, kubectl, monkeypatch):
+        kubectl.objects = [made("StatefulSet", "kv"), *(made("Deployment", node) for node in NODES)]
+        kubectl.live_objects = lambda: map(self.pod, NODES)
+        kubectl.replies["rollout restart"] = self.restart
         monkeypatch.setattr(rolling_update, "time", self)
         cluster = MagicMock(clients=MagicMock(answered=self.responded_s.copy))
-        update = RollingUpdate(cluster, self, SERVER, lambda: self.now_s)
+        update = RollingUpdate(cluster, Release(), SERVER, lambda: self.now_s)
         fault = Fault(ROLLING_UPDATE.steps[0], NODES, at_s=self.now_s)
         update.begin(fault)
         return update.end(fault), " ".join(update.describe(self.writes))
@@ -68,10 +72,10 @@ class Kubernetes:
         (1, {"readinessProbe": {"exec": {"command": ["kv", "correct-horse"]}}}, "The readinessProbe succeeds too"),
     ],
 )
-def test_probe_is_named_if_the_quorum_is_lost(monkeypatch, has_deployments, ready_s, container, expected):
+def test_probe_is_named_if_the_quorum_is_lost(kubectl, monkeypatch, has_deployments, ready_s, container, expected):
     kubernetes = Kubernetes(ready_s, has_deployments, **container)
 
-    effect, text = kubernetes.update(monkeypatch)
+    effect, text = kubernetes.update(kubectl, monkeypatch)
 
     assert effect.state == "installed"
     assert expected in text
@@ -82,9 +86,9 @@ def test_probe_is_named_if_the_quorum_is_lost(monkeypatch, has_deployments, read
 
 
 @pytest.mark.parametrize(("acknowledged", "outage_s"), [(0, 119), (3, 117)])
-def test_outage_that_has_not_ended_counts_until_the_clients_stop(acknowledged, outage_s):
-    kubernetes = Kubernetes(START_S)
-    update = RollingUpdate(MagicMock(), kubernetes, SERVER, lambda: 500.0)
+def test_outage_that_has_not_ended_counts_until_the_clients_stop(kubectl, acknowledged, outage_s):
+    kubectl.objects = [*map(pod, NODES), made("StatefulSet", "kv")]
+    update = RollingUpdate(MagicMock(), Release(), SERVER, lambda: 500.0)
     update.began_s = 10.0
     writes = [operation("c1", at_s, "put", at_s * 10**9, at_s * 10**9, value="v") for at_s in range(10, 130)]
     writes[acknowledged:] = [replace(write, result="unknown", return_=None) for write in writes[acknowledged:]]
@@ -94,8 +98,8 @@ def test_outage_that_has_not_ended_counts_until_the_clients_stop(acknowledged, o
     assert said.startswith(f"Longest outage: {outage_s}.0 s without an acknowledged write. It had not ended")
 
 
-def test_stuck_rollout_has_an_unknown_effect(monkeypatch):
-    effect, _ = Kubernetes(ready_s=1000, **PROBE).update(monkeypatch)
+def test_stuck_rollout_has_an_unknown_effect(kubectl, monkeypatch):
+    effect, _ = Kubernetes(ready_s=1000, **PROBE).update(kubectl, monkeypatch)
 
     assert effect.state == "unknown"
     assert "statefulset/kv is stuck: kv-2 had no ready new pod after 90 s" in effect.what

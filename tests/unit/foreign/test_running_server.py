@@ -27,6 +27,7 @@ from raftlab.foreign.pods.running_server import containers_of, database_of, owne
 from raftlab.remote.kubernetes.pod_logs import stream_command
 from raftlab.remote.kubernetes.release import Release
 from raftlab.report.foreign import moments_of, output_of, states_of
+from tests.kubectl import Exit, made
 from tests.unit.finding_samples import BEGIN_S, fault, put
 from tests.unit.histories import operation
 
@@ -93,40 +94,28 @@ def test_pods_that_would_change_their_names_are_not_deleted(owner, impossible):
     assert renaming(owners_of([pod])) == impossible
 
 
-class Namespace(Release):
-    """It has these policies, and its user may do everything but delete these kinds."""
-
-    def __init__(self, policies=(), protected=()):
-        self._policies, self._protected = policies, protected
-
-    def may(self, verb, kind):
-        return verb != "delete" or kind not in self._protected
-
-    def kubectl(self, *_, **__):
-        specs = [{"podSelector": {"matchLabels": labels}} for labels in self._policies]
-        return json.dumps({"items": [{"metadata": {"name": "theirs"}, "spec": spec} for spec in specs]})
-
-
 @pytest.mark.parametrize(
-    ("namespace", "labels", "spec", "action", "reason"),
+    ("policies", "protected", "labels", "spec", "action", "reason"),
     [
-        (Namespace([{"app": "web"}]), {"app": "db", "pod": "db-0"}, {}, "partition", None),
-        (Namespace([{"app": "db"}]), {"app": "db", "pod": "db-0"}, {}, "partition", "that the policy theirs allows"),
-        (Namespace([{}]), {"pod": "db-0"}, {}, "partition", "that the policy theirs allows"),
-        (Namespace(), {"app": "db"}, {}, "partition", "no label contains the pod's name"),
-        (Namespace(), {"pod": "db-0"}, {"hostNetwork": True}, "partition", "use hostNetwork"),
-        (Namespace(protected=["networkpolicies"]), {"pod": "db-0"}, {}, "partition", "you lack permission to create"),
-        (Namespace(protected=["pods"]), {}, {}, "restart", "you lack permission to delete pods"),
-        (Namespace(protected=["persistentvolumeclaims"]), {}, {}, "lose_disk", "you lack permission to delete volumes"),
-        (Namespace(), {}, {}, "pause", "rejects a privileged pod: forbidden"),
+        ([{"app": "web"}], "", {"app": "db", "pod": "db-0"}, {}, "partition", None),
+        ([{"app": "db"}], "", {"app": "db", "pod": "db-0"}, {}, "partition", "that the policy theirs allows"),
+        ([{}], "", {"pod": "db-0"}, {}, "partition", "that the policy theirs allows"),
+        ([], "", {"app": "db"}, {}, "partition", "no label contains the pod's name"),
+        ([], "", {"pod": "db-0"}, {"hostNetwork": True}, "partition", "use hostNetwork"),
+        ([], "networkpolicies", {"pod": "db-0"}, {}, "partition", "you lack permission to create"),
+        ([], "pods", {}, {}, "restart", "you lack permission to delete pods"),
+        ([], "persistentvolumeclaims", {}, {}, "lose_disk", "you lack permission to delete volumes"),
+        ([], "", {}, {}, "pause", "rejects a privileged pod: forbidden"),
     ],
 )
-def test_impossible_faults_are_known_before_the_run(namespace, labels, spec, action, reason):
+def test_impossible_faults_are_known_before_the_run(kubectl, policies, protected, labels, spec, action, reason):
+    kubectl.objects = [made("NetworkPolicy", "theirs", podSelector={"matchLabels": each}) for each in policies]
+    kubectl.replies[f"can-i delete {protected}$"] = Exit("", stdout="no")
     pod = {
         "metadata": {"name": "db-0", "labels": labels, "ownerReferences": [{"kind": "StatefulSet", "name": "db"}]},
         "spec": spec,
     }
-    found = find_impossible(namespace, [pod], no_privileges="forbidden")
+    found = find_impossible(Release(), [pod], no_privileges="forbidden")
     assert reason in found[action] if reason else action not in found
 
 

@@ -20,6 +20,7 @@ from raftlab.foreign.manifests import capabilities, rendering
 from raftlab.foreign.manifests.inspection import find_nodes
 from raftlab.foreign.manifests.rendering import objects_of, render_all
 from raftlab.foreign.smoke_test.first_operations import some_lines
+from tests.kubectl import Exit
 from tests.unit.foreign.commands import run
 
 IMAGE = "localhost:5001/kv:latest"
@@ -437,8 +438,10 @@ def install(tmp_path, monkeypatch, **scripts):
     monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")
 
 
-def test_kubectl_renders_a_kustomization(tmp_path, monkeypatch):
-    install(tmp_path, monkeypatch, kubectl='[ "$1" = kustomize ] && sed s/6000/7000/ "$2/nodes.json"')
+def test_kubectl_renders_a_kustomization(kubectl):
+    kubectl.replies["kustomize"] = lambda call: (
+        Path(call.words[1], "nodes.json").read_text(encoding="utf-8").replace("6000", "7000")
+    )
 
     server, _ = drafted({"k8s/base/nodes.json": nodes(), "k8s/base/kustomization.yaml": "resources: [nodes.json]"})
 
@@ -449,8 +452,8 @@ def test_kubectl_renders_a_kustomization(tmp_path, monkeypatch):
     ("overlays", "chosen", "other"),
     [(["dev"], "overlays/dev", "base"), (["dev", "prod"], "base", "overlays/dev, the kustomization overlays/prod")],
 )
-def test_only_overlay_is_preferred_to_its_base(tmp_path, monkeypatch, overlays, chosen, other):
-    install(tmp_path, monkeypatch, kubectl="cat base/nodes.json")
+def test_only_overlay_is_preferred_to_its_base(kubectl, overlays, chosen, other):
+    kubectl.replies["kustomize"] = lambda _: Path("base/nodes.json").read_text(encoding="utf-8")
     write({f"overlays/{name}/kustomization.yaml": "resources: [../../base/]" for name in overlays})
 
     server, said = drafted({"base/nodes.json": nodes(), "base/kustomization.yaml": "resources: [nodes.json]"})
@@ -460,16 +463,17 @@ def test_only_overlay_is_preferred_to_its_base(tmp_path, monkeypatch, overlays, 
 
 
 @pytest.mark.parametrize(
-    ("context", "kubectl", "version"),
+    ("context", "reply", "version"),
     [
-        ("kind-lab", """echo '{"serverVersion": {"gitVersion": "v1.29.3"}}'""", "v1.29.3"),
-        ("kind-lab", "echo '{}'; exit 1", capabilities.KUBE_VERSION),
-        ("", """echo '{"serverVersion": {"gitVersion": "v1.29.3"}}'""", capabilities.KUBE_VERSION),
+        ("kind-lab", '{"serverVersion": {"gitVersion": "v1.29.3"}}', "v1.29.3"),
+        ("kind-lab", Exit("", stdout="{}"), capabilities.KUBE_VERSION),
+        ("", '{"serverVersion": {"gitVersion": "v1.29.3"}}', capabilities.KUBE_VERSION),
     ],
     ids=["cluster", "stopped cluster", "no cluster"],
 )
-def test_chart_is_rendered_for_the_version_of_the_labs_cluster(tmp_path, monkeypatch, context, kubectl, version):
-    install(tmp_path, monkeypatch, helm='echo "$@" >arguments', kubectl=kubectl)
+def test_chart_is_rendered_for_the_version_of_the_labs_cluster(kubectl, tmp_path, monkeypatch, context, reply, version):
+    install(tmp_path, monkeypatch, helm='echo "$@" >arguments')
+    kubectl.replies["^kubectl"] = reply
     monkeypatch.setattr(capabilities, "lab_context", lambda: context)
 
     rendering.render(Chart(chart="kv"), Path())

@@ -13,18 +13,15 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.last_backup import release_files
 from raftlab.last_backup.release_files import save
 from raftlab.last_backup.restored_keys import UnclearKeysError
-from raftlab.remote import programs
 from raftlab.remote.kubernetes.release import Release
+from tests.kubectl import FORBIDDEN, Exit, chart_nodes, made
 
 RELEASE = Release("prod", "shop", "raft")
 KEYS = {"cluster.secret": "b2xk"}
 LABELS = {"app.kubernetes.io/instance": "raft", "app.kubernetes.io/managed-by": "Helm", "helm.sh/chart": "raft-0.9.0"}
 SECRET = {"metadata": {"name": "keys", "namespace": "shop", "uid": "1", "labels": LABELS}, "data": KEYS}
 CONFIG = {"name": "config", "projected": {"sources": [{"configMap": {}}, {"secret": {"name": "keys"}}]}}
-NODES = {
-    "metadata": {"name": "raft", "labels": LABELS, "annotations": {"raft-zmq/replicas": "3"}},
-    "spec": {"replicas": 5, "template": {"spec": {"volumes": [CONFIG]}}},
-}
+NODES = chart_nodes("raft", LABELS, replicas=5, volumes=[CONFIG])
 REVISIONS = [
     {"revision": number, "status": status, "chart": "raft-0.9.0"}
     for number, status in enumerate(["superseded", "deployed", "failed"], start=1)
@@ -34,40 +31,27 @@ REVISIONS = [
 put_back = partial(release_files.put_back, keys="saved")
 
 
-class Cluster:
-    """Responds to a command that contains one of the keys in `outputs`, and forbids any other."""
-
-    def __init__(self):
-        self.created = []
-        self.commands = []
-        self.error = "secrets is forbidden"
-        self.outputs = {
-            "get statefulset": json.dumps({"items": [NODES]}),
-            "get secret keys --output=json": json.dumps(SECRET),
-            "get secret keys --ignore-not-found": "",
-            "history raft": json.dumps(REVISIONS),
-            "get values --revision=2": '{"backup": {"schedule": "0 3 * * *"}}',
-            "get secrets --selector": '{"items": []}',
-            "apply --server-side": "",
-        }
-
-    def run(self, command, **options):
-        if command[0] == "git":
-            return subprocess.run(command, capture_output=True, **options)
-
-        self.commands.append(" ".join(command))
-        if options.get("input"):
-            self.created.append(json.loads(options["input"]))
-
-        found = [output for words, output in self.outputs.items() if words in " ".join(command)]
-        return subprocess.CompletedProcess(command, 0 if found else 1, "".join(found), "" if found else self.error)
+VALUES = "^helm .* get values --revision=2"
+HISTORY = "^helm .* history raft"
 
 
 @pytest.fixture
-def cluster(monkeypatch):
-    cluster = Cluster()
-    monkeypatch.setattr(programs, "run", cluster.run)
-    return cluster
+def cluster(kubectl):
+    """It has the release while a backup is saved, and has lost the Secret when it is restored."""
+    kubectl.objects = [NODES]
+    kubectl.replies["^helm "] = FORBIDDEN
+    kubectl.replies[HISTORY] = json.dumps(REVISIONS)
+    kubectl.replies[VALUES] = '{"backup": {"schedule": "0 3 * * *"}}'
+    kubectl.replies["get secret keys --output=json"] = json.dumps(SECRET)
+    return kubectl
+
+
+def forbid_saving(cluster):
+    cluster.replies["^helm | get statefulsets "] = FORBIDDEN
+
+
+def created(cluster):
+    return [json.loads(call.text) for call in cluster.calls if call.text]
 
 
 @pytest.fixture
@@ -89,7 +73,7 @@ def test_values_are_those_in_force(backup):
 
 
 def test_tag_that_helm_would_read_as_a_number_is_quoted(cluster, tmp_path):
-    cluster.outputs["get values --revision=2"] = '{"image": {"tag": "1234e56"}}'
+    cluster.replies[VALUES] = '{"image": {"tag": "1234e56"}}'
 
     save(RELEASE, tmp_path / "a")
 
@@ -97,7 +81,7 @@ def test_tag_that_helm_would_read_as_a_number_is_quoted(cluster, tmp_path):
 
 
 def test_override_for_one_upgrade_is_not_saved(cluster, tmp_path):
-    cluster.outputs["get values --revision=2"] = '{"upgradeWithout": "raft-1"}'
+    cluster.replies[VALUES] = '{"upgradeWithout": "raft-1"}'
 
     save(RELEASE, tmp_path / "a")
 
@@ -105,7 +89,7 @@ def test_override_for_one_upgrade_is_not_saved(cluster, tmp_path):
 
 
 def test_values_of_a_parent_chart_are_not_saved(cluster, tmp_path):
-    cluster.outputs["history raft"] = json.dumps([{**REVISIONS[1], "chart": "shop-1.0.0"}])
+    cluster.replies[HISTORY] = json.dumps([{**REVISIONS[1], "chart": "shop-1.0.0"}])
 
     assert "shop-1.0.0" in save(RELEASE, tmp_path / "a")[0]
     assert not (tmp_path / "a.values.yaml").exists()
@@ -135,7 +119,7 @@ def test_file_of_the_user_is_neither_changed_nor_restored(cluster, tmp_path, kin
     own = tmp_path / f"prod.{kind}.yaml"
     own.write_text("mine: true")
     if not may_read:
-        cluster.outputs = {"get secrets --selector": '{"items": []}'}
+        forbid_saving(cluster)
 
     with pytest.raises(RaftLabError, match="did not write"):
         save(RELEASE, tmp_path / "prod")
@@ -155,7 +139,7 @@ def test_backup_does_not_get_the_keys_of_an_earlier_one_by_hand(cluster, tmp_pat
         save(RELEASE, tmp_path / "a")
     put_back(RELEASE, tmp_path / "a")
 
-    assert [secret["data"] for secret in cluster.created] == ([] if has_values else [KEYS])
+    assert [secret["data"] for secret in created(cluster)] == ([] if has_values else [KEYS])
     assert ((tmp_path / "a.values.yaml").read_text() == "mine: true") == has_values
     assert (tmp_path / "earlier.a.secret.yaml").read_text() == retired
 
@@ -177,7 +161,7 @@ def test_secret_that_a_backup_leaves_alone_is_not_restored(cluster, tmp_path, te
     put_back(RELEASE, tmp_path / "prod")
 
     assert (tmp_path / "prod.secret.yaml").read_text() == text
-    assert cluster.created == []
+    assert created(cluster) == []
 
 
 def test_unparsable_file_of_the_user_is_named(cluster, tmp_path):
@@ -194,13 +178,11 @@ def test_unparsable_file_of_the_user_is_named(cluster, tmp_path):
         ("kubectl", "The connection to the server was refused", []),
     ],
 )
-def test_file_that_cannot_be_saved_fails_the_backup(cluster, backup, monkeypatch, program, problem, saved):
-    def run(command, **options):
-        if command[0] == program:
-            raise SettingsError(problem)
-        return cluster.run(command, **options)
+def test_file_that_cannot_be_saved_fails_the_backup(cluster, backup, program, problem, saved):
+    def fail(_):
+        raise SettingsError(problem)
 
-    monkeypatch.setattr(programs, "run", run)
+    cluster.replies[f"^{program}"] = fail
 
     with pytest.raises(RaftLabError, match=problem):
         save(RELEASE, backup)
@@ -209,19 +191,18 @@ def test_file_that_cannot_be_saved_fails_the_backup(cluster, backup, monkeypatch
 
 
 def test_release_from_helm_template_has_no_values_to_save(cluster, tmp_path):
-    del cluster.outputs["history raft"]
-    cluster.error = "Error: release: not found"
+    cluster.replies[HISTORY] = Exit("Error: release: not found")
 
     assert "lacks the release's values" in save(RELEASE, tmp_path / "a")[0]
     assert (tmp_path / "a.secret.yaml").exists()
 
 
 def test_backup_without_permission_does_not_get_the_keys_of_an_earlier_one(cluster, backup):
-    cluster.outputs = {"get secrets --selector": '{"items": []}'}
+    forbid_saving(cluster)
 
     assert "forbidden" in save(RELEASE, backup)[0]
     assert put_back(RELEASE, backup)["values_file"] == ""
-    assert cluster.created == []
+    assert created(cluster) == []
     assert backup.with_name("earlier.a.secret.yaml").exists()
 
 
@@ -233,7 +214,7 @@ def test_same_release_gets_both_back_on_a_new_cluster(cluster, backup, by_hand):
 
     result = put_back(Release("new", "shop", "raft"), backup)
 
-    (secret,) = cluster.created
+    (secret,) = created(cluster)
     assert secret["data"] == KEYS
     assert secret["metadata"]["annotations"]["meta.helm.sh/release-name"] == "raft"
     assert secret["metadata"]["annotations"]["helm.sh/resource-policy"] == "keep"
@@ -250,7 +231,7 @@ def test_other_release_gets_neither(cluster, backup, other, by_hand):
         backup.with_suffix(".secret.yaml").write_text(yaml.safe_dump(SECRET))
 
     assert put_back(other, backup)["values_file"] == ""
-    assert cluster.created == []
+    assert created(cluster) == []
 
 
 def test_export_of_the_charts_secret_needs_no_uid(cluster, tmp_path):
@@ -259,7 +240,7 @@ def test_export_of_the_charts_secret_needs_no_uid(cluster, tmp_path):
 
     put_back(RELEASE, tmp_path / "a")
 
-    assert [secret["data"] for secret in cluster.created] == [KEYS]
+    assert [secret["data"] for secret in created(cluster)] == [KEYS]
 
 
 def test_own_secret_may_come_from_another_chart(cluster, backup):
@@ -268,8 +249,8 @@ def test_own_secret_may_come_from_another_chart(cluster, backup):
     backup.with_suffix(".secret.yaml").write_text(yaml.safe_dump(SECRET | {"metadata": metadata}))
 
     assert put_back(RELEASE, backup)["values_file"]
-    assert [secret["data"] for secret in cluster.created] == [KEYS]
-    assert cluster.created[0]["metadata"] == {"name": "keys", "namespace": "shop"}, "Helm must not adopt it"
+    assert [secret["data"] for secret in created(cluster)] == [KEYS]
+    assert created(cluster)[0]["metadata"] == {"name": "keys", "namespace": "shop"}, "Helm must not adopt it"
 
 
 def test_values_of_unknown_origin_are_not_called_foreign(backup):
@@ -286,7 +267,7 @@ def test_values_of_the_lab_come_with_a_warning(backup):
 
 
 def test_restore_without_a_saved_secret_does_not_promise_the_old_keys(cluster, backup):
-    del cluster.outputs["get secret keys --output=json"]
+    cluster.replies["get secret keys --output=json"] = FORBIDDEN
     save(RELEASE, backup)
 
     message = put_back(RELEASE, backup)["message"]
@@ -296,9 +277,9 @@ def test_restore_without_a_saved_secret_does_not_promise_the_old_keys(cluster, b
 
 
 def survive(cluster, *names, keys=KEYS):
-    found = {name: {"metadata": {"name": name}, "data": keys if name == "keys" else {"has-keys": ""}} for name in names}
-    cluster.outputs["get secrets --selector"] = json.dumps({"items": list(found.values())})
-    cluster.outputs["get secret keys --ignore-not-found"] = json.dumps(found.get("keys", {}))
+    labels = {"app.kubernetes.io/instance": "raft", "app.kubernetes.io/component": "server"}
+    for name in names:
+        cluster.objects.append(made("Secret", name, labels) | {"data": keys if name == "keys" else {"has-keys": ""}})
 
 
 @pytest.mark.parametrize("survivors", [(), ("keys",), ("raft-record",)])
@@ -308,7 +289,7 @@ def test_restore_asks_unless_the_secret_and_the_record_have_survived(cluster, ba
     with pytest.raises(UnclearKeysError):
         put_back(RELEASE, backup, keys="")
 
-    assert [command for command in cluster.commands if " create " in command or " apply " in command] == []
+    assert [call.line for call in cluster.calls if {"create", "apply"} & set(call.words)] == []
 
 
 @pytest.mark.parametrize(("keys", "survivors"), [("", ("keys", "raft-record")), ("saved", ("keys",))])
@@ -316,13 +297,13 @@ def test_existing_secret_stays(cluster, backup, keys, survivors):
     survive(cluster, *survivors)
 
     assert "stays as it is" in put_back(RELEASE, backup, keys=keys)["message"]
-    assert cluster.created == []
+    assert created(cluster) == []
 
 
 def test_new_keys_replace_the_saved_ones(cluster, backup):
     put_back(RELEASE, backup, keys="new")
 
-    (secret,) = cluster.created
+    (secret,) = created(cluster)
     assert secret["metadata"]["name"] == "keys"
     assert len(base64.b64decode(secret["data"]["cluster.secret"])) == 64
 
@@ -334,19 +315,18 @@ def test_saved_keys_are_neither_ignored_nor_put_over_others(cluster, backup):
         put_back(RELEASE, backup, keys="saved")
 
     assert "other keys than the saved ones" in put_back(RELEASE, backup, keys="")["message"]
-    assert cluster.created == []
+    assert created(cluster) == []
 
 
 def test_scheduled_backup_can_get_new_keys_beside_a_record(cluster, tmp_path):
     survive(cluster, "raft-record")
-    cluster.outputs["get secret raft-secret"] = ""
     with pytest.raises(UnclearKeysError):
         put_back(RELEASE, tmp_path / "scheduled", keys="")
 
     assert "your Secret own" in put_back(RELEASE, tmp_path / "scheduled", keys="", existing_secret="own")["message"]
     put_back(RELEASE, tmp_path / "scheduled", keys="new")
 
-    assert [secret["metadata"]["name"] for secret in cluster.created] == ["raft-secret"]
+    assert [secret["metadata"]["name"] for secret in created(cluster)] == ["raft-secret"]
 
 
 def test_new_namespace_needs_no_choice(cluster, backup):
@@ -361,7 +341,7 @@ def test_damaged_file_is_named_before_any_change(cluster, backup, suffix, text):
         put_back(RELEASE, backup)
 
     assert "confidential" not in str(raised.value)
-    assert cluster.created == []
+    assert created(cluster) == []
 
 
 def test_damaged_secret_from_a_backup_by_hand_does_not_lead_to_new_keys(cluster, tmp_path):
@@ -386,24 +366,24 @@ def test_secret_without_the_clusters_key_is_not_created(cluster, backup):
     with pytest.raises(SettingsError, match=r"cluster\.secret"):
         put_back(RELEASE, backup)
 
-    assert cluster.created == []
+    assert created(cluster) == []
 
 
 def test_release_without_keys_does_not_get_those_of_an_earlier_backup(cluster, backup):
-    without_keys = NODES | {"spec": {"replicas": 5, "template": {"spec": {}}}}
-    cluster.outputs["get statefulset"] = json.dumps({"items": [without_keys]})
+    cluster.objects = [chart_nodes("raft", LABELS)]
 
     save(RELEASE, backup)
     put_back(RELEASE, backup)
 
-    assert cluster.created == []
+    assert created(cluster) == []
     assert backup.with_name("earlier.a.secret.yaml").exists()
 
 
 def test_every_command_names_the_cluster_and_the_namespace(cluster, backup):
     put_back(RELEASE, backup)
 
-    assert [command for command in cluster.commands if "context=prod --namespace=shop" not in command] == []
+    commands = [call.line for call in cluster.calls if not call.line.startswith("git")]
+    assert [command for command in commands if "context=prod --namespace=shop" not in command] == []
 
 
 def test_earlier_secret_does_not_vouch_for_a_file_of_the_user(backup):

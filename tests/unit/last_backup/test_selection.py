@@ -15,17 +15,17 @@ from raftlab.last_backup.__main__ import Saver
 from raftlab.remote.kubernetes.objects import is_chart_statefulset
 from raftlab.remote.kubernetes.release import Release
 from roles.decide.decisions.release import only_nodes
+from tests.kubectl import Exit, chart_nodes
 
-TOOL = """#!/bin/sh
+DOCKER = """#!/bin/sh
 cd "${0%/*}"
-echo "${0##*/} $*" >>calls
-case "${0##*/} $1" in
+echo "docker $*" >>calls
+case "docker $1" in
   "docker ps") cat machines ;;
   "docker exec") ls "$2/local-path-provisioner" ;;
   "docker cp") [ -d "${2%:*}" ] || { echo "Error: No such container:path: $2" >&2; exit 1; }
     tar -C "${2%:*}" -cf - local-path-provisioner
     [ ! -e broken ] || { echo "input/output error" >&2; exit 1; } ;;
-  kubectl*) case "$*" in *" exec "*) cat status ;; *) cat objects ;; esac ;;
 esac
 """
 SERVER = {"app.kubernetes.io/instance": "raft", "app.kubernetes.io/component": "server"}
@@ -37,28 +37,29 @@ def statefulset(namespace="demo", *, name="raft", ours=True):
     metadata = {"name": name, "namespace": namespace}
     metadata["labels"] = dict(SERVER)
     metadata["annotations"] = {"raft-zmq/replicas": "1"} if ours else {}
-    return {"metadata": metadata, "spec": {"replicas": 1, "template": {"spec": {"containers": [{"name": "raft"}]}}}}
+    return chart_nodes(replicas=1) | {"metadata": metadata}
 
 
 def claim(name="data-raft-0", *, bound=True):
     spec = {"volumeName": f"pvc-{name}"} if bound else {}
-    return {"metadata": {"name": name, "namespace": "demo", "labels": SERVER}, "spec": spec}
+    metadata = {"name": name, "namespace": "demo", "labels": SERVER}
+    return {"kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
 
 
 class Lab:
     """A kind cluster behind stand-ins for Docker and kubectl."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, kubectl):
         self.folder = folder
+        self.kubectl = kubectl
         self.set_node("leader")
         self.saver = Saver(folder / "now", "restore", timeout_s=60)
         (folder / "machines").write_text("control-plane running\n")
-        for name in ("docker", "kubectl"):
-            (folder / name).write_text(TOOL)
-            (folder / name).chmod(0o755)
+        (folder / "docker").write_text(DOCKER)
+        (folder / "docker").chmod(0o755)
 
     def install(self, *objects, machine="control-plane"):
-        (self.folder / "objects").write_text(json.dumps({"items": objects}))
+        self.kubectl.objects = list(objects)
         for found in objects:
             if volume := found["spec"].get("volumeName"):
                 volumes = self.folder / machine / "local-path-provisioner"
@@ -78,12 +79,12 @@ class Lab:
 
     def set_node(self, role, last_log_index=1):
         status = {"role": role, "last_log_index": last_log_index}
-        (self.folder / "status").write_text(json.dumps([{"status": status}]))
+        self.kubectl.replies["^kubectl .* exec "] = json.dumps([{"status": status}])
 
 
 @pytest.fixture
-def lab(tmp_path, monkeypatch):
-    lab = Lab(tmp_path)
+def lab(tmp_path, kubectl, monkeypatch):
+    lab = Lab(tmp_path, kubectl)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     monkeypatch.setattr(online.Nodes, "download", lambda _, file: file.touch())
     return lab
@@ -144,6 +145,7 @@ def test_idle_cluster_is_copied_as_it_is(lab, state, capsys):
 
     assert lab.save() == [COPY]
     assert lab.calls() == [LIST_MACHINES, "docker cp control-plane:/var/local-path-provisioner -"]
+    assert not any(call.line.startswith("kubectl") for call in lab.kubectl.calls)
     assert "another storage class" in capsys.readouterr().out
 
 
@@ -165,14 +167,14 @@ def test_workers_volume_is_copied_although_the_control_plane_has_none(lab):
 
 def test_volumes_are_copied_if_they_cannot_be_listed(lab):
     lab.install(claim())
-    (lab.folder / "docker").write_text(TOOL.replace('exec") ls', 'exec") false'))
+    (lab.folder / "docker").write_text(DOCKER.replace('exec") ls', 'exec") false'))
 
     assert lab.save() == [COPY]
 
 
 def test_volumes_are_copied_without_the_api_server(lab):
     lab.install(statefulset(), claim())
-    (lab.folder / "objects").unlink()
+    lab.kubectl.replies[" get "] = Exit("The connection to the server was refused")
 
     assert lab.save() == [COPY]
 
@@ -215,7 +217,7 @@ def test_releases_are_found_in_the_scope_and_saved_through_their_own_pods(lab, n
 
     lab.saver.kind("lab", Release("kind-lab", namespace, name))
 
-    listing, status = (call for call in lab.calls() if call.startswith("kubectl"))
+    listing, status = (call.line for call in lab.kubectl.calls if call.line.startswith("kubectl"))
     assert listing.endswith(f" get statefulsets,persistentvolumeclaims --output=json{options}")
     assert status.startswith("kubectl --context=kind-lab --namespace=demo exec raft-0 --container=raft -- raftctl ")
 
@@ -239,7 +241,7 @@ def test_on_another_cluster_a_silent_release_is_an_error_but_an_empty_one_is_not
     lab.saver.kubernetes(Release("shared", "demo"))
     assert lab.files() == []
 
-    (lab.folder / "status").unlink()
+    lab.kubectl.replies["^kubectl .* exec "] = Exit("no route to host")
     with pytest.raises(RaftLabError, match=r"No backup of demo/raft could be saved\. No node responded"):
         lab.saver.kubernetes(Release("shared", "demo"))
 

@@ -1,9 +1,7 @@
 """A student's StatefulSet as kubectl shows it, on a simulated clock. The messages are those of Kubernetes 1.34."""
 
-import json
-
-from raft_zmq.errors import RaftLabError
 from raftlab.remote.kubernetes.release import Release
+from tests.kubectl import Exit, made
 
 LABELS = {"app": "rep"}
 REFUSED = "error trying to reach service: dial tcp 10.244.0.5:{}: connect: connection refused"
@@ -11,19 +9,17 @@ DROPPED = "Unable to connect to the server: context deadline exceeded"
 SOCKET = "   0: 00000000:{:04X} 00000000:0000 {} 00000000:00000000 00:00000000\n"  # a line of /proc/net/tcp
 
 
-class FakeCluster(Release):
+class FakeCluster:
     """Three correct pods of the StatefulSet `ss`, the headless Service `peers`, and the Service `front`."""
 
-    def __init__(self, context="kind-lab"):
-        super().__init__(context, "default")
+    def __init__(self, kubectl):
+        self.release = Release("kind-lab", "default")
         self.now_s = 0.0
         self.changes = {}  # functions by the time at which they run
-        self.events = []
-        self.logs, self.previous_logs = {}, {}
+        self.logs = kubectl.logs
         self.listening = {6000}
         self.has_policy = False  # which drops the API server's connections
         self.has_cat = True
-        self.config_maps = set()
 
         self.container = {
             "name": "srv",
@@ -49,6 +45,11 @@ class FakeCluster(Release):
         self.pods = [self._pod(f"ss-{number}") for number in range(3)]
         self.set_state({"running": {}}, is_ready=True)
 
+        kubectl.live_objects = lambda: self.pods + self.others
+        kubectl.replies["config view"] = "https://gateway.test/clusters/lab/"
+        kubectl.replies["get --raw"] = self._connect
+        kubectl.replies["exec .* cat "] = self._list_sockets
+
     def _pod(self, name):
         volumes = [{"persistentVolumeClaim": {"claimName": f"data-{name}"}}]
         pod = made("Pod", name, containers=[self.container], restartPolicy="Always", volumes=volumes)
@@ -73,49 +74,28 @@ class FakeCluster(Release):
         self.nodes["status"] |= {"replicas": 3, "updatedReplicas": 3, "readyReplicas": 3 * is_ready}
 
     def crash(self, exits, log="", **end):
-        self.logs = {pod["metadata"]["name"]: log for pod in self.pods}
+        self.logs |= {(pod["metadata"]["name"], "srv"): log for pod in self.pods}
         last = {"terminated": {"exitCode": 1, "reason": "Error", **end}}
         self.set_state({"waiting": {"reason": "CrashLoopBackOff"}}, restartCount=exits - 1, lastState=last)
 
     def warn(self, about, reason, message):
-        self.events.append({"involvedObject": {"uid": about}, "reason": reason, "message": message})
+        event = {"type": "Warning", "involvedObject": {"uid": about}, "reason": reason, "message": message}
+        self.others.append(made("Event", reason) | event)
 
     def sleep(self, seconds):
         self.now_s += seconds
         for at_s in [at_s for at_s in self.changes if at_s <= self.now_s]:
             self.changes.pop(at_s)()
 
-    def kubectl(self, *arguments, **_):
-        match arguments:
-            case "get", "pods", *_:
-                return json.dumps({"items": self.pods})
-            case "get", "events", *_:
-                return json.dumps({"items": self.events})
-            case "get", "service", *_:
-                return ""
-            case "get", "configmap", name, *_:
-                return name if name in self.config_maps else ""
-            case "rollout", "status", *_:
-                return ""
-            case "config", "view", *_:
-                return "https://gateway.test/clusters/lab/"
-            case "get", raw, _ if raw.startswith("--raw"):
-                assert raw.startswith("--raw=/clusters/lab/api/"), "the gateway's root is another cluster"
-                if self.has_policy:
-                    raise RaftLabError(DROPPED)
-                port = int(raw.rpartition(":")[2].partition("/")[0])
-                raise RaftLabError("EOF" if port in self.listening else REFUSED.format(port))
-            case "exec", _, "--", "cat", *_:
-                if not self.has_cat:
-                    raise RaftLabError('exec: "cat": executable file not found in $PATH')
-                return "".join(SOCKET.format(port, "0A") for port in self.listening) + SOCKET.format(6060, "01")
-            case "get", kinds, *_:
-                return json.dumps({"items": [found for found in self.others if f"{found['kind'].lower()}s" in kinds]})
-        raise AssertionError(arguments)
+    def _connect(self, call):
+        path = call.options["raw"]
+        assert path.startswith("/clusters/lab/api/"), "the gateway's root is another cluster"
+        if self.has_policy:
+            return Exit(DROPPED)
+        port = int(path.rpartition(":")[2].partition("/")[0])
+        return Exit("EOF" if port in self.listening else REFUSED.format(port))
 
-    def capture(self, _logs, pod, *options):
-        return (self.previous_logs if "--previous" in options else self.logs).get(pod, ""), ""
-
-
-def made(kind, name, **spec):
-    return {"kind": kind, "metadata": {"name": name, "uid": name}, "spec": spec, "status": {}}
+    def _list_sockets(self, _):
+        if not self.has_cat:
+            return Exit('exec: "cat": executable file not found in $PATH')
+        return "".join(SOCKET.format(port, "0A") for port in self.listening) + SOCKET.format(6060, "01")

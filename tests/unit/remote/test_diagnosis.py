@@ -1,6 +1,5 @@
 """A proven mistake in the nodes' objects ends the wait. Everything else is shown while the wait goes on."""
 
-import json
 from functools import partial
 from types import SimpleNamespace
 
@@ -13,7 +12,8 @@ from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.reading import read_objects
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError, watch
 from raftlab.remote.kubernetes.objects import is_rolled_out
-from tests.unit.remote.fake_cluster import FakeCluster, made
+from tests.kubectl import made
+from tests.unit.remote.fake_cluster import FakeCluster
 
 TIMEOUT_S = 180
 NO_HOST = "dial tcp: lookup ss-1.{}.svc.cluster.local on 10.96.0.10:53: no such host"
@@ -33,8 +33,8 @@ PANIC = "panic: index out of range\n\ngoroutine 1 [running]:\nerrors.New()\n\t/s
 
 
 @pytest.fixture
-def cluster(monkeypatch):
-    cluster = FakeCluster()
+def cluster(kubectl, monkeypatch):
+    cluster = FakeCluster(kubectl)
     clock = SimpleNamespace(monotonic=lambda: cluster.now_s, sleep=cluster.sleep)
     for module in (
         "raft_zmq.waiting",
@@ -45,8 +45,8 @@ def cluster(monkeypatch):
 
 
 def deploy(cluster, data_dir="/data/raft", service="front"):
-    read = partial(read_objects, cluster, "--selector=app=rep", data_dir, nodes="app=rep", service=service)
-    return watch(cluster, read, partial(wait, lambda: is_rolled_out(cluster.nodes)), TIMEOUT_S, verifies=True)
+    read = partial(read_objects, cluster.release, "", data_dir, nodes="app=rep", service=service)
+    return watch(cluster.release, read, partial(wait, lambda: is_rolled_out(cluster.nodes)), TIMEOUT_S, verifies=True)
 
 
 def heal(cluster, at_s):
@@ -59,7 +59,7 @@ def waiting(reason, message=""):
 
 def unresolved(cluster, domain="peers.default"):
     cluster.set_state({"running": {}})
-    cluster.logs["ss-0"] = NO_HOST.format(domain)
+    cluster.logs["ss-0", "srv"] = NO_HOST.format(domain)
 
 
 def changed(part, *, then=lambda _: None, **fields):
@@ -125,7 +125,7 @@ def crashes(log="", **end):
 
 def has_just_restarted(cluster):
     cluster.set_state({"running": {}}, restartCount=1, lastState={"terminated": {"exitCode": 2}})
-    cluster.previous_logs["ss-0"] = "invalid log_level"
+    cluster.logs["ss-0", "srv", "--previous"] = "invalid log_level"
 
 
 def as_deployments(cluster):
@@ -208,42 +208,44 @@ def test_mistake_ends_the_wait_with_its_cause(cluster, name):
     assert "kubectl --context=kind-lab --namespace=default " in command
 
 
+def label_as_in_the_chart(objects, component):
+    labels = {"app.kubernetes.io/instance": "ss", "app.kubernetes.io/component": component}
+    for found in objects:
+        found["metadata"]["labels"] = found["metadata"]["labels"] | labels
+
+
 @pytest.mark.parametrize("name", ["mount path", "UDP"])
 def test_release_is_diagnosed_with_its_data_directory_and_service(cluster, monkeypatch, name):
     """Both mistakes leave the pods ready, so nothing else would stop the deployment."""
     change, _, field, _ = MISTAKES[name]
     change(cluster)
     cluster.front["metadata"]["name"] = "service-ss"
+    label_as_in_the_chart([cluster.template, *cluster.pods, *cluster.others], "server")
     monkeypatch.setattr(release_diagnosis, "find_nodes", lambda _: cluster.nodes)
     monkeypatch.setattr(release_diagnosis, "settings_of", lambda *_: {"data_dir": "/data/raft"})
 
     with pytest.raises(DeploymentError) as caught:
-        release_diagnosis.wait_for_nodes(cluster, cluster.nodes, TIMEOUT_S)
+        release_diagnosis.wait_for_nodes(cluster.release, cluster.nodes, TIMEOUT_S)
 
     assert caught.value.findings[0].field.endswith(field)
-    assert release_diagnosis.diagnose_nodes(cluster, cluster.nodes) == caught.value.findings
+    assert release_diagnosis.diagnose_nodes(cluster.release, cluster.nodes) == caught.value.findings
 
 
-def test_nodes_that_wait_for_their_secret_are_explained_by_its_job(cluster, monkeypatch):
+def test_nodes_that_wait_for_their_secret_are_explained_by_its_job(cluster):
     waiting("ContainerCreating")(cluster)
     cluster.add_workload("Job", "keygen", {"state": {"waiting": {"reason": "ErrImagePull"}}})
-    kubectl = cluster.kubectl
-
-    def selecting(*arguments, **options):
-        is_only_nodes = arguments[:2] == ("get", "pods") and "keygen" not in arguments[2]
-        return json.dumps({"items": cluster.pods[:3]}) if is_only_nodes else kubectl(*arguments, **options)
-
-    monkeypatch.setattr(cluster, "kubectl", selecting)
+    label_as_in_the_chart([cluster.template, *cluster.pods, *cluster.others], "server")
+    label_as_in_the_chart([cluster.pods[-1], cluster.others[-1]], "keygen")
 
     with pytest.raises(DeploymentError, match="An image cannot be pulled"):
-        release_diagnosis.wait_until_running(cluster, cluster.nodes, TIMEOUT_S, print)
+        release_diagnosis.wait_until_running(cluster.release, cluster.nodes, TIMEOUT_S, print)
 
 
 def test_image_that_was_changed_in_a_running_pod_is_named(cluster):
     """The status and the log are still those of the previous image."""
     pull_error = {"waiting": {"reason": "ErrImagePull", "message": "srv:typo: not found"}}
     cluster.set_state(pull_error, lastState={"terminated": {"exitCode": 0}})
-    cluster.logs["ss-0"] = "Shutting down\n"
+    cluster.logs["ss-0", "srv"] = "Shutting down\n"
     cluster.pods[0]["spec"]["containers"][0]["image"] = "srv:typo"
 
     with pytest.raises(DeploymentError) as caught:
@@ -261,7 +263,7 @@ def test_run_folder_gets_no_signed_url_from_a_failed_pull(cluster, reason, has_e
     if has_event:
         cluster.warn("ss-0", "Failed", error)
 
-    said = allowed_finding(diagnose(read_objects(cluster, "--selector=app=rep"))[0]).sentence()
+    said = allowed_finding(diagnose(read_objects(cluster.release, ""))[0]).sentence()
 
     assert "403 Forbidden" in said
     assert "correct-horse" not in said
@@ -386,14 +388,14 @@ def test_job_is_no_evidence_between_its_exit_and_its_completion(cluster):
     cluster.add_workload("Job", "init", {"state": {"terminated": {"exitCode": 0, "reason": "Completed"}}})
     cluster.pods[-1]["spec"]["restartPolicy"] = "Never"
 
-    assert pod_states.why_not_ready(cluster, "", 4) == ""
+    assert pod_states.why_not_ready(cluster.release, "", 4) == ""
 
 
 def test_warning_about_a_config_map_that_has_come_is_not_shown(cluster):
     without_its_config_map(cluster)
-    cluster.config_maps.add("peers")
+    cluster.others.append(made("ConfigMap", "peers"))
 
-    assert pod_states.why_not_ready(cluster, "", 3).endswith("pod/ss-0: ContainerCreating.")
+    assert pod_states.why_not_ready(cluster.release, "", 3).endswith("pod/ss-0: ContainerCreating.")
 
 
 @pytest.mark.parametrize(
@@ -410,7 +412,7 @@ def test_failed_startup_probe_is_shown_only_if_it_may_be_the_cause(cluster, chan
     cluster.container["startupProbe"] = {}
     warned(change, "Unhealthy", "Startup probe failed: connection refused")(cluster)
 
-    assert ("Startup probe" in pod_states.why_not_ready(cluster, "", 3)) == is_shown
+    assert ("Startup probe" in pod_states.why_not_ready(cluster.release, "", 3)) == is_shown
 
 
 def stops_slowly_after_the_quota_was_raised(cluster):
@@ -471,11 +473,11 @@ def test_broken_pods_of_the_previous_revision_do_not_fail_a_correcting_upgrade(c
 
 
 def test_machine_that_starts_on_demand_is_waited_for(cluster, capsys):
-    cluster.context = "cloud"
+    cluster.release.context = "cloud"
     unscheduled(cluster, APART)
     heal(cluster, 200)
 
-    assert len(pod_states.wait_until_ready(cluster, "", 3)) == 3
+    assert len(pod_states.wait_until_ready(cluster.release, "", 3)) == 3
     assert capsys.readouterr().out.count("anti-affinity rules") == 1
 
 
@@ -503,7 +505,9 @@ LEGAL = {
         made("Service", "client", clusterIP="None", selector={"app": "client"})
     ),
     "names only for ready pods": changed("peers", publishNotReadyAddresses=False),
-    "failed lookup at the start": lambda cluster: cluster.logs.update({"ss-0": NO_HOST.format("other.default")}),
+    "failed lookup at the start": lambda cluster: cluster.logs.update(
+        {("ss-0", "srv"): NO_HOST.format("other.default")}
+    ),
     "earlier crashes": lambda cluster: cluster.set_state(
         {"running": {}}, is_ready=True, restartCount=9, lastState={"terminated": {"reason": "OOMKilled"}}
     ),
@@ -551,10 +555,10 @@ def test_unproven_suspicion_is_only_a_warning(cluster):
 
 
 def test_reason_of_kubernetes_explains_missing_pods(cluster):
-    assert pod_states.why_not_ready(cluster, "", 3) == ""
+    assert pod_states.why_not_ready(cluster.release, "", 3) == ""
 
     over_the_quota(cluster)
-    assert "exceeded quota" in pod_states.why_not_ready(cluster, "", 3)
+    assert "exceeded quota" in pod_states.why_not_ready(cluster.release, "", 3)
 
 
 def test_exit_code_of_a_pod_is_its_result_but_a_missing_image_is_an_error(cluster):
@@ -563,11 +567,11 @@ def test_exit_code_of_a_pod_is_its_result_but_a_missing_image_is_an_error(cluste
 
     cluster.set_state({"terminated": {"exitCode": 3}})
     cluster.pods[0]["status"]["containerStatuses"].append({"name": "injected", "state": {"running": {}}})
-    assert pod_states.wait_until_exited(cluster, "ss-0", ["srv"], TIMEOUT_S) == 3
+    assert pod_states.wait_until_exited(cluster.release, "ss-0", ["srv"], TIMEOUT_S) == 3
 
     waiting("ErrImagePull", "not found")(cluster)
     with pytest.raises(DeploymentError, match="cannot be pulled"):
-        pod_states.wait_until_exited(cluster, "ss-0", ["srv"], TIMEOUT_S)
+        pod_states.wait_until_exited(cluster.release, "ss-0", ["srv"], TIMEOUT_S)
 
 
 def test_label_that_the_leader_gives_itself_is_waited_for(cluster):
@@ -585,7 +589,7 @@ def test_label_that_may_still_appear_gets_no_fix(cluster):
     cluster.front["spec"]["selector"] = {"app": "rep", "role": "leader"}
     cluster.set_state({"running": {}})
 
-    findings = diagnose(read_objects(cluster, "--selector=app=rep", "/data/raft", nodes="app=rep", service="front"))
+    findings = diagnose(read_objects(cluster.release, "", "/data/raft", nodes="app=rep", service="front"))
 
     assert [(found.field, found.fix) for found in findings if "no label role" in found.evidence] == [("", "")]
 

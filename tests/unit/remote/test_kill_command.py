@@ -1,4 +1,4 @@
-"""`raftlab kill`, with a script instead of kubectl."""
+"""`raftlab kill` sends one command to each pod."""
 
 import pytest
 from click.testing import CliRunner
@@ -6,32 +6,33 @@ from click.testing import CliRunner
 from raft_zmq.errors import RaftLabError
 from raftlab.remote.kubernetes import release
 from raftlab.remote.kubernetes.release import kill
+from tests.kubectl import Exit
 
 
-def test_kill_runs_raftctl_in_the_pod(install_kubectl, tmp_path):
-    install_kubectl(f'echo "$@" >> {tmp_path}/calls')
+def test_kill_runs_raftctl_in_the_pod(kubectl):
+    kubectl.replies[" exec "] = ""
     done = CliRunner().invoke(kill, ["raft-0", "raft-1", "--context", "lab"])
     assert (
         done.output == "Target: pods raft-0, raft-1 in namespace raft of context lab\nKilled raft-0.\nKilled raft-1.\n"
     )
-    command = "--context=lab --namespace=raft exec {0} --container=raft -- raftctl fault {0} kill\n"
-    assert (tmp_path / "calls").read_text() == command.format("raft-0") + command.format("raft-1")
+    command = "kubectl --context=lab --namespace=raft exec {0} --container=raft -- raftctl fault {0} kill"
+    assert [call.line for call in kubectl.calls] == [command.format("raft-0"), command.format("raft-1")]
 
 
-def test_kill_succeeds_if_raftctl_ends_with_the_container(install_kubectl):
+def test_kill_succeeds_if_raftctl_ends_with_the_container(kubectl):
     """Kubernetes kills every process in a container that ends, raftctl too."""
-    install_kubectl("echo 'Fault kill started.'; echo 'command terminated with exit code 137' >&2; exit 137")
+    kubectl.replies[" exec "] = Exit("command terminated with exit code 137", 137, "Fault kill started.")
     assert CliRunner().invoke(kill, ["raft-0"]).output.endswith("\nKilled raft-0.\n")
 
 
-def test_own_lab_is_the_default_context(install_kubectl, tmp_path, monkeypatch):
+def test_own_lab_is_the_default_context(kubectl, tmp_path, monkeypatch):
     """Another checkout's lab can be the current context of kubectl."""
     monkeypatch.setattr(release, "KIND", tmp_path / "kind.yaml")
-    install_kubectl(f'echo "$1" >> {tmp_path}/calls')
+    kubectl.replies[" exec "] = ""
     CliRunner().invoke(kill, ["raft-0"])
     release.KIND.write_text("kind: Cluster\nname: raft-lab-2\n")
     CliRunner().invoke(kill, ["raft-0"])
-    assert (tmp_path / "calls").read_text() == "config\n--namespace=raft\n--context=kind-raft-lab-2\n"
+    assert [call.options.get("context") for call in kubectl.calls if "exec" in call.words] == [None, "kind-raft-lab-2"]
 
 
 @pytest.mark.parametrize(
@@ -41,8 +42,8 @@ def test_own_lab_is_the_default_context(install_kubectl, tmp_path, monkeypatch):
         ('Error from server (NotFound): pods "raft-9" not found', 'pods "raft-9" not found'),
     ],
 )
-def test_kill_explains_what_kubectl_rejects(install_kubectl, stderr, error):
-    install_kubectl(f"echo '{stderr}' >&2; echo 'command terminated with exit code 2' >&2; exit 2")
+def test_kill_explains_what_kubectl_rejects(kubectl, stderr, error):
+    kubectl.replies[" exec "] = Exit(f"{stderr}\ncommand terminated with exit code 2", 2)
     done = CliRunner().invoke(kill, ["raft-9"])
     assert isinstance(done.exception, RaftLabError)
     assert error in str(done.exception)

@@ -1,7 +1,7 @@
 """The lab reads and touches only the named release, and verifies what kubectl has done."""
 
 import json
-import sys
+import os
 
 import pytest
 
@@ -20,36 +20,6 @@ from raftlab.remote.kubernetes.pods import find_nodes
 from raftlab.remote.kubernetes.release import Release
 from tests.unit.remote.fake_cluster import FakeCluster
 
-# Like the real one, it honors selectors. Files in its folder hold the objects, and switch on known quirks.
-KUBECTL = r"""
-import json, os, pathlib, sys
-here = pathlib.Path(sys.argv[0]).parent
-words = [word for word in sys.argv[1:] if not word.startswith("-")]
-wanted = [word.partition("=")[2].split(",") for word in sys.argv if word.startswith("--selector=")]
-
-def selected(kind):
-    found = json.loads((here / "objects.json").read_text()).get(kind, [])
-    labels = lambda each: {f"{name}={value}" for name, value in each["metadata"].get("labels", {}).items()}
-    return [each for each in found if not wanted or set(wanted[0]) <= labels(each)]
-
-match words:
-    case ["get", "pods"] if (here / "deleted").exists():
-        print('{"items": []}')
-    case ["get", "configmap", _]:
-        pass
-    case ["get", kinds]:
-        print(json.dumps({"items": [each for kind in kinds.split(",") for each in selected(kind)]}))
-    case ["delete", *_] if (here / "ignores").exists() or ((here / "kuberc").exists() and os.getenv("KUBERC") != "off"):
-        print("deletion is cancelled")
-    case ["delete", *_]:
-        (here / "deleted").touch()
-    case ["logs", pod] if "--previous" not in sys.argv:
-        print(f"log of {pod}", flush=True)
-        if "--follow" in sys.argv and (here / "inotify").exists():
-            print("failed to create fsnotify watcher: too many open files", end="")
-        elif "--follow" in sys.argv:
-            print("last vote")
-"""
 CONTAINER = {
     "command": ["sh", "-c", "set -e\n\nexec ship --token s3cret"],
     "livenessProbe": {"exec": {"command": ["ship", "s3cret"]}, "httpGet": {"path": "/?token=s3cret"}},
@@ -74,7 +44,7 @@ def pod(name, release, product):
 
 
 @pytest.fixture
-def namespace(tmp_path, monkeypatch):
+def namespace(kubectl, tmp_path, monkeypatch):
     """Has the release `demo`, whose parent chart also runs a vault, and the release `neighbor`."""
     pods = [pod("vault-0", "demo", "vault"), pod("neighbor-0", "neighbor", "raft"), pod("raft-0", "demo", "raft")]
     sets = [
@@ -87,16 +57,14 @@ def namespace(tmp_path, monkeypatch):
     ]
     for ours in sets[1:]:
         ours["metadata"]["annotations"] = {"token": "s3cret", "raft-zmq/replicas": "1"}
-    about = [{"involvedObject": each["metadata"], "metadata": {}} for each in pods]
+    about = [{"kind": "Event", "involvedObject": each["metadata"], "metadata": {}} for each in pods]
     events = [each | {"type": "Warning", "reason": name, "message": EVENTS[name]} for each in about for name in EVENTS]
-    (tmp_path / "objects.json").write_text(json.dumps({"pods": pods, "statefulsets": sets, "events": events}))
+    kubectl.objects = pods + sets + events
 
-    values = json.dumps({"vault": {"password": "s3cret"}, "store": OWN_VALUES})
-    helm = f"\nimport sys\nprint({values!r} if 'values' in sys.argv else 3)"
-    for name, program in {"kubectl": KUBECTL, "helm": helm}.items():
-        (tmp_path / name).write_text(f"#!{sys.executable} -S{program}")
-        (tmp_path / name).chmod(0o755)
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    kubectl.replies[" logs "] = lambda call: "" if "previous" in call.options else f"log of {call.words[1]}\n"
+    kubectl.replies[" exec "] = ""
+    kubectl.replies["^helm "] = "3"
+    kubectl.replies["^helm .* values "] = json.dumps({"vault": {"password": "s3cret"}, "store": OWN_VALUES})
     monkeypatch.delenv("KUBERC", raising=False)
     return tmp_path
 
@@ -141,10 +109,11 @@ NO_PROGRAM = 'exec: "ship --token s3cret": executable file not found in $PATH'
     ],
     ids=["command", "termination message", "hook"],
 )
-def test_message_about_a_container_is_shown_but_not_saved(namespace, state, saved):
-    cluster = FakeCluster()
+def test_message_about_a_container_is_shown_but_not_saved(namespace, kubectl, state, saved):
+    cluster = FakeCluster(kubectl)
     cluster.set_state(state)
-    cause = DeploymentError(cluster, diagnose(read_objects(cluster, "")))
+    cause = DeploymentError(cluster.release, diagnose(read_objects(cluster.release, "")))
+    kubectl.live_objects = list
 
     collect(Release("prod"), "demo", namespace / "run", namespace / "removed", cause=cause)
 
@@ -155,9 +124,8 @@ def test_message_about_a_container_is_shown_but_not_saved(namespace, state, save
         assert "s3cret" not in text
 
 
-def delete(folder, quirk):
+def delete(folder):
     """The problem that the injector reports, and the saved log."""
-    (folder / quirk).touch()
     release = Release(name="demo")
     logs = NodeLogs(release, folder)
     fault = Fault(Step(at="0s", action="delete_pod"), ("raft-0",), frozenset(), True, True, 0)
@@ -165,13 +133,20 @@ def delete(folder, quirk):
     return problem, "".join(path.read_text() for path in folder.glob("*.log"))
 
 
-def test_deleted_pod_leaves_its_last_lines_despite_a_kuberc(namespace):
-    assert delete(namespace, "kuberc") == ("", "log of raft-0\nlast vote\n")
+def test_deleted_pod_leaves_its_last_lines_despite_a_kuberc(namespace, kubectl):
+    kubectl.replies[" delete "] = lambda _: None if os.getenv("KUBERC") == "off" else "deletion is cancelled"
+    kubectl.replies["--follow"] = "log of raft-0\nlast vote\n"
+
+    assert delete(namespace) == ("", "log of raft-0\nlast vote\n")
 
 
-def test_deletion_without_an_effect_is_reported(namespace):
-    assert delete(namespace, "ignores")[0] == "kubectl did not delete raft-0: deletion is cancelled"
+def test_deletion_without_an_effect_is_reported(namespace, kubectl):
+    kubectl.replies[" delete "] = "deletion is cancelled"
+
+    assert delete(namespace)[0] == "kubectl did not delete raft-0: deletion is cancelled"
 
 
-def test_log_is_saved_although_it_cannot_be_followed(namespace):
-    assert delete(namespace, "inotify") == ("", "log of raft-0\n")
+def test_log_is_saved_although_it_cannot_be_followed(namespace, kubectl):
+    kubectl.replies["--follow"] = "log of raft-0\nfailed to create fsnotify watcher: too many open files"
+
+    assert delete(namespace) == ("", "log of raft-0\n")

@@ -10,6 +10,7 @@ import pytest
 from raftlab.remote.kubernetes.pod_logs import Log, read_log
 from raftlab.remote.kubernetes.pod_states import get_pods, named
 from raftlab.remote.kubernetes.release import Release
+from tests.kubectl import Program
 from tests.waiting import wait_until
 
 PODS = "/api/v1/namespaces/shop/pods"
@@ -33,18 +34,18 @@ class Handler(socketserver.StreamRequestHandler):
         lines += [""] if "torn" in path else ["0", "", ""]
         self.wfile.write("\\r\\n".join(lines).encode())
 
-socketserver.UnixStreamServer(sys.argv[1].partition("=")[2], Handler).serve_forever()
+socketserver.UnixStreamServer(sys.argv[1], Handler).serve_forever()
 """
 
 
 @pytest.fixture
-def release(install_kubectl, tmp_path):
+def release(kubectl, tmp_path):
+    def start_proxy(call):
+        script = f'echo $$ >{tmp_path}/started; exec "$@"'
+        return Program(["sh", "-c", script, "sh", sys.executable, f"{tmp_path}/proxy.py", call.options["unix-socket"]])
+
     (tmp_path / "proxy.py").write_text(PROXY)
-    install_kubectl(f"""
-        [ "$2" = proxy ] || exec echo from kubectl
-        echo $$ "$@" > {tmp_path}/started
-        exec "{sys.executable}" {tmp_path}/proxy.py "$3"
-    """)
+    kubectl.replies = {" proxy ": start_proxy, " logs ": "from kubectl\n"}
     return Release(namespace="shop")
 
 
@@ -70,21 +71,20 @@ def test_kubectl_reads_if_the_proxy_does_not_start(release, tmp_path):
         assert read_log(release, "raft-0", "raft") == Log("from kubectl\n")
 
 
-def test_proxy_is_private_and_ends_with_the_body(release, tmp_path):
+def test_proxy_is_private_and_ends_with_the_body(release, kubectl, tmp_path):
     with release.proxied():
         wait_for_proxy(release)
-        process_id, _, _, *words = (tmp_path / "started").read_text().split()
-        options = dict(word.split("=") for word in words)
-        assert Path(options["--unix-socket"]).parent.stat().st_mode & 0o077 == 0
+        (options,) = [call.options for call in kubectl.calls if call.words == ["proxy"]]
+        assert Path(options["unix-socket"]).parent.stat().st_mode & 0o077 == 0
 
     paths = [PODS, f"{PODS}/raft-0/log", f"{PODS}/raft-0/exec", "/api/v1/namespaces/shop/secrets"]
-    assert [path for path in paths if re.search(options["--accept-paths"], path)] == paths[:2]
+    assert [path for path in paths if re.search(options["accept-paths"], path)] == paths[:2]
     with pytest.raises(ProcessLookupError):
-        os.kill(int(process_id), 0)
+        os.kill(int((tmp_path / "started").read_text()), 0)
 
 
-def test_proxy_keeps_the_path_of_the_server(release, tmp_path):
+def test_proxy_keeps_the_path_of_the_server(release, kubectl):
     with release.proxied():
         wait_for_proxy(release)
 
-    assert "--append-server-path=true" in (tmp_path / "started").read_text().split()
+    assert any(call.options.get("append-server-path") == "true" for call in kubectl.calls)

@@ -1,26 +1,16 @@
 """Each command that injects faults into pods first says where, and then addresses only that cluster."""
 
 import json
-from subprocess import CompletedProcess
+import re
 
 import pytest
 
 from raftlab.cli import raftlab
-from raftlab.remote import programs
 from raftlab.remote.kubernetes import release
+from tests.kubectl import FORBIDDEN, chart_nodes
 from tests.unit.foreign.pods import pod
 
-NODES = {
-    "apiVersion": "apps/v1",
-    "kind": "StatefulSet",
-    "metadata": {
-        "name": "demo-raft",
-        "uid": "1",
-        "labels": {"app.kubernetes.io/instance": "demo"},
-        "annotations": {"raft-zmq/replicas": "3"},
-    },
-    "spec": {"replicas": 3, "template": pod("kv")},
-}
+NODES = chart_nodes("demo", {"app": "kv"}) | {"apiVersion": "apps/v1"}
 PODS = [pod(f"kv-{number}", image="kv:1") for number in range(3)]
 FILES = {
     "client": "#!/bin/sh\n",
@@ -43,24 +33,11 @@ ON_THE_LAB = {
 
 
 @pytest.fixture
-def calls(tmp_path, monkeypatch, install_kubectl):
+def calls(kubectl, tmp_path, monkeypatch):
     """The commands sent to a cluster that rejects every change, so later output never appears."""
-    calls = []
-
-    def run(command, **_):
-        if "current-context" in command:
-            return CompletedProcess(command, 0, "current\n", "")
-
-        calls.append(command)
-        if "can-i" in command:
-            return CompletedProcess(command, 0, "yes", "")
-        for kind, items in {"statefulsets": [NODES], "pods": PODS}.items():
-            if "get" in command and kind in command:
-                return CompletedProcess(command, 0, json.dumps({"items": items}), "")
-        return CompletedProcess(command, 1, "", "Error from server (Forbidden)")
-
-    install_kubectl("exit 1")  # for the commands that run in the background
-    monkeypatch.setattr(programs, "run", run)
+    kubectl.objects = [NODES, *PODS]
+    is_allowed = re.compile("current-context|can-i|get (statefulsets|pods) ").search
+    kubectl.replies[""] = lambda call: None if is_allowed(call.line) else FORBIDDEN
     monkeypatch.setattr(release, "KIND", tmp_path / "kind.yaml")
     release.KIND.write_text("name: lab\n")
 
@@ -68,7 +45,11 @@ def calls(tmp_path, monkeypatch, install_kubectl):
     for name, text in FILES.items():
         (tmp_path / name).write_text(text)
     (tmp_path / "client").chmod(0o755)
-    return calls
+    return kubectl.calls
+
+
+def contexts(calls):
+    return {call.options.get("context") for call in calls if "current-context" not in call.words}
 
 
 @pytest.mark.parametrize(("command", "what"), ON_ANY_CLUSTER.items())
@@ -76,7 +57,7 @@ def test_named_context_is_announced_and_used_although_there_is_a_lab(command, wh
     _, output, errors = run_command(raftlab, *command.split(), "--context=mine", "--namespace=shop")
 
     assert output.startswith(f"Target: {what} in namespace shop of context mine\n"), errors
-    assert {call[1] for call in calls} == {"--context=mine"}
+    assert contexts(calls) == {"mine"}
 
 
 @pytest.mark.parametrize(("command", "what"), ON_THE_LAB.items())
@@ -84,7 +65,7 @@ def test_lab_is_announced(command, what, calls, run_command):
     _, output, errors = run_command(raftlab, *command.split())
 
     assert output.startswith(f"Target: {what} of context kind-lab\n"), errors
-    assert {call[1] for call in calls} == {"--context=kind-lab"}
+    assert contexts(calls) == {"kind-lab"}
 
 
 def test_current_context_is_announced_by_name(calls, run_command):

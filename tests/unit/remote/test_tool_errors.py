@@ -7,6 +7,7 @@ from raftlab.evidence.probe_pod import read_report
 from raftlab.foreign.pods import portable_python
 from raftlab.foreign.pods.image import run_tool
 from raftlab.remote.kubernetes.release import Release
+from tests.kubectl import Exit
 
 NO_KIND = """\
 error: resource mapping not found for name: "kv" namespace: "" from "STDIN": no matches for kind "PodDisruptionBudget" \
@@ -28,9 +29,8 @@ def error_of(function, *arguments):
 @pytest.mark.parametrize(
     ("stderr", "shown"), [(NO_KIND, NO_KIND), (5 * ATTEMPT + REFUSED, REFUSED)], ids=["kind", "down"]
 )
-def test_error_of_kubectl_is_shown_whole_and_once(install_kubectl, tmp_path, stderr, shown):
-    (tmp_path / "stderr").write_text(f"{stderr}\n")
-    install_kubectl(f"cat {tmp_path}/stderr >&2; exit 1")
+def test_error_of_kubectl_is_shown_whole_and_once(kubectl, stderr, shown):
+    kubectl.replies["apply"] = Exit(f"{stderr}\n")
 
     assert error_of(Release().kubectl, "apply") == shown
 

@@ -6,35 +6,35 @@ from raftlab.drills.kubernetes import KubernetesDrillCluster
 from raftlab.drills.situation import DrillState
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
 from raftlab.last_backup.online import Nodes
+from tests.kubectl import Exit, made
 
-NO_ROUTE = 'case "$*" in *raft-0*) echo "error dialing backend: no route to host" >&2; exit 1;; esac'
+NO_ROUTE = Exit("error dialing backend: no route to host")
 
 
-def test_experiment_gets_its_keys_from_another_node(install_kubectl):
-    install_kubectl(f'{NO_ROUTE}; [ "$2" != exec ] || echo "keys from $3"')
+def test_experiment_gets_its_keys_from_another_node(kubectl):
+    kubectl.objects = [made("ConfigMap", "raft")]
+    kubectl.replies = {"exec": lambda call: f"keys from {call.words[1]}\n", "raft-0": NO_ROUTE}
     nodes = Kubernetes()
     nodes._name, nodes._replicas = "raft", 3
 
     assert nodes._config == "keys from raft-1\n"
 
 
-def test_backup_waits_for_the_pod_only_once(install_kubectl, tmp_path):
+def test_backup_waits_for_the_pod_only_once(kubectl):
     statuses = json.dumps([{"status": {"role": "leader"}}])
-    install_kubectl(f"echo $1 >> {tmp_path}/calls; {NO_ROUTE}; echo '{statuses}'")
+    kubectl.replies = {"raft-0": NO_ROUTE, "raft-1": statuses}
     nodes = Nodes([["kubectl", "raft-0"], ["kubectl", "raft-1"]], timeout_s=60)
 
     nodes.statuses()
     nodes.statuses()
 
-    assert (tmp_path / "calls").read_text().split() == ["raft-0", "raft-1", "raft-1"]
+    assert [call.words[0] for call in kubectl.calls] == ["raft-0", "raft-1", "raft-1"]
 
 
-def test_drill_does_not_trust_the_last_state_of_a_container(install_kubectl, tmp_path):
+def test_drill_does_not_trust_the_last_state_of_a_container(kubectl, tmp_path):
     containers = {"containerStatuses": [{"ready": True, "state": {"running": {}}}]}
-    pods = [
-        {"metadata": {"name": name}, "status": containers | {"conditions": [{"type": "Ready", "status": ready}]}}
-        for name, ready in (("raft-0", "False"), ("raft-1", "True"))
-    ]
-    install_kubectl(f"echo '{json.dumps({'items': pods})}'")
+    for name, ready in (("raft-0", "False"), ("raft-1", "True")):
+        status = containers | {"conditions": [{"type": "Ready", "status": ready}]}
+        kubectl.objects.append(made("Pod", name, {"app.kubernetes.io/component": "server"}) | {"status": status})
 
     assert KubernetesDrillCluster(tmp_path, DrillState("lost-disk", 0))._running_pod() == "raft-1"
