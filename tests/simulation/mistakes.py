@@ -16,6 +16,7 @@ from raftlab.learning.lessons.explain import Result
 from raftlab.learning.lessons.grade import LESSONS, Lesson, examine, run_lesson
 from raftlab.learning.runtime.load import load
 from tests.simulation import designs, generated_designs
+from tests.simulation.designs import COMMIT_QUORUM, READ_QUORUM, after, before
 
 ROOT = Path(__file__).parents[2]
 SOLUTION = ROOT / "examples" / "my_raft.py"
@@ -37,9 +38,9 @@ OUTBOX = (Path(__file__).with_name("legal_designs") / "c_roles.py").read_text()
 SAVES_LATE = generated_designs.source({"LEADER_SAVES": "on its heartbeat", "FOLLOWER_SAVES": "on its tick"})
 
 UP_TO_DATE = "(request.last_log_term, request.last_log_index) >= (self.log[-1].term, self.log[-1].index)"
-COMMIT_QUORUM = "self.is_majority({self.me} | {peer for peer, match in self.match_index.items() if match >= index})"
-READ_QUORUM = "self.is_majority({self.me} | {peer for peer, last in self.last_round.items() if last >= round_})"
 START = "        self.use_latest_configuration()\n        self.restart_election_timer()\n"
+KEEPS = "        if self.term_at(last.index) == last.term:\n"
+DISCARDS = "            self.log = [last]\n"
 REJECTION = "            self.node.send(leader, AppendReply(self.current_term, False, 0))\n            return\n"
 
 
@@ -51,6 +52,13 @@ class InLesson(NamedTuple):
     is_unsafe: bool = False  # a single server must show that it violates safety
     blames: str | None = None  # the method that the lesson must name; "" if it must name none
     hint: str = ""  # a part of the hint, if the scenario has another one for the opposite mistake
+
+
+class InPoints(NamedTuple):
+    """It loses points in this lesson. The manual does not list it."""
+
+    lesson: int
+    is_unsafe: bool = False  # the lesson must also call it unsafe
 
 
 class InSafetyTests(NamedTuple):
@@ -448,11 +456,12 @@ MISTAKES = (
         "            self.commit_index = min(request.leader_commit, last_new_index)",
         InLesson(2, "step 5"),
     ),
-    Mistake(
+    Mistake(  # ravendb/ravendb#9330
         "acknowledges its entire log",
         ", last_new_index, request.",
         ", self.log[-1].index, request.",
         InLesson(2, "§5.3", hint="not the end of your log"),
+        InPoints(2, is_unsafe=True),
         InSafetyTests(rules.LOG_MATCHING, "on_append_entries"),
     ),
     Mistake("lets next_index fall below 1", "[peer] = reply.match_index + 1", "[peer] -= 3", InLesson(2, "§5.3")),
@@ -474,6 +483,7 @@ MISTAKES = (
         "",
         InLesson(2, "§5.3", hint="Ignore a reply"),
         InSafetyTests(rules.COMMITTED_IS_DURABLE, "on_append_reply"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, prefix="LostEntries"),
     ),
     Mistake(
         "keeps match_index from an earlier term",
@@ -1056,7 +1066,13 @@ MISTAKES = (
         InLesson(7, "its own vote", is_unsafe=True),
         InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="Count only votes", prefix="RemoveLeader", is_slow=False),
     ),
-    Mistake("keeps a removed server's next_index", "self.next_index.keys() - self.members", "()", InLesson(7, "§6")),
+    Mistake(
+        "keeps a removed server's next_index",
+        "self.next_index.keys() - self.members",
+        "()",
+        InLesson(7, "§6"),
+        InSafetyTests(rules.RECOVERS_FROM_FAULTS, prefix="MixedFaults"),
+    ),
     Mistake(
         "ignores uncommitted configurations after a restart",
         "        self.use_latest_configuration()\n        self.restart_election_timer()\n",
@@ -1064,6 +1080,7 @@ MISTAKES = (
         "        self.log = whole\n        self.restart_election_timer()\n",
         InLesson(7, "§6", is_unsafe=True),
         InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="At startup", prefix="LatestConfiguration"),
+        InSafetyTests(rules.RECOVERS_FROM_FAULTS, prefix="MixedFaults"),
     ),
     Mistake(
         "keeps counting a server whose addition was overwritten",
@@ -1084,6 +1101,7 @@ MISTAKES = (
         "lets exactly half of an uncommitted configuration confirm a read",
         READ_QUORUM,
         "2 * sum(m == self.me or self.last_round.get(m, 0) >= round_ for m in self.members) >= len(self.members)",
+        InPoints(7),
         InSafetyTests(rules.READ_IS_FRESH, prefix="MixedFaults"),
     ),
     Mistake(
@@ -1092,6 +1110,7 @@ MISTAKES = (
         "            if self.configuration_index > last.index:\n"
         "                last = Entry(last.index, last.term, Configuration(tuple(self.members), b''))\n"
         "            self.log = [last, *",
+        InPoints(7),
         InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LostEntries"),
     ),
     Mistake(
@@ -1127,6 +1146,7 @@ MISTAKES = (
         "votes only for members of its configuration",
         " and up_to_date\n",
         " and up_to_date and candidate in self.members\n",
+        InPoints(7),
         InSafetyTests(
             rules.RECOVERS_FROM_FAULTS, says="n4 is not in n1's latest configuration.*thesis 4.1", prefix="MixedFaults3"
         ),
@@ -1135,6 +1155,7 @@ MISTAKES = (
         "records a late reply from a removed server",
         "if peer not in self.peers:",
         "if peer not in self.peers and not reply.success:",
+        InPoints(7),
         InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="its entries do not reach", prefix="MixedFaults"),
     ),
     Mistake(
@@ -1142,6 +1163,7 @@ MISTAKES = (
         "        self.restart_election_timer()\n\n    # -- rules",
         "        if self.log[1:] or not self.log[0].index:\n"
         "            self.restart_election_timer()\n\n    # -- rules",
+        InPoints(6),
         InSafetyTests(rules.RECOVERS_FROM_FAULTS, prefix="SnapshotInit"),
         InSafetyTests(rules.RECOVERS_FROM_FAULTS, prefix="MixedFaults"),
     ),
@@ -1149,18 +1171,21 @@ MISTAKES = (
         "votes for any log if its own is fully compacted",
         UP_TO_DATE,
         f"len(self.log) == 1 or {UP_TO_DATE}",
+        InPoints(6),
         InSafetyTests(rules.ELECTION_RESTRICTION, says="Its own log ends", prefix="MixedFaults"),
     ),
     Mistake(
         "drops uncommitted entries when it compacts as a follower",
         "if self.term_at(last.index) == last.term:",
         'if self.term_at(last.index) == last.term and (self.role == "leader" or self.commit_index > last.index):',
+        InPoints(6),
         InSafetyTests(rules.SNAPSHOT_KEEPS_WHAT_MATCHES, says="its log contained", prefix="MixedFaults"),
     ),
     Mistake(
         "rejects a leader outside its configuration",
         "if request.term < self.current_term:",
         "if request.term < self.current_term or (leader not in self.members and len(self.log) > 1):",
+        InPoints(7),
         InSafetyTests(
             rules.RECOVERS_FROM_FAULTS, says="The 2 connected servers.*n4 is not in n1's latest", prefix="MixedFaults3"
         ),
@@ -1169,6 +1194,7 @@ MISTAKES = (
         "serves no read until a client has written in its term",
         'self.append_as_leader(b"")',
         "self.send_to_all()",
+        InPoints(5),
         InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="served no read", prefix="MixedFaults"),
     ),
     Mistake(
@@ -1176,12 +1202,14 @@ MISTAKES = (
         "            self.node.snapshot(peer)\n",
         "            self.node.snapshot(peer)\n"
         "            self.match_index[peer], self.next_index[peer] = self.log[0].index, self.log[0].index + 1\n",
+        InPoints(6),
         InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="its entries do not reach", prefix="MixedFaults"),
     ),
     Mistake(
         "acknowledges a conflicting entry",
         "AppendReply(self.current_term, False, hint, request.round)",
         "AppendReply(self.current_term, True, self.log[-1].index, request.round)",
+        InPoints(2),
         InSafetyTests(rules.LOG_MATCHING, says="no request has verified", prefix="MixedFaults"),
     ),
     Mistake(
@@ -1190,36 +1218,42 @@ MISTAKES = (
         "            case AppendReply(success=False) if self.role == 'follower' and self.next_index:\n"
         "                self.node.send(sender, AppendEntries(self.current_term, 0, 0, (), 0))\n"
         "            case AppendReply():\n",
+        InPoints(1),
         InSafetyTests(rules.ELECTION_SAFETY, says="which it has not won", prefix="MixedFaults"),
     ),
     Mistake(
         "starts a term with the match_index of an earlier one, limited to its log",
         "            self.match_index = {}\n",
         "            self.match_index = {peer: min(at, self.log[-1].index) for peer, at in self.match_index.items()}\n",
+        InPoints(2),
         InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="keeps matchIndex", prefix="LostEntries"),
     ),
-    Mistake(
+    Mistake(  # camunda/camunda#57393
         "keeps a configuration whose index is beyond the snapshot that replaces it",
         "last.index)\n        self.use_latest_configuration()",
         "last.index)\n        if self.configuration_index <= last.index:\n            self.use_latest_configuration()",
+        InPoints(7, is_unsafe=True),
         InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="peers lack", prefix="LostEntries"),
     ),
     Mistake(
         "commits its whole log when its removal commits",
         "            self.become_follower()  # this",
         "            self.commit_index = self.log[-1].index\n            self.become_follower()  # this",
+        InPoints(7),
         InSafetyTests(rules.COMMITTED_IS_DURABLE, says="leaves the cluster", prefix="LostEntries"),
     ),
     Mistake(
         "commits alone if there is one member, even if that is another server",
         COMMIT_QUORUM,
         f"len(self.members) == 1 or {COMMIT_QUORUM}",
+        InPoints(7),
         InSafetyTests(rules.COMMITTED_IS_DURABLE, says="knows only of copies", prefix="LostEntries"),
     ),
     Mistake(
         "never replaces its first entry",
         "not self.matches(entry.index, entry.term)",
         "not self.matches(entry.index, entry.term) and not entry.index == 1 <= self.log[-1].index",
+        InPoints(2),
         InSafetyTests(rules.LOG_MATCHING, prefix="LostEntries"),
     ),
     Mistake(
@@ -1228,14 +1262,34 @@ MISTAKES = (
         "            del self.log[index - self.log[0].index :]\n"
         "            if self.configuration_index == self.loaded_index:\n"
         "                return\n",
+        InPoints(7),
         InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LostEntries"),
         more=[(START, f"{START}        self.loaded_index = self.configuration_index\n")],
+    ),
+    Mistake(
+        "keeps a configuration that it loaded at a restart when a snapshot replaces it",
+        *after(
+            DISCARDS,
+            "            if self.configuration_index == self.loaded_index:\n"
+            "                self.commit_index = max(self.commit_index, last.index)\n"
+            "                return\n",
+        ),
+        InPoints(7),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LostEntries"),
+        more=[
+            after(
+                START,
+                "        is_uncommitted = self.configuration_index > self.commit_index\n"
+                "        self.loaded_index = self.configuration_index if is_uncommitted else -1\n",
+            )
+        ],
     ),
     # -- one for each check that a situation of the fault scenario claims to test
     Mistake(
         "commits alone",
         COMMIT_QUORUM,
         "True",
+        InPoints(2),
         InSituation(situations.ISOLATED_LEADER_WRITES, [rules.ACKNOWLEDGED_BY_A_MAJORITY]),
         InVerdict(rules.ACKNOWLEDGED_BY_A_MAJORITY),
     ),
@@ -1243,6 +1297,7 @@ MISTAKES = (
         "rounds the majority down",
         COMMIT_QUORUM,
         "1 + sum(match >= index for match in self.match_index.values()) >= len(self.members) // 2",
+        InPoints(2),
         InSituation(situations.SLOW_SYNCS, [rules.ACKNOWLEDGED_BY_A_MAJORITY]),
         InSituation(situations.SLOW_SYNCS, [rules.ACKNOWLEDGED_BY_A_MAJORITY], nodes=2),
     ),
@@ -1250,6 +1305,7 @@ MISTAKES = (
         "compares logs only by their last term",
         UP_TO_DATE,
         "request.last_log_term >= self.log[-1].term",
+        InPoints(2),
         InSituation(situations.SHORTER_CANDIDATE, [rules.LEADER_COMPLETENESS, rules.ACKNOWLEDGED_WRITES]),
         InSituation(situations.SHORTER_CANDIDATE, [rules.LEADER_COMPLETENESS], nodes=4),
     ),
@@ -1258,30 +1314,35 @@ MISTAKES = (
         "        if not self.matches(request.prev_log_index",
         "        self.commit_index = max(self.commit_index, min(request.leader_commit, self.log[-1].index))\n"
         "        if not self.matches(request.prev_log_index",
+        InPoints(2),
         InSituation(situations.LOG_REPAIR, [rules.COMMITTED_ENTRIES_STAY]),
     ),
     Mistake(
         "reads without a quorum",
         "self.is_majority({self.me} | {peer for peer, last in self.last_round.items() if last >= round_})",
         "True",
+        InPoints(5),
         InSituation(situations.DEPOSED_LEADER_READ, [rules.LINEARIZABILITY]),
     ),
     Mistake(
         "adopts older terms",
         REJECTION,
         "            self.current_term = request.term\n",
+        InPoints(1),
         InSituation(situations.DEPOSED_LEADER_READ, [rules.TERM_NEVER_GOES_BACK]),
     ),
     Mistake(
         "truncates before it checks the term",
         REJECTION,
         f"            self.truncate(request.prev_log_index + 1)\n            self.node.save()\n{REJECTION}",
+        InPoints(1),
         InSituation(situations.DEPOSED_LEADER_READ, [rules.LEADER_APPEND_ONLY]),
     ),
     Mistake(
         "needs no votes",
         "self.is_majority(self.votes)",
         "self.votes",
+        InPoints(1),
         InSituation(situations.RIVAL_CANDIDATES, [rules.ELECTION_SAFETY]),
         InSituation(situations.RIVAL_CANDIDATES, [rules.ELECTION_SAFETY], nodes=4),
     ),
@@ -1289,6 +1350,7 @@ MISTAKES = (
         "never saves",
         "self.node.save()",
         "pass",
+        InPoints(3),
         InSituation(situations.PODS_DELETED, [rules.STATE_SURVIVES_RESTARTS]),
         InSituation(situations.FOLLOWER_DOWN, [rules.STATE_SURVIVES_RESTARTS, rules.TERM_NEVER_GOES_BACK]),
         InSituation(
@@ -1297,17 +1359,21 @@ MISTAKES = (
         is_everywhere=True,
     ),
     # -- stalls
-    Mistake("never commits", "self.commit_index = index\n", "pass\n", InSafetyTests(rules.MAJORITY_COMMITS, "")),
+    Mistake(
+        "never commits", "self.commit_index = index\n", "pass\n", InPoints(2), InSafetyTests(rules.MAJORITY_COMMITS, "")
+    ),
     Mistake(
         "votes only for the later term and the longer log",
         UP_TO_DATE,
         "request.last_log_term >= self.log[-1].term and request.last_log_index >= self.log[-1].index",
+        InPoints(2),
         stall(r"Elections keep failing.*at least as up to date\..*The voter refuses a log"),
     ),
     Mistake(
         "lets a late rejection move next_index below match_index",
         "max(wanted, self.match_index[peer] + 1)",
         "max(wanted, 1)",
+        InPoints(2),
         stall(r"n\d leads term \d+, but its entries do not reach n\d"),
         original=PLAIN,
     ),
@@ -1315,6 +1381,7 @@ MISTAKES = (
         "never starts an election after it was deposed",
         'if self.role == "leader":\n            self.wait_for_leader()',
         'if self.role == "leader":\n            self.node.set_timer(3600)',
+        InPoints(1),
         stall("Elections keep failing|no server starts another election"),
         original=PLAIN,
     ),
@@ -1322,6 +1389,7 @@ MISTAKES = (
         "never retries an election",
         "self.sleep(REPEAT_S if REPEATS_VOTE_REQUESTS else self.election_left_s)",
         "pass",
+        InPoints(1),
         stall("no server starts another election", is_slow=False),
         original=PLAIN,
     ),
@@ -1329,6 +1397,7 @@ MISTAKES = (
         "ignores a pre-vote from a server with a lower term",
         "        if self.pre_votes:\n",
         "        if self.pre_votes and reply.term == self.current_term:\n",
+        InPoints(4),
         stall(r"Pre-votes keep failing(?!.*never voted).*The candidate does not count a reply"),
         original=generated_designs.source({"PRE_VOTE": "as a follower"}),
     ),
@@ -1336,6 +1405,7 @@ MISTAKES = (
         "never counts its own saved copy",
         "others + (self.saved_index >= index)",
         "others",
+        InPoints(2),
         stall("it commits nothing.*does not count its own copy"),
         original=SAVES_LATE,
     ),
@@ -1343,6 +1413,7 @@ MISTAKES = (
         "checks its quorum, but sends no snapshot",
         "self.node.snapshot(peer)",
         "pass",
+        InPoints(6),
         stall("Leaders keep losing their term.*no snapshot"),
         original=generated_designs.source({"CHECKS_QUORUM": True, "HAS_SNAPSHOTS": True, "BATCH": 1000}),
     ),
@@ -1350,18 +1421,21 @@ MISTAKES = (
         "sends nothing to a follower that is far behind",
         "tuple(self.log[start:])",
         "tuple(self.log[start:]) if len(self.log) - start < 200 else ()",
+        InPoints(2),
         stall("its entries do not reach.*a follower that is far behind"),
     ),
     Mistake(
         "requests votes with last term 0 after a snapshot",
         "self.log[-1].index, self.log[-1].term))",
         "self.log[-1].index, self.log[-1].term if self.log[1:] else 0))",
+        InPoints(6),
         stall("Elections keep failing.*a snapshot covers its whole log"),
     ),
     Mistake(
         "keeps prev_log_term when it retries with earlier entries",
         "previous.index, previous.term,",
         "previous.index, self.log[-1].term if self.rejected else previous.term,",
+        InPoints(2),
         InSafetyTests(rules.LOG_MATCHING, says="prevLogTerm is not the term of the entry at prevLogIndex"),
         InSafetyTests(rules.LOG_MATCHING, "send_entries", "prev_log_term", "TryEarlierEntries", is_slow=False),
         stall("within 2 s.*rejected the request.*the wrong prevLogTerm"),
@@ -1377,6 +1451,7 @@ MISTAKES = (
         "never commits as a follower",
         "min(request.leader_commit, last_new_index)",
         "0",
+        InPoints(2),
         InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="stays behind.*AppendEntries, step 5", prefix="Lesson4"),
     ),
     # -- in designs that save or send later than the example
@@ -1384,6 +1459,7 @@ MISTAKES = (
         "counts its copy before it saves on its heartbeat",
         "others + (self.saved_index >= index)",
         "others + 1",
+        InPoints(3),
         InSafetyTests(rules.COMMITTED_IS_DURABLE, says="voters have synced it", is_slow=False),
         original=SAVES_LATE,
     ),
@@ -1391,6 +1467,7 @@ MISTAKES = (
         "acknowledges before it saves on its tick",
         " and reply.match_index <= self.saved_index:",
         ":",
+        InPoints(3),
         InSafetyTests(rules.PROMISE_IS_DURABLE, says="its synced log ends at"),
         original=SAVES_LATE,
     ),
@@ -1401,6 +1478,7 @@ MISTAKES = (
         "            self.held.append((leader, AppendReply(request.term, True, last_new_index, request.round)))\n"
         "            return\n",
         InLesson(3, "Figure 2"),
+        InSafetyTests(rules.PROMISE_IS_DURABLE, prefix="LostEntries"),
         more=(
             *designs.TICKS,
             ("        self.me = me\n", "        self.me = me\n        self.held = []\n"),
@@ -1416,6 +1494,7 @@ MISTAKES = (
         "does not record its own vote",
         "self.voted_for = self.me",
         "self.voted_for = None",
+        InPoints(1),
         InSafetyTests(rules.ONE_VOTE_PER_TERM, says="without recording its own vote"),
         original=SAVES_LATE,
     ),
@@ -1423,6 +1502,7 @@ MISTAKES = (
         "gives entries the term of the request",
         "= [entry]",
         "= [Entry(entry.index, request.term, entry.command)]",
+        InPoints(2),
         InSafetyTests(rules.LOG_MATCHING, says="gives an entry the term of the request"),
         original=SAVES_LATE,
     ),
@@ -1430,6 +1510,7 @@ MISTAKES = (
         "stops its commit scan at an earlier term",
         "            if self.term_at(index) == self.current_term and ",
         "            if self.term_at(index) != self.current_term:\n                break\n            if ",
+        InPoints(2),
         InSafetyTests(rules.MAJORITY_COMMITS, says="stops at an entry from an earlier term"),
         original=SAVES_LATE,
     ),
@@ -1437,8 +1518,233 @@ MISTAKES = (
         "sends an unsaved vote from its outbox",
         "        self.voted_for = candidate\n        self.dirty = True\n",
         "        self.voted_for = candidate\n",
+        InPoints(3),
         InSafetyTests(rules.PROMISE_IS_DURABLE, "flush"),
         original=OUTBOX,
+    ),
+    # -- from public bug reports
+    Mistake(  # camunda/camunda#6092
+        "deletes the entries after a snapshot that it receives",
+        KEEPS,
+        "        if self.term_at(last.index) == last.term and last.index <= self.commit_index:\n",
+        InPoints(6, is_unsafe=True),
+        InSafetyTests(rules.SNAPSHOT_KEEPS_WHAT_MATCHES, prefix="Install"),
+    ),
+    Mistake(  # databendlabs/openraft#559
+        "saves a snapshot before it deletes the entries that conflict",
+        "        else:\n            self.log = [last]\n",
+        """        else:
+            self.log = [last, *self.log[last.index - self.log[0].index + 1 :]]
+            self.node.save()
+            self.log = [last]
+            self.commit_index = max(self.commit_index, last.index)
+            self.use_latest_configuration()
+            return
+""",
+        InPoints(6, is_unsafe=True),
+        InSafetyTests(rules.LOG_MATCHING, prefix="Install"),
+        InSafetyTests(rules.LOG_MATCHING, prefix="MixedFaults"),
+    ),
+    Mistake(  # microsoft/CCF#519
+        "remembers the index of a deleted last entry",
+        *after("        self.commit_index = self.log[0].index\n", "        self.last_index = self.log[-1].index\n"),
+        InPoints(2, is_unsafe=True),
+        InSafetyTests(rules.ELECTION_RESTRICTION, prefix="ElectionRestriction"),
+        more=[
+            after("        self.log.append(entry)\n", "        self.last_index = max(self.last_index, entry.index)\n"),
+            after(
+                "        self.commit_index = max(self.commit_index, last.index)\n",
+                "        self.last_index = self.log[-1].index\n",
+            ),
+            ("RequestVote(self.current_term, self.log[-1].index,", "RequestVote(self.current_term, self.last_index,"),
+        ],
+    ),
+    Mistake(  # andy-yx-chen/jraft#1
+        "ignores its latest configuration after a restart",
+        "        self.use_latest_configuration()\n        self.restart_election_timer()\n",
+        """        whole = self.log
+        self.log = whole[:1] + [each for each in whole[1:] if isinstance(each.command, Configuration)][:-1]
+        self.use_latest_configuration()
+        self.log = whole
+        self.restart_election_timer()
+""",
+        InPoints(7, is_unsafe=True),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LatestConfiguration"),
+        more=[
+            after(
+                f"        self.commit_index = max(self.commit_index, {designs.COMMITS})\n",
+                "        self.use_latest_configuration()\n",
+            )
+        ],
+    ),
+    Mistake(  # redpanda-data/redpanda#14
+        "clears its vote when it receives entries",
+        *before(designs.FOLLOWS, "        if request.entries:\n            self.voted_for = None\n"),
+        InPoints(1, is_unsafe=True),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="OneVote"),
+    ),
+    Mistake(  # facebook/kuduraft#84
+        "keeps the size of its commit quorum when a server is added",
+        *before(designs.NO_OP, "            self.size = len(self.members)\n"),
+        InPoints(7, is_unsafe=True),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LatestConfiguration"),
+        more=[(COMMIT_QUORUM, f"2 * len({designs.HOLDERS} & self.members) > min(self.size, len(self.members))")],
+    ),
+    Mistake(  # RedisLabs/raft#49
+        "appends a request that starts at index 0 to a compacted log",
+        *before(
+            "        for entry in request.entries:\n",
+            """        if request.prev_log_index == 0 and self.log[0].index > 0:
+            for entry in request.entries:
+                self.append(Entry(self.log[-1].index + 1, entry.term, entry.command))
+""",
+        ),
+        InPoints(6, is_unsafe=True),
+        InSafetyTests(rules.LOG_MATCHING, prefix="RequestBeforeTheLog"),
+    ),
+    Mistake(  # hazelcast/hazelcast#16643; a no-op would make it harmless
+        "clears its vote when it loses its quorum",
+        *after(
+            "                    self.become_follower()\n",
+            "                    self.voted_for = None\n                    self.node.save()\n",
+        ),
+        InPoints(1, is_unsafe=True),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="OneVotePerTerm"),
+        more=designs.CHOICES["lazy_no_op"],
+        original=designs.source("checks_quorum"),
+    ),
+    Mistake(  # scylladb/scylladb#10578
+        "commits on the request that confirms a read",
+        designs.STARTS_READ,
+        """            self.round += 1
+            for peer in self.peers:
+                self.node.send(peer, AppendEntries(self.current_term, 0, 0, (), self.commit_index, self.round))
+            self.reads[read] = self.round
+""",
+        InPoints(2, is_unsafe=True),
+        InSafetyTests(rules.COMMITS_WHAT_WAS_COMMITTED, prefix="FollowerCommitIndex"),
+        more=[
+            before(
+                designs.MATCHES,
+                "        if not request.prev_log_index and not request.entries:\n"
+                f"            {designs.COMMITS_ITS_LOG}",
+            )
+        ],
+    ),
+    Mistake(  # etcd-io/etcd#20418
+        "resets its round after the last pending read",
+        *after(
+            designs.SERVES_READ,
+            "                if not self.reads:\n                    self.round, self.last_round = 0, {}\n",
+        ),
+        InPoints(5, is_unsafe=True),
+        InSafetyTests(rules.READ_IS_FRESH, prefix="ReplyBeforeTheRead"),
+    ),
+    Mistake(  # jgroups-extras/jgroups-raft#23
+        "takes the term of a snapshot for the current term",
+        *after(DISCARDS, "            self.current_term = last.term\n"),
+        InPoints(6, is_unsafe=True),
+        InSafetyTests(rules.TERM_NEVER_GOES_BACK, prefix="Install"),
+    ),
+    Mistake(  # deventlab/d-engine#418
+        "gives the covered entries that it keeps the term of the snapshot",
+        "            self.log = [last, *self.log[last.index - self.log[0].index + 1 :]]\n",
+        """            start = max(0, last.index - self.log[0].index - 2)
+            commands = [entry.command for entry in self.log[: start + 1]]
+            configuration = [command for command in commands if isinstance(command, Configuration)][-1]
+            self.log = [Entry(self.log[start].index, last.term, configuration), *self.log[start + 1 :]]
+""",
+        InPoints(6, is_unsafe=True),
+        InSafetyTests(rules.LOG_MATCHING, prefix="ElectionRestriction"),
+    ),
+    Mistake(  # microsoft/CCF#8094
+        "clears its vote when the previous entry conflicts",
+        *before(
+            designs.REJECTS,
+            """            if self.term_at(request.prev_log_index) is not None:
+                self.voted_for = None
+                self.node.save()
+""",
+        ),
+        InPoints(1, is_unsafe=True),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="OneVote"),
+    ),
+    # -- other unsafe shortcuts
+    Mistake(
+        "votes for a rival, but still counts its own vote",
+        *before(
+            designs.GRANT,
+            f'        if self.role == "candidate" and {designs.RIVAL}:\n            self.voted_for = None\n',
+        ),
+        InPoints(1, is_unsafe=True),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="OneVote"),
+    ),
+    Mistake(
+        "votes for a rival although it led before a restart",
+        *designs.CHOICES["yields_after_restart"][0],
+        InPoints(1, is_unsafe=True),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="OneVote"),
+        original=designs.source("lazy_no_op"),
+    ),
+    Mistake(
+        "clears its vote when a snapshot replaces its log",
+        *after(DISCARDS, "            self.voted_for = None\n"),
+        InPoints(6, is_unsafe=True),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="Install"),
+    ),
+    Mistake(
+        "commits one entry too many",
+        "                self.commit_index = index\n",
+        "                self.commit_index = min(self.log[-1].index, index + 1)\n",
+        InPoints(2, is_unsafe=True),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, prefix="ReplicaCounting"),
+    ),
+    Mistake(
+        "commits with a single reply",
+        COMMIT_QUORUM,
+        f"len({designs.HOLDERS}) >= min(2, len(self.members))",
+        InPoints(2, is_unsafe=True),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, prefix="ReplicaCounting"),
+    ),
+    Mistake(
+        "wins with a single vote besides its own",
+        "if self.is_majority(self.votes):",
+        "if len(self.votes) >= min(2, len(self.members)):",
+        InPoints(1, is_unsafe=True),
+        InSafetyTests(rules.WON_BY_A_MAJORITY, prefix="OneVotePerTerm"),
+    ),
+    Mistake(
+        "votes for the later term or the longer log",
+        UP_TO_DATE,
+        "request.last_log_term > self.log[-1].term or request.last_log_index >= self.log[-1].index",
+        InPoints(2, is_unsafe=True),
+        InSafetyTests(rules.ELECTION_RESTRICTION, prefix="ElectionRestriction"),
+    ),
+    Mistake(
+        "confirms a read with a single reply, or alone",
+        READ_QUORUM,
+        "any(last >= round_ for last in self.last_round.values()) or not self.peers",
+        InPoints(5, is_unsafe=True),
+        InSafetyTests(rules.READ_IS_FRESH, prefix="ConfirmLeadership"),
+    ),
+    Mistake(
+        "counts the replica of a removed server",
+        "        if peer not in self.peers:\n            return",
+        "        self.next_index.setdefault(peer, self.log[-1].index + 1)",
+        InPoints(7, is_unsafe=True),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, prefix="ChangeEveryServer"),
+        more=[(COMMIT_QUORUM, f"2 * len({designs.HOLDERS} - ({{self.me}} - self.members)) > len(self.members)")],
+    ),
+    Mistake(
+        "pipelines, and takes the hint of a rejection for match_index",
+        designs.RETRIES_AFTER_MATCH,
+        """        elif reply.match_index < self.next_index[peer] - 1:
+            self.next_index[peer] = reply.match_index + 1
+            self.match_index[peer] = reply.match_index
+""",
+        InPoints(2, is_unsafe=True),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, prefix="MajorityCommits"),
+        original=designs.source("pipelines"),
     ),
 )
 IN_LESSONS = [mistake for mistake in MISTAKES if mistake.lesson]

@@ -1,139 +1,37 @@
-"""Full points mean a safe Raft, a safe Raft keeps its points, and the secret changes neither.
-
-test_mistakes.py shows that the safety tests fail its mistakes, and runs those that name their lesson.
-"""
+"""A safe Raft keeps its points, and the secret changes no grade. test_mistakes.py shows that mistakes cost points."""
 
 from functools import partial
 
 import pytest
 
 from raftlab import rules
-from raftlab.learning.lessons.grade import LESSONS, examine, run_all, run_lesson
+from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.runtime.load import load
-from tests.sampling import sweep
-from tests.simulation import designs, variants
-from tests.simulation.mistakes import IN_LESSONS, MISTAKES, Mistake
+from tests.sampling import nightly, sweep
+from tests.simulation import designs
+from tests.simulation.mistakes import EXAMPLE, MISTAKES, Mistake
 from tests.simulation.planting import first_violation
 
 pytestmark = pytest.mark.grader
 
-# Unsafe variants, by the lesson that teaches their rule
-UNSAFE = {
-    1: (
-        "any_batch_erases_vote",
-        "yields_but_still_counts",
-        "yields_after_restart+lazy_no_op",
-        "election_on_one_vote",
-        "lost_quorum_clears_vote+lazy_no_op",
-        "conflict_erases_vote",
-    ),
-    2: (
-        "last_index_not_lowered",
-        "reports_whole_log",
-        "commit_one_ahead",
-        "commit_on_one_reply",
-        "vote_needs_either",
-        "read_probe_commits",
-        "rejection_raises_match_index",
-    ),
-    5: ("read_on_one_reply", "reuses_rounds"),
-    6: (
-        "snapshot_cuts_tail",
-        "snapshot_saved_before_cut",
-        "snapshot_erases_vote",
-        "first_request_after_snapshot",
-        "snapshot_sets_term",
-        "trailing_entries_get_wrong_term",
-    ),
-    7: (
-        "restart_forgets_configuration",
-        "quorum_does_not_grow",
-        "snapshot_keeps_later_configuration",
-        "commit_counts_removed_server",
-    ),
-}
-# The same for the rows of mistakes.py that name no lesson
-OTHER_MISTAKES = {
-    1: (
-        "adopts older terms",
-        "does not record its own vote",
-        "needs no votes",
-        "never retries an election",
-        "never starts an election after it was deposed",
-        "retries a rejected request after it was deposed",
-        "truncates before it checks the term",
-    ),
-    2: (
-        "acknowledges a conflicting entry",
-        "commits alone",
-        "commits before it repairs its log",
-        "compares logs only by their last term",
-        "gives entries the term of the request",
-        "keeps prev_log_term when it retries with earlier entries",
-        "lets a late rejection move next_index below match_index",
-        "never commits",
-        "never commits as a follower",
-        "never counts its own saved copy",
-        "never replaces its first entry",
-        "rounds the majority down",
-        "sends nothing to a follower that is far behind",
-        "starts a term with the match_index of an earlier one, limited to its log",
-        "stops its commit scan at an earlier term",
-        "votes only for the later term and the longer log",
-    ),
-    3: (
-        "acknowledges before it saves on its tick",
-        "counts its copy before it saves on its heartbeat",
-        "never saves",
-        "sends an unsaved vote from its outbox",
-    ),
-    4: ("ignores a pre-vote from a server with a lower term",),
-    5: ("reads without a quorum", "serves no read until a client has written in its term"),
-    6: (
-        "checks its quorum, but sends no snapshot",
-        "counts a snapshot as installed when it sends it",
-        "drops uncommitted entries when it compacts as a follower",
-        "requests votes with last term 0 after a snapshot",
-        "sets no timer if it starts with a snapshot and no later entry",
-        "votes for any log if its own is fully compacted",
-    ),
-    7: (
-        "commits alone if there is one member, even if that is another server",
-        "commits its whole log when its removal commits",
-        "keeps a configuration whose index is beyond the snapshot that replaces it",
-        "lets exactly half of an uncommitted configuration confirm a read",
-        "puts an uncommitted configuration into log[0] at a snapshot",
-        "records a late reply from a removed server",
-        "rejects a leader outside its configuration",
-        "takes the configuration that it loads at a restart for a committed one",
-        "votes only for members of its configuration",
-    ),
-}
 # Safe departures from Figure 2, with the scenarios that check what they depart from
 DEPARTURES = {
     "loser_forgets_vote": ["OneVote"],
     "refused_frees_vote": ["OneVote"],
     "refuses_repeated_request": ["OneVote"],
 }
-
-
-def by_name(table):
-    return {name: lesson for lesson, names in table.items() for name in names}
-
-
-LESSON_OF = by_name(UNSAFE) | by_name(OTHER_MISTAKES) | {each.name: each.lesson for each in IN_LESSONS}
-SAFE = [*variants.SAFE, *designs.DESIGNS, "yields_after_restart"]
-SENDS_PRE_VOTES = "ignores a pre-vote from a server with a lower term"  # their term 0 must stay 0 with a secret
+SOURCES = {
+    "example": lambda: EXAMPLE,
+    **{each.name: each.source for each in MISTAKES},
+    **{name: partial(designs.source, name) for name in designs.CHOICES | designs.CAUTIOUS},
+}
 
 
 @pytest.fixture
 def file(name, tmp_path):
-    rows = {each.name: each.source for each in MISTAKES} | {
-        each: partial(designs.source, each) for each in designs.DESIGNS
-    }
     path = tmp_path / "my_raft.py"
-    path.write_text(rows.get(name, partial(variants.source, name))())
+    path.write_text(SOURCES[name]())
     return path
 
 
@@ -141,34 +39,8 @@ def marks(file, lessons=LESSONS, secret=""):
     return marks_of(run_all(partial(examine, load(file)), lessons, secret=secret, explain=False), lessons)
 
 
-def test_every_known_mistake_has_its_lesson():
-    unsafe_variants = {name.partition("+")[0] for name in by_name(UNSAFE)}
-
-    assert {each.name for each in MISTAKES} <= LESSON_OF.keys()
-    assert unsafe_variants == {*variants.PUBLIC, *variants.UNSAFE}
-
-
 @pytest.mark.slow
-@pytest.mark.parametrize("name", sweep(by_name(UNSAFE), "yields_after_restart+lazy_no_op", "snapshot_erases_vote"))
-def test_unsafe_raft_fails_the_safety_tests_and_loses_most_of_its_lesson(name, file):
-    (lesson,) = marks(file, [LESSONS[LESSON_OF[name] - 1]])
-
-    assert lesson.unsafe
-    assert first_violation(file)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "name", sweep(by_name(OTHER_MISTAKES), "puts an uncommitted configuration into log[0] at a snapshot")
-)
-def test_mistake_that_fails_the_safety_tests_loses_points_in_its_lesson(name, file):
-    *_, last = run_lesson(partial(examine, load(file)), LESSONS[LESSON_OF[name] - 1])
-
-    assert last.failure
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("name", sweep(SAFE, "skips_terms"))
+@pytest.mark.parametrize("name", sweep(designs.CHOICES, "skips_terms"))
 def test_safe_design_keeps_its_points(name, file):
     found = marks(file)
 
@@ -177,7 +49,9 @@ def test_safe_design_keeps_its_points(name, file):
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize("name", ["reuses_rounds", "read_on_one_reply"])
+@pytest.mark.parametrize(
+    "name", ["resets its round after the last pending read", "confirms a read with a single reply, or alone"]
+)
 def test_unsafe_reads_cost_nothing_in_the_lesson_about_snapshots(file):
     (snapshots,) = marks(file, [LESSONS[5]])
 
@@ -186,7 +60,7 @@ def test_unsafe_reads_cost_nothing_in_the_lesson_about_snapshots(file):
 
 def test_leader_may_infer_what_a_reply_acknowledges_from_its_round(tmp_path):
     says_nothing = Mistake(
-        "", variants.ACKNOWLEDGES, "AppendReply(self.current_term, True, 0, request.round)", more=designs.CALLS
+        "", designs.ACKNOWLEDGES, "AppendReply(self.current_term, True, 0, request.round)", more=designs.CALLS
     )
 
     (result,) = run_all(partial(examine, load(says_nothing.write(tmp_path))), LESSONS, "ConcurrentStarts")
@@ -195,27 +69,39 @@ def test_leader_may_infer_what_a_reply_acknowledges_from_its_round(tmp_path):
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize("name", variants.CAUTIOUS)
+@pytest.mark.parametrize("name", [*designs.CAUTIOUS, "votes only for the later term and the longer log"])
 def test_cautious_design_is_not_called_unsafe(file):
     assert [each.lesson for each in marks(file) if each.unsafe] == []
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "name", sweep([*by_name(UNSAFE), "example", SENDS_PRE_VOTES], "yields_after_restart+lazy_no_op")
+    ("name", "lessons"),
+    [
+        ("votes for a rival although it led before a restart", LESSONS[:1]),
+        nightly("remembers the index of a deleted last entry", [LESSONS[1]]),
+        nightly("ignores a pre-vote from a server with a lower term", [LESSONS[3]]),  # their term 0 must stay 0
+        nightly("resets its round after the last pending read", [LESSONS[4]]),
+        nightly("takes the term of a snapshot for the current term", [LESSONS[5]]),
+        nightly("counts the replica of a removed server", [LESSONS[6]]),
+        nightly("example", LESSONS),
+    ],
 )
-def test_secret_does_not_change_a_grade(name, file):
+def test_secret_does_not_change_a_grade(file, lessons):
     """A secret translates the messages of every class alike, so it is not crossed with all mistakes and designs."""
-    lessons = [LESSONS[LESSON_OF[name] - 1]] if name in LESSON_OF else LESSONS
-
     assert marks(file, lessons) == marks(file, lessons, "any text") == marks(file, lessons, "c")
 
 
 @pytest.mark.parametrize(
     ("name", "scenario", "rule", "says"),
     [
-        ("snapshot_cuts_tail", "Install", rules.SNAPSHOT_KEEPS_WHAT_MATCHES, "the snapshot's last entry"),
-        ("reports_whole_log", "FollowerLog", rules.LOG_MATCHING, "acknowledged entry"),
+        (
+            "deletes the entries after a snapshot that it receives",
+            "Install",
+            rules.SNAPSHOT_KEEPS_WHAT_MATCHES,
+            "the snapshot's last entry",
+        ),
+        ("acknowledges its entire log", "FollowerLog", rules.LOG_MATCHING, "acknowledged entry"),
     ],
 )
 def test_safety_tests_name_the_cause(file, scenario, rule, says):

@@ -1,6 +1,7 @@
 """Each mistake in mistakes.py is caught in each place that its row names."""
 
 import re
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -10,7 +11,7 @@ from raftlab.checker import printed_verdict
 from raftlab.fault_scenario import driver, run
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.learning.lessons.explain import attempt, fails
-from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.lessons.grade import LESSONS, examine, run_all, run_lesson
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.output import TextOutput
@@ -21,6 +22,7 @@ from tests.simulation.mistakes import (
     IN_LESSONS,
     MISTAKES,
     InLesson,
+    InPoints,
     InSafetyTests,
     InSituation,
     InVerdict,
@@ -42,6 +44,7 @@ TELLING_MISTAKES = {  # their slow cases run for every commit, and those of the 
     named("sends a snapshot only once"),  # in a long scenario of a lesson
     named("ignores the reply to a snapshot because its round is 0"),  # a stall
     named("votes only for members of its configuration"),  # in a random run
+    named("clears its vote when a snapshot replaces its log"),  # unsafe in a lesson
 }
 
 PHASE_OF = {situation: phase for phase in PHASES for situation in phase.situations}
@@ -52,6 +55,8 @@ def case(mistake, place):
     match place:
         case InLesson():
             where, is_slow = "lesson", SCENARIO_OF.get(mistake.name) in LONG_SCENARIOS
+        case InPoints():
+            where, is_slow = "points", True
         case InSafetyTests():
             where, is_slow = "safety tests", place.is_slow
         case InSituation():
@@ -68,6 +73,8 @@ def test_mistake_is_caught(mistake, place, tmp_path, monkeypatch, capsys):
     match place:
         case InLesson():
             check_lesson(place, load(mistake.write(tmp_path)), SCENARIO_OF[mistake.name], capsys)
+        case InPoints():
+            check_points(place, load(mistake.write(tmp_path)))
         case InSafetyTests():
             check_safety_tests(place, mistake.write(tmp_path))
         case InSituation():
@@ -107,6 +114,15 @@ def check_screen(result, lesson, capsys):
     explanation = " ".join(" ".join(screen).split()).partition(f"FAILED {result.scenario} Rule")[2]
     for part in (result.failure.problem, *result.failure.events[-3:], result.failure.hint, "--only"):
         assert " ".join(part.split()) in explanation
+
+
+def check_points(place, raft):
+    lesson, run = LESSONS[place.lesson - 1], partial(examine, raft)
+
+    if place.is_unsafe:  # this depends on the earlier lessons, which run_all runs too
+        assert any(each.failure and each.failure.unsafe for each in run_all(run, [lesson], explain=False))
+    else:
+        assert any(each.failure for each in run_lesson(run, lesson))
 
 
 def check_safety_tests(place, file):
@@ -155,6 +171,12 @@ def test_manual_lists_each_mistake_and_a_mistake_for_each_scenario():
 
     assert SCENARIO_OF.keys() == {each.name for each in IN_LESSONS}, "run: python -m tests.simulation.mistakes --write"
     assert scenarios <= set(SCENARIO_OF.values())
+
+
+def test_each_mistake_costs_points():
+    in_points = {each for each in MISTAKES if any(isinstance(place, InLesson | InPoints) for place in each.places)}
+
+    assert [each.name for each in MISTAKES if each not in in_points] == []
 
 
 def test_each_check_that_a_situation_claims_to_test_has_a_mistake():
