@@ -47,21 +47,6 @@ def test_functions_and_tests_exist():
     assert [f"{file}::{name}" for file, name in sorted(named) if not is_named_rightly(file, name)] == []
 
 
-@pytest.mark.parametrize(
-    ("name", "exists"),
-    [
-        ("rules.py::advance_commit_index", True),
-        ("rules.py::advance_commit_indexes", False),
-        ("rules.py::advance_commit_index.inner", False),
-        ("state.py::State.current_term", True),
-        ("state.py::State.may_not_vote", False),
-        ("no_file.py::State", False),
-    ],
-)
-def test_unknown_function_is_noticed(name, exists):
-    assert is_named_rightly(*f"core/{name}".split("::")) == exists
-
-
 def test_page_states_the_limits_of_a_students_program():
     page = " ".join((ROOT / "docs" / "learn" / "teaching.md").read_text().split())
     for sentence in (

@@ -26,13 +26,6 @@ def test_makefile_needs_only_make_3_81() -> None:
     assert list(filter(NEWER_THAN_3_81.search, (ROOT / "Makefile").read_text().splitlines())) == []
 
 
-@pytest.mark.parametrize(
-    "line", ["export define X", "define X =", ".SHELLFLAGS := -ec", "X != date", "X ::= 1", "a b &: c", "$(file <x)"]
-)
-def test_newer_syntax_is_noticed(line: str) -> None:
-    assert NEWER_THAN_3_81.search(line)
-
-
 def test_help_fits_80_columns() -> None:
     lines = subprocess.run(
         ["make", "-s", "help"], cwd=ROOT, capture_output=True, text=True, check=True

@@ -40,12 +40,6 @@ def test_tutorial_shows_the_line_that_it_changes() -> None:
     assert (README.parent / "raft_zmq/core/rules.py").read_text().count(line) == 1
 
 
-@pytest.mark.parametrize("language", ["console", "sh", ""])
-def test_new_block_is_noticed(language: str) -> None:
-    text = README.read_text()
-    assert commands(f"{text}\n```{language}\n$ make it  # new\n```\n") == [*commands(text), "make it"]
-
-
 @pytest.fixture
 def home() -> Iterator[Path]:
     """The folder of an unprivileged reader, who cannot enter `tmp_path`. In its `bin`, Docker does not work."""

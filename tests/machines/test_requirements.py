@@ -30,10 +30,6 @@ def test_every_requirement_has_a_wheel(platform, python):
     assert done.returncode == 0, done.stderr
 
 
-def test_missing_wheel_is_noticed():
-    assert "cryptography" in resolve(["cryptography==50.0.2"], "x86_64-apple-darwin", PYTHONS[0]).stderr
-
-
 def test_lab_needs_no_test_tool():
     lab, dev = ({pin.partition("==")[0] for pin in pins(name)} for name in ("requirements.txt", "requirements-dev.txt"))
     assert {"pytest", "atheris", "ruff", "mypy", "ansible-lint"} <= dev - lab

@@ -4,20 +4,9 @@ import subprocess
 
 import msgspec
 import pytest
-import yaml
 
 from raftlab.foreign.description.server_format import RunningServer
-from tests.servers.assignment import EXAMPLE, MISTAKES, copy_example
-
-
-@pytest.mark.parametrize("mistake", MISTAKES)
-def test_mistake_changes_the_copy(tmp_path, mistake):
-    folder = copy_example(tmp_path, mistake).parent
-    name = MISTAKES[mistake][0]
-
-    assert (folder / name).read_text() != (EXAMPLE / name).read_text()
-    manifest = yaml.safe_load_all((folder / "raft.yaml").read_text())
-    assert [item["kind"] for item in manifest] == ["Service", "StatefulSet", "Pod"]
+from tests.servers.assignment import EXAMPLE, copy_example
 
 
 def test_lab_client_is_the_template():

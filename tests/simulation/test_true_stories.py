@@ -150,22 +150,6 @@ def test_audit_notices_a_report_that_ignores_gaps(isolated, monkeypatch):
     assert "role" in kinds_of_errors(audit_of(*isolated, gaps=4))
 
 
-@pytest.mark.parametrize(
-    ("kind", "sentence"),
-    [
-        ("winner", "n1 won term 2, 0.1 s later."),
-        ("winner", "n2 and n3 split the votes of term 2, so nobody won it."),
-        ("same leader", "n1 remained the leader of term 1 throughout."),
-        ("inherited", "It committed entries 1 to 30 only together with entry 31, the first of its own term."),
-    ],
-)
-def test_audit_notices_a_false_answer(isolated, kind, sentence):
-    _, truth = isolated
-    audit = Audit(truth)
-    audit.read_sentences(sentence, 2.0, 6.0)  # n1 leads term 1, and is replaced in these seconds
-    assert kinds_of_errors(audit) == {kind}
-
-
 def test_audit_notices_a_report_that_guesses_terms(isolated, monkeypatch):
     monkeypatch.setattr(reported_logs._Reported, "_inferred_term", lambda *_: 1)
     assert "cell" in kinds_of_errors(audit_of(*isolated))

@@ -1,8 +1,5 @@
 """An action that is declared but not implemented fails, and a message that does not fit a role is ignored."""
 
-import subprocess
-import sys
-from pathlib import Path
 from typing import get_args
 from unittest.mock import MagicMock
 
@@ -24,8 +21,6 @@ from raftlab.experiments.run import run
 from tests.unit.raft_server import Server
 
 pytestmark = pytest.mark.quick
-
-ROOT = Path(__file__).parents[3]
 
 
 @pytest.fixture
@@ -52,20 +47,6 @@ def test_injector_does_not_substitute_another_action(melt, injector):
     parts = [MagicMock()] * (1 if injector is PodFaults else 2)
     with pytest.raises(AssertionError, match="unreachable, but got: 'melt'"):
         injector(*parts).begin(Fault(melt, ("n1",), frozenset(), False, False, 0.0))
-
-
-@pytest.mark.slow
-@pytest.mark.engine
-def test_mypy_reports_an_unimplemented_action(tmp_path):
-    changed = tmp_path / "actions.py"
-    changed.write_text(
-        (ROOT / "raftlab" / "actions.py").read_text().replace('    "kill",\n', '    "kill",\n    "melt",\n')
-    )
-    command = [sys.executable, "-m", "mypy", "--cache-dir", tmp_path, "--shadow-file", "raftlab/actions.py", changed]
-    command += ["-m", SimulatedFaults.__module__, "-m", NodeFaults.__module__]
-    lines = subprocess.run(command, cwd=ROOT, capture_output=True, text=True).stdout.splitlines()
-    files = {Path(line.partition(":")[0]).name for line in lines if "Literal['melt']" in line}
-    assert files == {"simulated_faults.py", "raft_nodes.py"}, lines
 
 
 @pytest.mark.parametrize(

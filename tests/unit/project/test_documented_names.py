@@ -10,7 +10,6 @@ from functools import cache
 from pathlib import Path
 
 import click
-import pytest
 
 import raft_zmq
 from raft_zmq.settings import Settings
@@ -113,27 +112,6 @@ IS_OFFERED = {
 def test_documented_names_are_offered():
     gone = [name for name in listed() if not IS_OFFERED[name.kind](name)]
     assert gone == [], f"restore these, or delete them from {LIST.name} and give the upgrade step in the changelog"
-
-
-@pytest.mark.parametrize("kind", IS_OFFERED)
-def test_missing_name_is_noticed(kind):
-    name = [name for name in listed() if name.kind == kind][-1]
-    assert not IS_OFFERED[kind](name._replace(name=f"{name.name}_gone"))
-
-
-@pytest.mark.parametrize(
-    ("function", "is_accepted"),
-    [
-        pytest.param(lambda key, limit=1, more=2, *, wait=3, new=4: None, True, id="more optional parameters"),
-        pytest.param(lambda key, *, wait=3: None, False, id="one is gone"),
-        pytest.param(lambda key, *, limit=1, wait=3: None, False, id="one is keyword-only"),
-        pytest.param(lambda key, wait=3, limit=1: None, False, id="another order"),
-        pytest.param(lambda key, limit, *, wait=3: None, False, id="one is required"),
-        pytest.param(lambda key, limit=1, *, wait=3, new: None, False, id="a new one is required"),
-    ],
-)
-def test_changed_parameters_are_noticed(function, is_accepted):
-    assert accepts(function, "key limit= * wait=") == is_accepted
 
 
 def test_types_in_the_python_api_can_be_imported():

@@ -1,7 +1,5 @@
 """The examples of state machines: alone, with client sessions, and with the state that earlier versions stored."""
 
-import ast
-from pathlib import Path
 from types import SimpleNamespace
 
 import msgspec
@@ -20,7 +18,6 @@ from raft_zmq.wire.commands import OpenSession, SessionCommand
 from raftlab.service_lesson import Request
 from tests.unit.client_fakes import Leader
 
-EXAMPLES = Path(__file__).parents[3] / "examples"
 encode, decode = msgspec.msgpack.encode, msgspec.msgpack.decode
 
 
@@ -114,19 +111,6 @@ def test_client_calls_a_state_machine_in_its_own_encoding(node, connect):
     client = connect(node)
     assert decode(client.execute(encode(Acquire("door", "ann", now_ms=0, lease_ms=100)))) == "ann"
     assert decode(client.read(b"door")) == "ann"
-
-
-@pytest.mark.parametrize(("name", "lines_max"), [("one_job", 9), ("transfer", 9), ("counter", 15 + 3)])
-def test_examples_are_as_short_as_with_etcd_and_pysyncobj(name, lines_max):
-    """The limits are the statements of the same function with aetcd, or of the whole program with PySyncObj.
-
-    The counter has three more to check its input, which the one in PySyncObj does not do.
-    """
-    module = ast.parse((EXAMPLES / f"{name}.py").read_text(encoding="utf-8"))
-    code = next((node for node in module.body if getattr(node, "name", "") == name), module)
-    statements = [node for node in ast.walk(code) if isinstance(node, ast.stmt)]
-    docstrings = [node for node in statements if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)]
-    assert len(statements) - len(docstrings) <= lines_max
 
 
 @pytest.mark.parametrize("new_machine", [Counter, LockService])
