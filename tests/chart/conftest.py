@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+import kubernetes_validate.utils
 import pytest
 import yaml
 
@@ -20,6 +21,9 @@ CHART = ROOT / "chart"
 NAMESPACE = "lab"
 SHORT_GO_PROCESS = {"GOGC": "off", "GOMAXPROCS": "1"}  # saves a quarter of Helm's CPU time
 VALUE_SETS = yaml.safe_load((Path(__file__).parent / "value_sets.yaml").read_text())
+
+# For each manifest, it would parse the definitions of all kinds again.
+kubernetes_validate.utils.schema_contents = functools.cache(kubernetes_validate.utils.schema_contents)
 
 Manifest = dict[str, Any]
 Manifests = dict[tuple[str, str], Manifest]  # by kind and name

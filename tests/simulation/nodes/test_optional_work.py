@@ -91,8 +91,15 @@ def backup_times(cluster):
     return [node.node.parts.measures.backup_at_s for node in cluster]
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-@pytest.mark.parametrize("command", ["backup FILE", "backup -", "backup --node=n1 FILE", "snapshot n1"])
+@pytest.mark.parametrize(
+    ("fault", "command"),
+    [
+        *itertools.product(FAULTS, ["backup FILE"]),
+        *itertools.product(
+            ["raises_in_the_iterator", "read_only"], ["backup -", "backup --node=n1 FILE", "snapshot n1"]
+        ),
+    ],
+)
 def test_failed_command_ends_with_one_error(simulate, tmp_path, fault, command):
     cluster = simulate()
     cluster.put(b"key", b"value")

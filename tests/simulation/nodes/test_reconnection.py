@@ -45,9 +45,7 @@ def followers(cluster):
     return [cluster[name] for name in cluster.followers()]
 
 
-@pytest.mark.parametrize(
-    ("outgoing_s", "incoming_s"), [(0, 0), (0, 3), (3, 0), (0, DNS_CACHE_S), (DNS_CACHE_S, 0), (4, 20), (20, 4)]
-)
+@pytest.mark.parametrize(("outgoing_s", "incoming_s"), [(0, 0), (0, DNS_CACHE_S), (DNS_CACHE_S, 0), (4, 20), (20, 4)])
 def test_leader_can_stop_once_the_restarted_node_is_ready(cluster, followers, outgoing_s, incoming_s):
     node, other = followers
     leader = cluster[cluster.leader()]

@@ -89,9 +89,7 @@ def test_seed_replays_exactly_with_any_order_of_hashes():
 
 def test_failed_seed_names_its_replay():
     bug = next(bug for bug in BUGS if bug.name == "log_is_not_synced")
-    seed = next(
-        seed for seed in itertools.count() if draw(seed).load == "light" and draw(seed).faults == ("blackout", "kill")
-    )
+    seed = next(seed for seed in itertools.count() if draw(seed).load == "light" and "blackout" in draw(seed).faults)
     with bug.injected():
         result = CliRunner().invoke(command.simulate, ["--seeds=1", f"--first-seed={seed}"])
     assert result.exit_code == 1
