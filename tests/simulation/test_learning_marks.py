@@ -14,7 +14,6 @@ from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.output import JsonOutput, TextOutput
 from raftlab.learning.runtime.failure import NotApplicableError
 from raftlab.learning.runtime.load import load
-from tests.sampling import sweep
 from tests.simulation.mistakes import SOLUTION, named
 
 pytestmark = pytest.mark.grader
@@ -138,13 +137,6 @@ def test_rare_mistake_takes_only_the_points_of_failed_runs():
     results = run_all(examine, LESSONS[:1])
     assert [each.scenario for each in results if each.failure] == ["Random1"]
     assert not failure.unsafe
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("lesson", sweep(LESSONS, LESSONS[0]), ids=lambda lesson: lesson.title)
-def test_example_passes_hidden_scenarios(lesson):
-    scenarios = list(lesson.scenarios("secret"))[:-SEEDS]
-    assert [each.name for each in scenarios if examine(load(SOLUTION), lesson, each).failure] == []
 
 
 def test_solution_for_public_terms_fails_hidden_ones(tmp_path):

@@ -120,8 +120,17 @@ def test_image_gets_the_modules_that_a_class_imports_and_no_others(tmp_path):
     assert sorted(str(file.relative_to(folder)) for file in files) == sorted(needed)
 
 
+def with_a_new_choice(designs):
+    """Enough designs to make each choice once. test_generated_designs.py combines the choices."""
+    made = set()
+    for design in designs:
+        if not made >= design.items():
+            made |= design.items()
+            yield design
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("design", sweep(DESIGNS, DESIGNS[0]), ids=name_of)
+@pytest.mark.parametrize("design", sweep(with_a_new_choice(DESIGNS), DESIGNS[0]), ids=name_of)
 def test_correct_design_passes_an_experiment(design, tmp_path):
     done = CliRunner().invoke(experiment, ["run", "leader-killed", "--raft", str(write(design, tmp_path))])
     assert done.exit_code == 0, done.output

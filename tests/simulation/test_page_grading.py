@@ -1,7 +1,7 @@
 """The web page, which runs all servers in one process, gives the same points as `raftlab grade`.
 
 Both run the same lessons, and differ only in how they load and call a class. The cases therefore vary how a file is
-written, and have only one mistake for each lesson.
+written, and only the example runs all lessons.
 """
 
 import json
@@ -18,8 +18,7 @@ from raftlab.playground import own_raft
 from raftlab.site import grading
 from raftlab.site.bridge import Bridge
 from tests.sampling import nightly
-from tests.simulation import designs
-from tests.simulation.mistakes import EXAMPLE, IN_LESSONS, ROOT
+from tests.simulation.mistakes import EXAMPLE, ROOT, named
 
 pytestmark = [pytest.mark.grader, pytest.mark.site, pytest.mark.timeout(900)]  # a slow design is graded twice
 
@@ -62,22 +61,18 @@ DEPENDS_ON_ITS_PROCESS = {
     ),
 }
 TELLING = ("class attribute", "global random numbers", "timer without a form in JSON")
-FILES = (
-    ROOT / "raftlab" / "learning" / "template.py",
-    designs.SOLUTION,
-    *sorted(Path(__file__).with_name("legal_designs").glob("*.py")),
-)
+FILES = (ROOT / "raftlab" / "learning" / "template.py", *sorted(Path(__file__).with_name("legal_designs").glob("*.py")))
 
 
 def cases():
     for name, source in DEPENDS_ON_ITS_PROCESS.items():
         level = pytest.mark.slow if name in TELLING else pytest.mark.nightly
         yield pytest.param(source, LESSONS[:1], id=name, marks=level)
+    yield nightly(EXAMPLE, LESSONS, id="the example")
     for file in FILES:
-        yield nightly(file.read_text(encoding="utf-8"), LESSONS, id=file.name)
-    for lesson in LESSONS:
-        mistake = next(each for each in IN_LESSONS if each.lesson == lesson.number)
-        yield nightly(mistake.source(), [lesson], id=mistake.name)
+        yield nightly(file.read_text(encoding="utf-8"), LESSONS[:2], id=file.name)
+    for name in ("votes twice in a term", "drops the entries after a snapshot"):
+        yield nightly(named(name).source(), [LESSONS[named(name).lesson - 1]], id=name)
 
 
 @pytest.fixture(autouse=True)

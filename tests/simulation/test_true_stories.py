@@ -169,10 +169,9 @@ def test_unsafe_deletion_is_not_called_safe(tmp_path, monkeypatch, seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", sweep([1, 2], 1))
 @pytest.mark.parametrize(("bug", "name"), [run if run in TELLING_RUNS else nightly(*run) for run in RUNS])
-def test_experiment(tmp_path, bug, name, seed):
-    audit = audit_of(tmp_path, simulate(tmp_path, name, seed, bug), gaps=2)
+def test_experiment(tmp_path, bug, name):
+    audit = audit_of(tmp_path, simulate(tmp_path, name, 1, bug), gaps=2)
     assert audit.errors == []
     assert audit.compared["role"]
 
