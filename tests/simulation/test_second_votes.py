@@ -7,7 +7,10 @@ from click.testing import CliRunner
 
 from raftlab import rules
 from raftlab.cli import raftlab
+from raftlab.learning.lessons.explain import error_in
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
+from raftlab.learning.lessons.lab import Lab
+from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
 from tests.sampling import sweep
 from tests.simulation import generated_designs
@@ -70,29 +73,28 @@ UNSAFE = {  # each with its problem
 }
 
 
-def one_vote(design, folder):
-    (result,) = run_all(partial(examine, load(design.write(folder))), LESSONS, "OneVote")
-    return result.failure
-
-
 @pytest.mark.parametrize("name", SAFE)
 def test_vote_that_nobody_can_count_is_free(name, tmp_path):
-    failure = one_vote(SAFE[name], tmp_path)
+    """`examine` would run the scenario again with tracing, which takes most of its time and only finds the line."""
+    file = SAFE[name].write(tmp_path)
+    (scenario,) = LESSONS[0].scenarios(only="OneVote")
 
-    assert not failure.unsafe
-    assert "is safe" in failure.problem
-    assert failed_safety_tests(SAFE[name].write(tmp_path), "OneVotePerTerm".__eq__) == []
+    error = error_in(scenario, Lab(as_program(load(file)), 1, scenario))
+
+    assert not error.unsafe
+    assert "is safe" in str(error)
+    assert failed_safety_tests(file, "OneVotePerTerm".__eq__) == []
 
 
 @pytest.mark.parametrize("name", UNSAFE)
 def test_second_vote_that_can_elect_two_leaders_is_unsafe(name, tmp_path):
     design, problem = UNSAFE[name]
 
-    failure = one_vote(design, tmp_path)
+    (result,) = run_all(partial(examine, load(design.write(tmp_path))), LESSONS, "OneVote")
     found = first_violation(design.write(tmp_path), "OneVotePerTerm")
 
-    assert failure.unsafe
-    assert problem in failure.problem
+    assert result.failure.unsafe
+    assert problem in result.failure.problem
     assert found.rule in (rules.ONE_VOTE_PER_TERM.title, rules.WON_BY_A_MAJORITY.title)
 
 
