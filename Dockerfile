@@ -1,14 +1,14 @@
 # Two images from one file:
 #
 #   docker build --tag raft-zmq-server:dev .                    # a Raft node and raftctl; also --target server
-#   docker build --tag raft-zmq-client:dev --target client .    # the test client and raftctl
+#   docker build --tag raft-zmq-client:dev --target client .    # the test client, raftctl and the lab
 #
-# To build without a network, first download the libraries, as the lab does. This needs Bash, and Python 3.14 or newer.
+# To build without a network, first download the libraries, as the lab does. Then add `--build-arg PIP_NO_INDEX=1`.
 # For ARM, replace x86_64 with aarch64:
 #
 #   pip download --only-binary=:all: --python-version 3.14 --implementation cp \
 #     --platform manylinux_2_28_x86_64 --platform manylinux2014_x86_64 \
-#     --dest build/wheelhouse --requirement <(python3 tools/image.py requirements)
+#     --dest build/wheelhouse -r tools/images/server.txt -r tools/images/lab.txt hatchling
 
 ARG BASE_IMAGE=python:3.14-slim
 
@@ -27,49 +27,51 @@ RUN tools='bdb|ensurepip|idlelib|pdb|pickletools|pstats|pydoc.*|_pyrepl|(doc|uni
  && install -d -o 10001 -g 10001 /var/lib/raft
 
 # ---------------------------------------------------------------------------------------------------------------------
-# The pinned libraries, in a virtual environment without pip. The classic builder keeps an image of each stage, which
+# The server's libraries, in a virtual environment without pip. The classic builder keeps an image of each stage, which
 # `playbooks/destroy.yml` finds by the label.
-FROM base AS libraries
+FROM base AS server-libraries
 LABEL org.opencontainers.image.title="raft-zmq-build"
+ARG PIP_NO_INDEX
+ENV PYTHONNODEBUGRANGES=1 \
+    INSTALL="python -m pip --python /opt/raft/bin/python install --find-links /wheelhouse --no-cache-dir --no-compile" \
+    COMPILE="python -m compileall -q -j0 --invalidation-mode unchecked-hash -s /out -p /" \
+    PIP_DISABLE_PIP_VERSION_CHECK=1 \
+    PIP_ROOT_USER_ACTION=ignore
 WORKDIR /src
 # The brackets make the wheelhouse optional, because a pattern need not match.
-COPY pyproject.toml requirements.txt tools/image.py buil[d]/wheelhous[e] ./
-# pip takes the pinned versions from the wheelhouse, or else from the package index. If both fail, it accepts newer ones
-# from the wheelhouse. The other lines remove what no container uses, such as the libraries for Excel and highlighting.
+COPY tools/images/server.txt buil[d]/wheelhous[e] /wheelhouse/
 RUN python -m venv --without-pip /opt/raft \
- && python image.py requirements > pinned.txt \
- && python image.py minimums > newer.txt \
- && install="python -m pip --python /opt/raft/bin/python install --find-links . \
-      --no-cache-dir --no-compile --disable-pip-version-check --root-user-action=ignore" \
- && ($install -r pinned.txt --no-index 2>/dev/null \
-     || $install -r pinned.txt \
-     || ($install -r newer.txt --no-index && echo 'WARNING: using unpinned libraries from build/wheelhouse.')) \
  && rm /opt/raft/bin/[Aa]ctivate* \
- && (cd /opt/raft/lib/python*/site-packages && rm -r openpyxl* et_xmlfile* pygments*) \
- && find /opt/raft -type d \( -name tests -o -name test \) -prune -exec rm -rf {} + \
- && find /opt/raft -type f \( -name '*.pyi' -o -name '*.pyx' -o -name '*.pxd' -o -name '*.[ch]' -o -name '*.[ch]pp' \) -delete \
- && PYTHONNODEBUGRANGES=1 python -m compileall -q -j0 --invalidation-mode unchecked-hash /opt/raft/lib
+ && $INSTALL --no-deps --requirement /wheelhouse/server.txt \
+ && python -m compileall -q -j0 --invalidation-mode unchecked-hash /opt/raft/lib
 
-# Our code, always from the sources, below /code. A checkout made under umask 027 has files that only their owner may read.
-FROM libraries AS code
-COPY chart chart
-COPY examples examples
-COPY experiments experiments
-COPY client /code/app/client
-COPY raftlab raftlab
+# The next three stages install below /out what they add. A checkout made under umask 027 has files that only their
+# owner may read.
+FROM server-libraries AS server-code
+COPY tools/images/server.toml pyproject.toml
+COPY chart/Chart.yaml chart/
+COPY raftlab/image_programs programs
 COPY raft_zmq raft_zmq
-RUN /opt/raft/bin/python image.py install /code \
- && install -D raftlab/image_programs/ps.py /code/opt/raft/fallback/ps \
- && install -D raftlab/image_programs/netstat.py /code/opt/raft/fallback/netstat \
- && find /code -type d -name tests -prune -exec rm -rf {} + \
- && chmod -R a+rX /code \
- && PYTHONNODEBUGRANGES=1 python -m compileall -q -j0 --invalidation-mode unchecked-hash -s /code -p / /code
+RUN $INSTALL --root /out --no-deps . \
+ && install -D programs/ps.py /out/opt/raft/fallback/ps \
+ && install -D programs/netstat.py /out/opt/raft/fallback/netstat \
+ && chmod -R a+rX /out \
+ && $COMPILE /out
+
+FROM server-libraries AS lab-libraries
+COPY tools/images/lab.txt ./
+RUN $INSTALL --root /out --requirement /wheelhouse/server.txt --requirement lab.txt && $COMPILE /out
+
+FROM server-libraries AS lab-code
+COPY . .
+COPY client /out/app/client
+RUN $INSTALL --root /out --no-deps . && chmod -R a+rX /out && $COMPILE /out
 
 # ---------------------------------------------------------------------------------------------------------------------
 # The user is a number, because Kubernetes cannot check by name that a user is not root.
 FROM base AS runtime
-COPY --from=libraries /opt/raft /opt/raft
-COPY --from=code /code/opt/raft /opt/raft
+COPY --from=server-libraries /opt/raft /opt/raft
+COPY --from=server-code /out/opt/raft/fallback /opt/raft/fallback
 ARG BASE_IMAGE
 ARG VERSION=unknown
 ARG REVISION=unknown
@@ -85,6 +87,7 @@ USER 10001:10001
 FROM runtime AS server
 LABEL org.opencontainers.image.title="raft-zmq-server" \
       org.opencontainers.image.description="A Raft node that communicates over ZeroMQ, and raftctl"
+COPY --from=server-code /out/opt/raft /opt/raft
 # The default data directory is ./data, so it is in the volume.
 WORKDIR /var/lib/raft
 VOLUME /var/lib/raft
@@ -93,16 +96,20 @@ ENTRYPOINT ["raft-node"]
 
 FROM runtime AS client
 LABEL org.opencontainers.image.title="raft-zmq-client" \
-      org.opencontainers.image.description="The test client of the lab, and raftctl"
-COPY --from=code /code/app /app
+      org.opencontainers.image.description="The test client, raftctl and the lab"
+COPY --from=lab-libraries /out/opt/raft /opt/raft
+COPY --from=lab-code /out/opt/raft /opt/raft
+COPY --from=lab-code /out/app /app
 WORKDIR /app
 EXPOSE 8081
 ENTRYPOINT ["python", "-m", "client"]
 CMD ["run"]
 
-# The server with the user's own Raft, for `make lab RAFT=FILE`. The classic builder also runs this stage on its way to
-# the last one, so without RAFT, it copies a file that always exists.
+# The server with the user's own Raft, which the lab runs, for `make lab RAFT=FILE`. The classic builder also runs this
+# stage on its way to the last one, so without RAFT, it copies a file that always exists.
 FROM server AS server-own-raft
+COPY --from=lab-libraries /out/opt/raft /opt/raft
+COPY --from=lab-code /out/opt/raft /opt/raft
 ARG RAFT
 ARG REVISION
 ARG RAFT_FOLDER=${RAFT:+build/raft/$REVISION}

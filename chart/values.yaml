@@ -18,7 +18,7 @@ image:
   # The default is the registry in a cluster created by `make lab`. For other clusters, `make publish REGISTRY=…` pushes
   # the images to your registry and packages a chart that uses it. Empty for images loaded into kind or minikube.
   registry: localhost:5001
-  # Tag of both images (default: the chart's appVersion)
+  # Tag of both images, or SERVER+CLIENT if they have different ones (default: the chart's appVersion)
   tag: ""
   # Always, because each lab build reuses the tag. Loaded images need IfNotPresent, which a published chart uses too.
   pullPolicy: Always

@@ -70,7 +70,7 @@ install_optional_pins() {
 }
 
 install_lab() {
-  grep -v -e '^--editable' -e "$OPTIONAL_PINS" requirements.txt >.venv/requirements.txt
+  grep -hv -e '^--' -e "$OPTIONAL_PINS" tools/images/*.txt requirements.txt >.venv/requirements.txt
   pip_install --requirement .venv/requirements.txt
 
   # Write byte code on a second processor meanwhile. Tests and local nodes would otherwise wait for it.

@@ -5,7 +5,7 @@ on:
   workflow_dispatch:
   push:
     branches: [main]
-    paths: [experiments/**, raftlab/**, raft_zmq/**, requirements.txt]
+    paths: [experiments/**, raftlab/**, raft_zmq/**, requirements.txt, tools/images/**]
 
 permissions:
   contents: read

@@ -65,8 +65,8 @@ securityContext:
 {{- end -}}
 
 {{/*
-Image reference. Takes (list root "server") or (list root "client"). Two images cannot have the same digest, so a
-digest in the shared tag applies to the server image.
+Image reference. Takes (list root "server") or (list root "client"). The tag is that of both images, or SERVER+CLIENT.
+Two images cannot have the same digest, so a digest in the tag applies to the server image.
 */}}
 {{- define "raft.image" -}}
 {{- $root := index . 0 -}}
@@ -74,9 +74,10 @@ digest in the shared tag applies to the server image.
 {{- $image := get $root.Values.image $which -}}
 {{- $tag := $root.Values.image.tag -}}
 {{- $parts := ternary $tag (int64 $tag | toString) (kindIs "string" $tag) | splitList "@" -}}
+{{- $tags := first $parts | splitList "+" -}}
 {{- $digest := $image.digest | default (ternary (rest $parts | join "") "" (eq $which "server")) -}}
 {{- list $root.Values.image.registry $image.repository | compact | join "/" -}}
-:{{ first $parts | default $root.Chart.AppVersion }}{{ with $digest }}@{{ . }}{{ end -}}
+:{{ ternary (first $tags) (last $tags) (eq $which "server") | default $root.Chart.AppVersion }}{{ with $digest }}@{{ . }}{{ end -}}
 {{- end -}}
 
 {{/*

@@ -5,6 +5,8 @@ metadata:
   {{- include "raft.metadata" (list . "server") | nindent 2 }}
   annotations:
     raft-zmq/replicas: {{ int .Values.replicas | quote }}
+    # For the lab's pods. It is not in the pod template, where a new client image would restart the nodes.
+    raft-zmq/client-image: {{ include "raft.image" (list . "client") | quote }}
 spec:
   serviceName: {{ include "raft.headless" . | quote }}
   replicas: {{ include "raft.replicas" . }}

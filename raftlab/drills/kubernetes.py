@@ -259,7 +259,7 @@ class KubernetesDrillCluster(DrillCluster):
         self.wait_for_orders()
 
     def _run_program(self, pod: str, module: str, *arguments: str) -> None:
-        """Run a module of this package in a pod with the nodes' image, settings and keys."""
+        """Run a module of this package in a pod with the nodes' settings and keys."""
         nodes = find_nodes(self._release)
         node = container_of(nodes)
         container = {

@@ -23,6 +23,7 @@ from raftlab.remote.kubernetes.objects import Object, is_on_unready_machine, nam
 from raftlab.remote.kubernetes.pod_logs import log_text
 from raftlab.remote.kubernetes.pod_states import wait_until_exited
 from raftlab.remote.kubernetes.pods import (
+    client_image,
     container_of,
     create_pod,
     find_nodes,
@@ -64,8 +65,10 @@ def run_probe(release: Release, name: str, show: Callable[[str], None] = click.e
     try:
         _wait_for_rollout(release, nodes, show)
         pods = node_pods(release)
-        pod = describe_pod(nodes, pods)
-        pod["spec"]["affinity"] = _prefer_working_machines(release, pods)
+        responding = _responding(release, pods)
+        _check_environment(release, responding)
+        pod = describe_pod(nodes, client_image(release, nodes, list(filter(runs_node, pods))))
+        pod["spec"]["affinity"] = _prefer_working_machines(responding)
         return with_missing_members(read_report(_run_pod(release, pod)), nodes)
     except DeploymentError:
         raise
@@ -87,13 +90,17 @@ def _wait_for_rollout(release: Release, nodes: Object, show: Callable[[str], Non
             raise
 
 
-def _prefer_working_machines(release: Release, pods: list[Object]) -> Object:
+def _responding(release: Release, pods: list[Object]) -> list[Object]:
+    names = {node.node for node in ask_nodes(release, pods) if node.state == "running"}
+    return [pod for pod in pods if name_of(pod) in names]
+
+
+def _prefer_working_machines(responding: list[Object]) -> Object:
     """Build an affinity for the machines whose nodes respond.
 
     For about a minute after a machine has stopped, Kubernetes still assigns pods to it, which never start.
     """
-    responding = {node.node for node in ask_nodes(release, pods) if node.state == "running"}
-    machines = sorted({pod["spec"]["nodeName"] for pod in pods if name_of(pod) in responding})
+    machines = sorted({pod["spec"]["nodeName"] for pod in responding})
 
     fields = [{"key": "metadata.name", "operator": "In", "values": [machine]} for machine in machines]
     terms = [{"weight": 100, "preference": {"matchFields": [field]}} for field in fields]
@@ -129,7 +136,18 @@ def _check_settings(release: Release, nodes: Object) -> None:
         )
 
 
-def describe_pod(nodes: Object, pods: list[Object]) -> Object:
+def _check_environment(release: Release, responding: list[Object]) -> None:
+    """Raise RaftLabError if the nodes' image selects a custom state machine, which no manifest shows."""
+    if not responding:
+        return
+
+    node = name_of(responding[0]), f"--container={NODE_CONTAINER}"
+    state_machine, _ = release.capture("exec", *node, "--", "printenv", "RAFT_STATE_MACHINE")
+    if state_machine.strip():
+        raise RaftLabError("A custom state machine must not receive key-value operations. Use `helm test`.")
+
+
+def describe_pod(nodes: Object, image: str) -> Object:
     """Build the manifest of the pod that runs probe.py with the nodes' settings and keys."""
     name = f"{nodes['metadata']['name']}-check-{secrets.token_hex(4)}"
     node = container_of(nodes)
@@ -146,7 +164,7 @@ def describe_pod(nodes: Object, pods: list[Object]) -> Object:
         "terminationGracePeriodSeconds": _REMOVE_KEYS_S,
         "volumes": [*_config(nodes["spec"]["template"]["spec"]["volumes"]), {"name": "history", "emptyDir": {}}],
     }
-    return pod_beside(nodes, list(filter(runs_node, pods)), name, container, **spec)
+    return pod_beside(nodes, image, name, container, **spec)
 
 
 def _config(volumes: list[Object]) -> list[Object]:

@@ -3,7 +3,7 @@
 import pytest
 
 from roles.decide.decisions import labs
-from roles.decide.decisions.images import builds, content_hash
+from roles.decide.decisions.images import content_hash
 from roles.decide.decisions.release import only_nodes
 from roles.decide.decisions.request import RefusalError
 from roles.experiment.filter_plugins.experiment_filters import options, selection
@@ -28,17 +28,6 @@ def test_hash_depends_on_names_contents_and_settings_only(tmp_path_factory):
 
     assert hashed(sources | others) == hashed(sources)
     assert hashed(sources) not in [hashed(sources, base="pypy"), *(hashed(sources | change) for change in changes)]
-
-
-def test_only_the_server_with_the_second_tag_gets_the_users_raft():
-    planned = builds("hub", ["src", "src-own"])
-
-    assert [(build["name"], build["tag"], build["stage"]) for build in planned] == [
-        ("hub/raft-zmq-server", "src", "server"),
-        ("hub/raft-zmq-client", "src", "client"),
-        ("hub/raft-zmq-server", "src-own", "server-own-raft"),
-        ("hub/raft-zmq-client", "src-own", "client"),
-    ]
 
 
 @pytest.mark.parametrize(

@@ -1,10 +1,13 @@
-"""The role `images` with a Raft of the user. test_filters.py has the hash of the sources."""
+"""The images' libraries and tags, and the role `images`. test_filters.py has the hash of the sources."""
 
 import re
+import tomllib
 
 import pytest
+from packaging.requirements import Requirement
 
-from tests.ansible.conftest import fake_docker
+from roles.decide.decisions import images
+from tests.ansible.conftest import ROOT, fake_docker
 
 pytestmark = pytest.mark.packaging
 
@@ -22,19 +25,50 @@ def build(play, tmp_path):
     return build
 
 
+def test_images_have_the_packages_libraries_in_supported_versions():
+    lines = "".join(file.read_text() for file in ROOT.glob("tools/images/*.txt"))
+    pins = dict(re.findall(r"(?m)^(\S+)==(\S+)", lines))
+    needed = list(map(Requirement, tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"]))
+
+    assert pins.keys() == {library.name for library in needed}
+    assert [library for library in needed if pins[library.name] not in library.specifier] == []
+
+
+@pytest.mark.parametrize(
+    ("file", "raft", "changes"),
+    [
+        ("raftlab/texts/es.po", "", [False, True]),
+        ("pyproject.toml", "", [False, True]),
+        ("raft_zmq/settings.py", "", [True, True]),
+        ("raftlab/texts/es.po", str(ROOT / "examples/my_raft.py"), [True, True]),
+    ],
+)
+def test_nodes_get_a_new_tag_only_if_they_contain_the_changed_file(decide, tmp_path, monkeypatch, file, raft, changes):
+    sources = tmp_path / "sources"
+    (sources / file).parent.mkdir(parents=True)
+    (sources / "chart").symlink_to(ROOT / "chart")
+    monkeypatch.setattr(images, "ROOT", sources)
+
+    def tags(text):
+        (sources / file).write_text(text)
+        return decide("build", lab_raft=raft)["images"]["tag"].split("+")
+
+    assert [old != new for old, new in zip(tags("old"), tags("new"), strict=True)] == changes
+
+
 def test_default_tag_never_names_a_raft_of_the_user(build):
     """A plain `helm install` in the same cluster uses the default tag."""
     done, calls = build("")
 
     assert done.returncode == 0, done.output
-    _, own_tag, version = re.findall(r"(?m)^push --quiet any/raft-zmq-server:(\S+)$", calls)
-    (default_tag,) = re.findall(rf"(?m)^tag any/raft-zmq-server:(\S+) any/raft-zmq-server:{version}$", calls)
-    assert own_tag.startswith(f"{default_tag}-")
+    source_tag, version, own_tag = re.findall(r"(?m)^push --quiet any/raft-zmq-server:(\S+)$", calls)
+    default_tags = re.findall(rf"(?m)^tag any/raft-zmq-server:(\S+) any/raft-zmq-server:{version}$", calls)
+    assert default_tags == [source_tag] != [own_tag]
 
 
 @pytest.mark.nightly
 def test_first_failed_build_is_the_last(build):
-    """With the user's Raft, four builds are planned."""
+    """With the user's Raft, three builds are planned."""
     done, calls = build("*) exit 1 ;;")
 
     assert done.returncode == 2

@@ -42,6 +42,7 @@ def test_names_stay_strings(helm, number, word):
     [
         ({"registry": "", "tag": "1"}, "raft-zmq-server:1", "raft-zmq-client:1"),
         ({"registry": "[::1]:5", "tag": 20261226}, *(f"[::1]:5/raft-zmq-{x}:20261226" for x in ("server", "client"))),
+        ({"registry": "", "tag": f"1+2@{DIGEST}"}, f"raft-zmq-server:1@{DIGEST}", "raft-zmq-client:2"),
         slow({"registry": "", "tag": f"1@{DIGEST}"}, f"raft-zmq-server:1@{DIGEST}", "raft-zmq-client:1"),
         slow(
             {"registry": "", "tag": "1", "server": {"digest": DIGEST}, "client": {"digest": OTHER_DIGEST}},

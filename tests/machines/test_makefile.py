@@ -36,7 +36,7 @@ def test_help_fits_80_columns() -> None:
 
 def copy_build_files(folder: Path) -> None:
     (folder / "chart").mkdir(exist_ok=True)
-    (folder / "tools").mkdir(exist_ok=True)
+    shutil.copytree(ROOT / "tools/images", folder / "tools/images", dirs_exist_ok=True)
     for name in ("Makefile", "requirements.txt", "pyproject.toml", "chart/Chart.yaml", "tools/install.sh"):
         shutil.copy(ROOT / name, folder / name)
 

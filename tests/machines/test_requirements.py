@@ -14,7 +14,9 @@ PLATFORMS = ("x86_64-apple-darwin", "aarch64-apple-darwin", "x86_64-manylinux_2_
 
 
 def pins(name):
-    return re.findall(r"(?m)^\w\S*==.*", (ROOT / name).read_text())
+    text = (ROOT / name).read_text()
+    included = [pin for file in re.findall(r"(?m)^--requirement (.+)", text) for pin in pins(file)]
+    return included + re.findall(r"(?m)^\w\S*==.*", text)
 
 
 def resolve(requirements, platform, python):

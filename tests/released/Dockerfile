@@ -1,6 +1,8 @@
-# The server image of a released version: the current image with the programs of the old wheel, and the old test client.
-ARG SERVER
-FROM ${SERVER}
+# The server image of a released version: the old wheel and test client in the current client image, which has all libraries.
+ARG CLIENT
+FROM ${CLIENT}
+WORKDIR /var/lib/raft
+ENTRYPOINT ["raft-node"]
 USER 0
 COPY . /tmp/old/
 RUN cd /opt/raft/lib/python3*/site-packages \

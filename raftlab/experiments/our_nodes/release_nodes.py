@@ -89,7 +89,7 @@ class ReleaseNodes(RaftNodes):
         return [f"{self._name}-{number}" for number in range(self._replicas)]
 
     def _start_pod(self) -> None:
-        """Start the client pod, without a Secret. It uses the nodes' image, which also contains this package."""
+        """Start the client pod, without a Secret."""
         container = {
             "name": self.control_pod,
             "command": ["python", "-m", self.control_module, POD_FOLDER],

@@ -15,6 +15,7 @@ from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.objects import (
     Object,
     containers_of,
+    field_of,
     is_chart_statefulset,
     is_ready,
     is_rolled_out,
@@ -28,6 +29,7 @@ NODES = "--selector=app.kubernetes.io/component=server"  # of the chart
 SHARED = ("securityContext", "serviceAccountName", "imagePullSecrets", "nodeSelector", "tolerations")
 _INSTANCE = "app.kubernetes.io/instance"
 _CHART = "app.kubernetes.io/name"
+_CLIENT_IMAGE = "raft-zmq/client-image"
 _DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 
 
@@ -111,19 +113,30 @@ def start_beside(release: Release, nodes: Object, container: Object, **spec: Any
     may_have_failed = "status" in nodes and not is_rolled_out(nodes)
     pods = node_pods(release) if may_have_failed else []
 
-    create_pod(release, pod_beside(nodes, pods, container["name"], container, **spec))
+    create_pod(release, pod_beside(nodes, client_image(release, nodes, pods), container["name"], container, **spec))
     wait_until_ready(release, named(container["name"]))
 
 
-def pod_beside(nodes: Object, pods: list[Object], name: str, container: Object, /, **spec: Any) -> Object:
+def client_image(release: Release, nodes: Object, pods: list[Object]) -> str:
+    """The release's image that contains the lab. Chart 0.13.0 names none, because the nodes' image does.
+
+    After a failed upgrade, the new images may not exist, so the revision of a ready pod decides. Kubernetes copies the
+    annotations of a StatefulSet to each revision.
+    """
+    source, image = nodes, container_of(nodes)["image"]
+    ready = next(filter(is_ready, pods), None)
+    if ready and (running := container_of({"spec": {"template": ready}})["image"]) != image:
+        revision = labels_of(ready)["controller-revision-hash"]
+        source, image = json.loads(release.kubectl("get", "controllerrevision", revision, "--output=json")), running
+    return str(field_of(source, "metadata", "annotations", _CLIENT_IMAGE) or image)
+
+
+def pod_beside(nodes: Object, image: str, name: str, container: Object, /, **spec: Any) -> Object:
     """A pod that is admitted like the one of `helm test`. What `container` and `spec` omit is as in a node."""
     template = nodes["spec"]["template"]
     labels = {**labels_of(template), "app.kubernetes.io/component": "test", f"{name_of(nodes)}-client": "true"}
     annotations = {**template.get("metadata", {}).get("annotations", {}), _DEFAULT_CONTAINER: container["name"]}
-
-    inherited = pick_fields(container_of(nodes), "image", "imagePullPolicy", "securityContext", "resources")
-    if ready := [pod for pod in pods if is_ready(pod)]:  # after a failed upgrade, the new image may not exist
-        inherited |= pick_fields(container_of({"spec": {"template": ready[0]}}), "image")
+    inherited = pick_fields(container_of(nodes), "imagePullPolicy", "securityContext", "resources") | {"image": image}
 
     return {
         "apiVersion": "v1",

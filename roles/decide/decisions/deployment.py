@@ -67,7 +67,7 @@ def chart_values(run: Run, target: Target) -> dict[str, object]:
         # The content of this tag never changes.
         "image": {
             "registry": target.registry_inside,
-            "tag": images.tags(run, target)[-1],
+            "tag": images.tag(run, target),
             "pullPolicy": "IfNotPresent",
         },
         # For the fault scenario, and so that students can follow a write in the logs

@@ -15,11 +15,14 @@ from roles.decide.decisions.request import ROOT, RefusalError
 from roles.decide.decisions.run import Run
 from roles.decide.decisions.target import Target
 
-# Their hash is the tag, because Kubernetes may keep running an old image if the tag stays the same.
-_PACKAGES = ("raft_zmq", "raftlab", "experiments", "client")
-_LIBRARY_LISTS = ("pyproject.toml", "requirements.txt")
-_SOURCES = (*_PACKAGES, "Dockerfile", ".dockerignore", *_LIBRARY_LISTS, "tools/image.py")
-_TARGETS = ("server", "client")
+# The hash of an image's sources is its tag, because Kubernetes may keep running an old image under the same tag.
+_LIBRARY_LISTS = ("tools/images/server.txt", "tools/images/lab.txt")
+_SHARED_SOURCES = ("Dockerfile", ".dockerignore", "raft_zmq", "raftlab/image_programs", "tools/images/server.txt")
+_SOURCES = {
+    "server": (*_SHARED_SOURCES, "tools/images/server.toml"),
+    "client": (*_SHARED_SOURCES, "tools/images/lab.txt", "pyproject.toml", "raftlab", "experiments", "client"),
+}
+_OWN_RAFT = "server-own-raft"
 _HASH_DIGITS = 12
 
 
@@ -71,62 +74,53 @@ def _version() -> str:
     return str(yaml.safe_load((ROOT / "chart" / "Chart.yaml").read_bytes())["version"])
 
 
-def tags(run: Run, target: Target) -> list[str]:
-    """The images without the user's Raft are always built too. The lab deploys the last tag."""
+def _builds(run: Run, target: Target) -> list[Build]:
+    """The server, the client and, with the user's Raft, a second server. That one contains the lab, like the client."""
     settings = [_version(), run.settings.base_image, run.settings.base_python, _architecture(run, target)]
-    source_tag = f"src-{content_hash(_SOURCES, ROOT, settings)}"
-    return [source_tag, f"{source_tag}-{raft_hash(run)}"] if run.settings.raft else [source_tag]
+    server, client = (
+        Build(name=f"{target.registry}/raft-zmq-{stage}", tag=f"src-{content_hash(files, ROOT, settings)}", stage=stage)
+        for stage, files in _SOURCES.items()
+    )
+    if not run.settings.raft:
+        return [server, client]
+    return [server, client, Build(name=server["name"], tag=f"{client['tag']}-{raft_hash(run)}", stage=_OWN_RAFT)]
 
 
-def builds(registry: str, all_tags: list[str]) -> list[Build]:
-    """One for each tag and image. Only the server with the second tag includes the user's Raft."""
-    return [
-        Build(
-            name=f"{registry}/raft-zmq-{image}",
-            tag=tag,
-            stage="server-own-raft" if image == "server" and tag != all_tags[0] else image,
-        )
-        for tag in all_tags
-        for image in _TARGETS
-    ]
+def tag(run: Run, target: Target) -> str:
+    """The chart's value image.tag, which names the tags of both images."""
+    tags = {build["stage"]: build["tag"] for build in _builds(run, target)}
+    return f"{tags.get(_OWN_RAFT, tags['server'])}+{tags['client']}"
 
 
-def _are_built(run: Run, planned: list[Build]) -> bool:
-    references = [f"{build['name']}:{build['tag']}" for build in planned]
-    return not run.machine.ask("docker", "image", "inspect", "--format=.", *references).returncode
+def _is_built(run: Run, build: Build) -> bool:
+    return not run.machine.ask("docker", "image", "inspect", "--format=.", f"{build['name']}:{build['tag']}").returncode
 
 
 def require_built(run: Run, target: Target) -> None:
-    all_tags = tags(run, target)
-    is_just_built = (run.memory.pushed_to, run.memory.pushed_tag) == (
-        target.registry,
-        all_tags[-1],
-    )  # even with --check
-    if not is_just_built and not _are_built(run, builds(target.registry, all_tags)):
+    is_just_built = (run.memory.pushed_to, run.memory.pushed_tag) == (target.registry, tag(run, target))  # or --check
+    if not is_just_built and not all(_is_built(run, build) for build in _builds(run, target)):
         raise RefusalError(
             "The images of the current sources do not exist. "
             f"Build them with `{commands.playbook('playbooks/build.yml')}`."
         )
 
 
-def _is_pushed(run: Run, name: str, all_tags: list[str]) -> bool:
+def _is_pushed(run: Run, build: Build) -> bool:
     """The version is the chart's default tag, so it must name the image without the user's Raft."""
 
     def manifest(tag: str) -> str:
-        insecure = ["--insecure"] if name.startswith("localhost:") else []
-        return run.machine.ask("docker", "manifest", "inspect", *insecure, f"{name}:{tag}").stdout
+        insecure = ["--insecure"] if build["name"].startswith("localhost:") else []
+        return run.machine.ask("docker", "manifest", "inspect", *insecure, f"{build['name']}:{tag}").stdout
 
-    source = manifest(all_tags[0])
-    return bool(source) and source == manifest(_version()) and all(map(manifest, all_tags[1:]))
+    source = manifest(build["tag"])
+    return bool(source) and (build["stage"] == _OWN_RAFT or source == manifest(_version()))
 
 
 def plan(run: Run, target: Target) -> Images:
     """What it takes to get the images into the target's registry."""
-    all_tags, architecture = tags(run, target), _architecture(run, target)
-    planned = builds(target.registry, all_tags)
-    names = [build["name"] for build in planned[: len(_TARGETS)]]
-    missing = [] if _are_built(run, planned) else planned
-    needs_push = not all(_is_pushed(run, name, all_tags) for name in names)
+    planned, chart_tag, architecture = _builds(run, target), tag(run, target), _architecture(run, target)
+    missing = [build for build in planned if not _is_built(run, build)]
+    unpushed = [build for build in planned if not _is_pushed(run, build)]
 
     libraries_hash = content_hash(_LIBRARY_LISTS, ROOT, [run.settings.base_python, architecture])
     stamp = run.machine.build_dir / "wheelhouse" / "made-from"
@@ -134,16 +128,15 @@ def plan(run: Run, target: Target) -> Images:
     if needs_libraries and not find_spec("pip"):
         raise RefusalError(f"The build needs pip beside this Ansible. Run `{commands.make('.venv')}`, and activate it.")
 
-    if missing:
-        run.changes.append(f"Would build the server and client images with the tag {all_tags[-1]}.")
-    if needs_push:
+    run.changes += [f"Would build the image {build['name']}:{build['tag']}." for build in missing]
+    if unpushed:
         run.changes.append(f"Would push the images to {target.registry}.")
-    run.memory.pushed_to, run.memory.pushed_tag = target.registry, all_tags[-1]
+    run.memory.pushed_to, run.memory.pushed_tag = target.registry, chart_tag
 
-    raft_files, raft_dir = _raft_sources(run.settings.raft) if run.settings.raft and missing else ([], ROOT)
+    needs_raft = any(build["stage"] == _OWN_RAFT for build in missing)
+    raft_files, raft_dir = _raft_sources(run.settings.raft) if needs_raft else ([], ROOT)
     return Images(
-        names=names,
-        tags=all_tags,
+        tag=chart_tag,
         version=_version(),
         platform=_platform(target),
         architecture=architecture,
@@ -154,7 +147,7 @@ def plan(run: Run, target: Target) -> Images:
         raft_dir=str(raft_dir),
         raft_files=raft_files,
         builds=missing,
-        needs_push=needs_push,
+        pushes=unpushed,
     )
 
 

@@ -34,8 +34,7 @@ class Build(TypedDict):
 class Images(TypedDict):
     """The server's and the client's image."""
 
-    names: list[str]
-    tags: list[str]  # a hash of the sources and, with the user's Raft, a second one that includes it
+    tag: str  # the chart's value image.tag
     version: str  # the chart's default tag
     platform: str  # if it is not the engine's
     architecture: str
@@ -46,7 +45,7 @@ class Images(TypedDict):
     raft_dir: str
     raft_files: list[str]  # the user's Raft and its modules, if an image needs them
     builds: list[Build]  # none if all images exist
-    needs_push: bool
+    pushes: list[Build]  # none if the registry has all images
 
 
 class Cluster(TypedDict):

@@ -129,7 +129,7 @@ def _with_labs_image(run: Run, target: Target, given: values.Values) -> dict[str
 
     if target.platform == "kind":
         images.require_built(run, target)
-        registry, tag = target.registry_inside, images.tags(run, target)[-1]
+        registry, tag = target.registry_inside, images.tag(run, target)
     elif pushed_to and pushed_to == run.settings.registry:
         registry = pushed_to
     elif pushed_to and _labs_registry(run, target):

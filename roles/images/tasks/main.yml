@@ -6,7 +6,7 @@
 - name: Copy your own Raft
   ansible.builtin.copy:
     src: "{{ lab.images.raft_dir }}/{{ item }}"
-    dest: "{{ lab.root }}/build/raft/{{ (lab.images.tags | last ~ '/' ~ item) | dirname }}/"
+    dest: "{{ lab.root }}/build/raft/{{ (lab.images.builds[-1].tag ~ '/' ~ item) | dirname }}/"
     mode: "0755"
     directory_mode: "0755"
   loop: "{{ lab.images.raft_files }}"
@@ -22,6 +22,7 @@
       - build
       - --tag={{ item.name }}:{{ item.tag }}
       - --target={{ item.stage }}
+      - --build-arg=PIP_NO_INDEX=1
       - --build-arg=BASE_IMAGE={{ lab.images.base }}
       - --build-arg=VERSION={{ lab.images.version }}
       - --build-arg=REVISION={{ item.tag }}
@@ -40,18 +41,20 @@
   ansible.builtin.shell:
     cmd: |
       set -e
-      for image in {{ lab.images.names | map('quote') | join(' ') }}; do
-        docker tag "$image:{{ lab.images.tags | first }}" "$image:{{ lab.images.version }}"
-        for tag in {{ lab.images.tags | join(' ') }} {{ lab.images.version }}; do
-          docker push --quiet "$image:$tag"
-        done
-      done
+      {% for image in lab.images.pushes %}
+      image={{ image.name | quote }}
+      docker push --quiet "$image:{{ image.tag }}"
+      {% if image.stage != 'server-own-raft' %}
+      docker tag "$image:{{ image.tag }}" "$image:{{ lab.images.version }}"
+      docker push --quiet "$image:{{ lab.images.version }}"
+      {% endif %}
+      {% endfor %}
   register: images_pushed
   until: images_pushed.rc == 0  # a registry that was just started may need a moment
   retries: 5
   delay: 1
   changed_when: true
-  when: lab.images.needs_push
+  when: lab.images.pushes | length > 0
 
 - name: Check that your server's images build  # before the old cluster is deleted; the experiment reuses the layers
   ansible.builtin.command:

@@ -7,16 +7,15 @@
     state: directory
     mode: u+rwx
 
-- name: List the libraries, and download them  # pip skips existing wheels
+- name: Download the libraries and the build backend  # pip skips existing wheels
   ansible.builtin.shell:
     cmd: |
-      set -e
       wheels={{ lab.build_dir | quote }}/wheelhouse
-      {{ ansible_playbook_python | quote }} tools/image.py requirements > "$wheels"/libraries.txt
       {{ ansible_playbook_python | quote }} -m pip download --disable-pip-version-check --only-binary=:all: \
         --python-version={{ lab.images.base_python | quote }} \
         --platform=manylinux_2_28_{{ images_machine }} --platform=manylinux2014_{{ images_machine }} \
-        --requirement="$wheels"/libraries.txt --find-links="$wheels" --dest="$wheels" --implementation=cp
+        --find-links="$wheels" --dest="$wheels" --implementation=cp \
+        --requirement=tools/images/server.txt --requirement=tools/images/lab.txt hatchling
     chdir: "{{ lab.root }}"
   changed_when: true
   vars:

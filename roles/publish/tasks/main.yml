@@ -20,7 +20,7 @@
   vars:
     publish_image:
       registry: "{{ lab.image_registry }}"
-      tag: "{{ lab.images.tags | default(['']) | last | to_json }}"
+      tag: "{{ lab.images.tag | default('') | to_json }}"
       pullPolicy: IfNotPresent
 
 - name: Package the chart

@@ -125,7 +125,8 @@ def _release() -> Iterator[Measurement]:
     options = f"client.enabled=false,raft.fault_injection=true,podLabels.measured={release.namespace}"
     try:
         release.install(f"--set={options}", "--wait", "--timeout=230s")
-        release.start_client("load", *WORKLOAD.split(), image=release.image().replace("-server", "-client"))
+        image = release.get("statefulset", "raft")["metadata"]["annotations"]["raft-zmq/client-image"]
+        release.start_client("load", *WORKLOAD.split(), image=image)
         wait_for(lambda: release.in_pod("test", "-s", "/tmp/history.jsonl", pod="load").returncode == 0, 120, "writes")
         yield release
     finally:

@@ -102,6 +102,8 @@ def test_client_prefers_the_machines_of_the_nodes_that_respond(release, monkeypa
     release.statuses["raft-0"] = error
     started = []
     monkeypatch.setattr(probe_pod, "_wait_for_rollout", lambda *_: None)
+    monkeypatch.setattr(probe_pod, "_check_environment", lambda *_: None)
+    monkeypatch.setattr(probe_pod, "client_image", lambda *_: "")
     monkeypatch.setattr(probe_pod, "describe_pod", lambda *_: {"spec": {}})
     monkeypatch.setattr(probe_pod, "_run_pod", lambda _, pod: started.append(pod) or "")
 
