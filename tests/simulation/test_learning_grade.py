@@ -338,7 +338,7 @@ def test_output_has_the_language_of_the_user():
 def test_output_of_the_class_is_no_json(tmp_path):
     file = tmp_path / "prints.py"
     file.write_text(f"{SOLUTION.read_text()}\nprint('hello')\n")
-    command = [sys.executable, "-m", "raftlab", "grade", str(file), "--only", "OneVote", "--json"]
+    command = [sys.executable, "-m", "raftlab", "grade", str(file), "--only", "StartElection", "--json"]
     result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=True)
     assert json.loads(result.stdout)["points"] == 1
     assert result.stderr == "hello\n"
@@ -362,7 +362,7 @@ def test_printing_costs_no_points(tmp_path):
     line = "            self.voted_for = candidate\n"
     prints = "import sys; print('\\ud800'); sys.stdout.buffer.write(b'raw'); print('vote\\n' * 10**6)"
     file.write_text(SOLUTION.read_text().replace(line, f"{line}            {prints}\n"))
-    (scenario,) = LESSONS[0].scenarios(only="OneVote")
+    (scenario,) = LESSONS[0].scenarios(only="NewerTerm")
 
     with in_child(file) as examine_in_child:
         result = examine_in_child(LESSONS[0], scenario)

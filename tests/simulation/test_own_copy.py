@@ -47,7 +47,7 @@ def home(tmp_path, monkeypatch):
 def test_submission_reads_its_files_and_deletes_none(arguments, home):
     Path("nora/my_raft.py").write_text(SOLUTION.read_text() + CLEANS_UP, encoding="utf-8")
 
-    done = CliRunner().invoke(grade, [*arguments, "--only", "NewerTerm"])
+    done = CliRunner().invoke(grade, [*arguments, "--only", "StartElection"])
 
     assert (done.exit_code, "passed" in done.output) == (0, True), done.exception
     assert len(list(home.rglob("*.csv"))) == 2
@@ -56,7 +56,7 @@ def test_submission_reads_its_files_and_deletes_none(arguments, home):
 def test_safety_tests_and_experiments_start_a_raft_in_its_own_copy(home):
     Path("nora/my_raft.py").write_text(SOLUTION.read_text() + CLEANS_UP, encoding="utf-8")
 
-    done = CliRunner().invoke(safety, ["nora/my_raft.py", "--only", "NewerTerm"])
+    done = CliRunner().invoke(safety, ["nora/my_raft.py", "--only", "StartElection"])
 
     assert done.exit_code == 0, done.output
     assert "add_member" not in unsupported_by(Path("nora/my_raft.py"))
