@@ -25,6 +25,7 @@ from raftlab.learning.new import TEMPLATE, new
 from tests.sampling import nightly
 from tests.simulation.mistakes import SOLUTION
 from tests.simulation.submissions import ELECTIONS, FIGURE_2, SOURCES
+from tests.waiting import wait_until
 
 pytestmark = pytest.mark.grader
 
@@ -272,4 +273,4 @@ def test_interruption_does_not_wait_for_the_workers():
     outcomes = in_order(time.sleep, [0, 3600, 3600, 3600], jobs=2)
     assert next(outcomes) is None
     outcomes.close()
-    assert multiprocessing.active_children() == []
+    wait_until(lambda: not multiprocessing.active_children(), "the end of the workers")

@@ -10,6 +10,7 @@ import json
 import shutil
 import subprocess
 import sys
+import tarfile
 import tempfile
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
@@ -19,6 +20,7 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.foreign.clients import certificates, workload
 from raftlab.foreign.pods import portable_python
 from raftlab.foreign.pods.generated_objects import LAB, PYTHON, RESTRICTED_CONTAINER, RESTRICTED_POD
+from raftlab.remote import programs
 from raftlab.remote.connection import Connection, open_calls
 from raftlab.remote.kubernetes.objects import Object
 from raftlab.remote.kubernetes.pod_states import wait_until_ready
@@ -101,20 +103,16 @@ class Guests:
         """Write an archive of this Python installation."""
         copy = self._folder / "copy"
         command = [sys.executable, "-P", "-m", portable_python.__name__, str(copy), *self._modules]
-        if (done := subprocess.run(command, capture_output=True, text=True)).returncode:
+        if (done := programs.run(command)).returncode:
             raise SettingsError(done.stderr.strip())
         if strip := shutil.which("strip"):  # debug symbols can make up half of a library
             libraries = [str(path) for path in copy.rglob("*.so*") if not path.is_symlink()]
             subprocess.run([strip, "--strip-unneeded", *libraries], check=True)
         if self._add_files:
             self._add_files(copy)
-        with (
-            self._archive.open("wb") as file,
-            subprocess.Popen(["gzip", "-1"], stdin=subprocess.PIPE, stdout=file) as gzip,
-        ):
-            excluded = [f"--exclude={name}" for name in LEFT_OUT]
-            names = [path.name for path in copy.iterdir()]  # not ".": only root can modify a volume's top directory
-            subprocess.run(["tar", "-C", str(copy), *excluded, "-c", *names], stdout=gzip.stdin, check=True)
+        with tarfile.open(self._archive, "w:gz", compresslevel=1) as archive:
+            for path in copy.iterdir():  # not ".": only root can modify a volume's top directory
+                archive.add(path, path.name, filter=lambda file: None if Path(file.name).name in LEFT_OUT else file)
         shutil.rmtree(copy)
 
     def find_place_for_faults(self, machine: str) -> str:
@@ -188,7 +186,7 @@ class Guests:
         )
         start = ["sh", "-c", COPY, "sh", *PYTHON, "-c", first]
         command = [*place.command, "exec", "--stdin", f"job/{name}", "--", *start]
-        done = subprocess.run(command, stdin=archive, capture_output=True, text=True, timeout=COPY_S)
+        done = programs.run(command, stdin=archive, timeout=COPY_S)
         if done.returncode:
             said = " ".join(done.stderr.split())
             raise RaftLabError(

@@ -25,7 +25,6 @@ def in_order[Item, Outcome](
     if jobs <= 1:
         yield from map(function, items)
         return
-    others = set(multiprocessing.active_children())
     with (
         tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch,
         ProcessPoolExecutor(jobs, multiprocessing.get_context("spawn"), _start_worker, (scratch,)) as pool,
@@ -39,8 +38,7 @@ def in_order[Item, Outcome](
                 "the command again with a lower --jobs."
             ) from None
         except BaseException:
-            for worker in set(multiprocessing.active_children()) - others:
-                worker.terminate()  # the pool would wait for the running items
+            pool.terminate_workers()  # the pool would wait for the running items
             raise
 
 
