@@ -3,7 +3,7 @@
 Ansible's own output goes to build/ansible.log. With `ansible-playbook -v` or without rich, it goes to the screen.
 """
 
-from __future__ import annotations
+from __future__ import annotations  # before Python 3.14, a missing CallbackTaskResult would stop the import
 
 import atexit
 import os

@@ -1,7 +1,5 @@
 """One line for each step, with its messages and its error."""
 
-from __future__ import annotations  # an old Ansible may run on Python 3.9, and must reach the check of its version
-
 import os
 import re
 import sys

@@ -4,8 +4,6 @@ Ansible has no such rank. As group variables, they would outrank the user's `all
 the variables that no inventory defines.
 """
 
-from __future__ import annotations  # an old Ansible may run on Python 3.9, and must reach the check of its version
-
 import os
 import re
 from functools import cache

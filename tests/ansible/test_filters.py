@@ -71,13 +71,6 @@ def test_operations_take_no_other_charts_statefulset_and_do_not_guess():
         only_nodes([raft, raft])
 
 
-def test_statefulset_of_the_first_build_is_recognized_without_the_annotation():
-    labels = {"app.kubernetes.io/part-of": "raft", "app.kubernetes.io/component": "server"}
-    first_build = {"metadata": {"labels": labels | {"helm.sh/chart": "raft-0.1.0"}}}
-
-    assert only_nodes([{"metadata": {"labels": labels}}, first_build]) == first_build
-
-
 def test_cluster_whose_registry_was_deleted_is_noticed():
     node, registry = labs.parse("lab-control-plane|lab||"), labs.parse("lab-registry||5001|/checkout")
 

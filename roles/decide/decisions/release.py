@@ -10,12 +10,6 @@ from roles.decide.decisions.run import Run
 from roles.decide.decisions.target import Target, helm, kubectl
 from roles.decide.decisions.values import Values
 
-_LABELS_OF_FIRST_BUILD = {  # which has no annotation
-    "helm.sh/chart": "raft-0.1.0",
-    "app.kubernetes.io/part-of": "raft",
-    "app.kubernetes.io/component": "server",
-}
-
 
 def installed(run: Run, target: Target) -> changes.Document:
     """Helm's record of the newest revision, or {}."""
@@ -75,15 +69,8 @@ def require_nodes(run: Run, target: Target) -> StatefulSet:
 
 def only_nodes(sets: list[dict[str, Any]]) -> dict[str, Any]:
     """The nodes' StatefulSet, or {}. Other charts in the release may also have the component `server`."""
-    found = list(filter(_is_of_the_chart, sets))
+    found = [each for each in sets if "raft-zmq/replicas" in each["metadata"].get("annotations", {})]
     if len(found) > 1:
         names = ", ".join(each["metadata"]["name"] for each in found)
         raise RefusalError(f"Expected one Raft cluster in the release, found {names}. Use helm and raftctl for these.")
     return found[0] if found else {}
-
-
-def _is_of_the_chart(statefulset: dict[str, Any]) -> bool:
-    """Whether our chart has created it. raftlab has the same rule, but the user's own Ansible may lack raftlab."""
-    metadata = statefulset["metadata"]
-    is_of_first_build = metadata.get("labels", {}).items() >= _LABELS_OF_FIRST_BUILD.items()
-    return is_of_first_build or "raft-zmq/replicas" in metadata.get("annotations", {})
