@@ -120,8 +120,8 @@ def browser_path() -> str:
 
 @functools.cache
 def firefox_path() -> str:
-    """Path of Firefox; "" without it."""
-    return next(filter(None, map(shutil.which, ("firefox", "firefox-esr"))), "")
+    """Path of Firefox; "" without it. Debian's `firefox` is only a script that starts `firefox-esr`."""
+    return next(filter(None, map(shutil.which, ("firefox-esr", "firefox"))), "")
 
 
 @functools.cache
@@ -150,7 +150,7 @@ NEEDS: dict[str, tuple[Callable[[], object], str]] = {
     "browser": (browser_path, "a browser: install Chromium or Chrome"),
     "databases": (has_databases, "redis-server and PostgreSQL: install Debian's packages redis-server and postgresql"),
     "etcd": (lambda: shutil.which("etcd"), "the program etcd: install Debian's package etcd-server"),
-    "firefox": (firefox_path, "Firefox"),
+    "firefox": (lambda: firefox_path() and shutil.which("geckodriver"), "Firefox and geckodriver"),
     "actionlint": (lambda: shutil.which("actionlint"), "the program actionlint"),
     "prometheus": (lambda: shutil.which("prometheus"), "the program prometheus"),
     "kind": (engine_responds, "a container engine that responds"),

@@ -50,6 +50,8 @@ jobs:
         if: runner.os == 'Linux'
       - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
         if: runner.os == 'Linux'
+      - run: cargo install --locked geckodriver@0.37.1  # for the nightly test in Firefox
+        if: contains(inputs.target, 'test-all')
       - name: Allow user namespaces  # Ubuntu restricts them, and a server with fixed ports needs one for each node
         run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
         if: runner.os == 'Linux'

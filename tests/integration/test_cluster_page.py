@@ -4,9 +4,10 @@ import json
 import urllib.request
 
 import pytest
+from playwright.sync_api import expect, sync_playwright
 
 from raft_zmq.local.ports import HOST
-from tests.browser import Browser
+from tests.browser import launch_chromium
 from tests.waiting import TIMEOUT_S, wait_until
 
 pytestmark = pytest.mark.engine
@@ -38,29 +39,29 @@ def test_dead_leader_is_shown_as_ready_on_no_page(start_cluster):
     cluster = start_cluster()
 
     def visit(name):
-        browser.open_tab()
-        browser.visit(f"http://{HOST}:{cluster.node(name).http_port}/")
-        wait_until(lambda: browser.evaluate(ROWS), f"the page of {name}")
+        tab = browser.new_page()
+        tab.goto(f"http://{HOST}:{cluster.node(name).http_port}/")
+        wait_until(lambda: tab.evaluate(ROWS), f"the page of {name}")
+        return tab
 
     def leaders():
-        return [name for name, row in browser.evaluate(ROWS).items() if row[2:] == ["leader", "ready"]]
+        return [name for name, row in first.evaluate(ROWS).items() if row[2:] == ["leader", "ready"]]
 
-    with Browser() as browser:
-        visit("n1")
+    with sync_playwright() as playwright, launch_chromium(playwright) as browser:
+        first = visit("n1")
         wait_until(leaders, "a leader")
         (leader,) = leaders()
+        first.close()
         follower = "n2" if leader == "n1" else "n1"
-        visit(follower)
-        browser.visit("about:blank")
-        visit(leader)
+        visit(follower).close()
+        tab = visit(leader)
 
         cluster.kill(leader)
-        wait_until(lambda: browser.evaluate("document.title") == "This node is not responding", "the failure")
-        rows = browser.evaluate(ROWS)
+        expect(tab).to_have_title("This node is not responding", timeout=TIMEOUT_S * 1000)
+        rows = tab.evaluate(ROWS)
         assert rows[leader] == ["silent", "", "was leader", "unknown"]
         assert rows[follower] == ["silent", "", "was follower", "unknown"]
 
-        visit(follower)
-        *role, state = browser.evaluate(ROWS)[leader]
+        *role, state = visit(follower).evaluate(ROWS)[leader]
         assert role == ["silent", "", "was leader"]
         assert state.startswith("no response")

@@ -1,12 +1,14 @@
 """The report page in a real browser: a passed, a failed and a simulated run."""
 
 from collections.abc import Iterator
+from contextlib import contextmanager
 from datetime import datetime
 from pathlib import Path
 
 import msgspec
 import pytest
 from click.testing import CliRunner
+from playwright.sync_api import Browser, Page, sync_playwright
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import FaultScenario, Reached
@@ -18,7 +20,7 @@ from raftlab.rules import FAULT_SCENARIO
 from raftlab.simulator.known_bugs import BUGS
 from raftlab.simulator.run import Result, run_plan
 from raftlab.simulator.run_folder import write_run
-from tests.browser import Browser
+from tests.browser import launch_chromium, watch
 from tests.unit.report.faulty_samples import put, ts
 from tests.unit.verify_samples import Sample
 
@@ -55,26 +57,38 @@ def pages(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
 
 
 @pytest.fixture(scope="module")
-def started_browser() -> Iterator[Browser]:
-    with Browser() as started:
+def chromium() -> Iterator[Browser]:
+    with sync_playwright() as playwright, launch_chromium(playwright) as started:
         yield started
 
 
+@contextmanager
+def new_tab(chromium: Browser, width: int, height: int, is_mobile: bool = False) -> Iterator[Page]:
+    with chromium.new_context(viewport={"width": width, "height": height}, is_mobile=is_mobile) as context:
+        problems = watch(context, lambda address: address.endswith("/report.html"))
+        yield context.new_page()
+    assert problems == []
+
+
 @pytest.fixture
-def browser(started_browser: Browser) -> Iterator[Browser]:
-    yield started_browser
-    assert started_browser.problems == []
+def tab(chromium: Browser) -> Iterator[Page]:
+    with new_tab(chromium, 1366, 1000) as opened:
+        yield opened
 
 
-def open_timeline(browser: Browser, page: Path) -> None:
-    browser.open(page)
-    browser.evaluate("document.querySelector('[data-view=run]').click()")
+@pytest.fixture
+def phone(chromium: Browser) -> Iterator[Page]:
+    with new_tab(chromium, 360, 740, is_mobile=True) as opened:
+        yield opened
 
 
-def moment(browser: Browser) -> str:
-    text = browser.evaluate("document.getElementById('moment').textContent")
-    assert isinstance(text, str)
-    return text
+def open_timeline(tab: Page, page: Path) -> None:
+    tab.goto(page.as_uri())
+    tab.dispatch_event("[data-view=run]", "click")
+
+
+def moment(tab: Page) -> str:
+    return tab.text_content("#moment")
 
 
 def first_violation(page: Path) -> str:
@@ -82,57 +96,55 @@ def first_violation(page: Path) -> str:
     return check_run(gather(page.parent)).violations[0].what
 
 
-def drawing(browser: Browser) -> str:
-    data = browser.evaluate(
+def drawing(tab: Page) -> str:
+    return tab.evaluate(
         "new Promise(done => requestAnimationFrame(() => setTimeout(done))).then("
         "() => document.getElementById('timeline').toDataURL())"
     )
-    assert isinstance(data, str)
-    return data
 
 
 @pytest.mark.parametrize(("run", "result"), [("passed", "Passed"), ("failed", "Failed"), ("simulated", "Failed")])
-def test_page_opens_and_zooms(browser: Browser, pages: dict[str, Path], run: str, result: str) -> None:
-    open_timeline(browser, pages[run])
-    assert browser.evaluate("document.documentElement.dataset.ready") == "true"
-    assert result in browser.evaluate("document.querySelector('h1').textContent")
-    browser.press("0")
-    whole = drawing(browser)
-    browser.press("+")
-    assert drawing(browser) != whole
-    browser.press("0")
-    assert drawing(browser) == whole
+def test_page_opens_and_zooms(tab: Page, pages: dict[str, Path], run: str, result: str) -> None:
+    open_timeline(tab, pages[run])
+    assert tab.evaluate("document.documentElement.dataset.ready") == "true"
+    assert result in tab.evaluate("document.querySelector('h1').textContent")
+    tab.keyboard.press("0")
+    whole = drawing(tab)
+    tab.keyboard.press("+")
+    assert drawing(tab) != whole
+    tab.keyboard.press("0")
+    assert drawing(tab) == whole
 
 
-def test_page_begins_with_the_clients_in_an_old_cluster(browser: Browser, tmp_path: Path) -> None:
+def test_page_begins_with_the_clients_in_an_old_cluster(tab: Page, tmp_path: Path) -> None:
     """An experiment on Kubernetes takes seconds, and the logs of the cluster may cover hours."""
     sample = Sample()
     started_s = datetime.fromisoformat(sample.logs["raft-0"][0]["ts"]).timestamp()
     call_ns = round((started_s + 7) * 1e9)
     sample.operations = [msgspec.structs.replace(sample.operations[0], call=call_ns, return_=call_ns + 10**6)]
     assert CliRunner().invoke(report, [str(sample.write(tmp_path))]).exit_code == 0
-    open_timeline(browser, tmp_path / "report.html")
-    shown = drawing(browser)
-    browser.press("0")
-    assert drawing(browser) != shown
+    open_timeline(tab, tmp_path / "report.html")
+    shown = drawing(tab)
+    tab.keyboard.press("0")
+    assert drawing(tab) != shown
 
 
-def test_page_opens_at_the_fault(browser: Browser, tmp_path: Path) -> None:
+def test_page_opens_at_the_fault(tab: Page, tmp_path: Path) -> None:
     sample = Sample()
     killed = next(line for line in sample.logs["raft-2"] if line["event"] == "vote_granted")["ts"]
     fault = {"ts": killed, "end_ts": killed, "action": "pause", "nodes": ["raft-1"]}
     (sample.write(tmp_path) / "faults.jsonl").write_bytes(msgspec.json.encode(fault))
     (tmp_path / "experiment.json").write_bytes(msgspec.json.encode({"zero_ts": killed}))
     assert CliRunner().invoke(report, [str(tmp_path)]).exit_code == 0
-    open_timeline(browser, tmp_path / "report.html")
-    assert moment(browser).startswith("0.000 s")
-    assert moment(browser).endswith("pause raft-1")
-    shown = drawing(browser)
-    browser.press("0")
-    assert drawing(browser) != shown
+    open_timeline(tab, tmp_path / "report.html")
+    assert moment(tab).startswith("0.000 s")
+    assert moment(tab).endswith("pause raft-1")
+    shown = drawing(tab)
+    tab.keyboard.press("0")
+    assert drawing(tab) != shown
 
 
-def test_page_opens_after_the_faults_of_earlier_labs(browser: Browser, tmp_path: Path) -> None:
+def test_page_opens_after_the_faults_of_earlier_labs(tab: Page, tmp_path: Path) -> None:
     """A converging run keeps the nodes, whose logs still have those faults."""
     earlier = {"ts": ts(1), "end_ts": ts(1.5), "action": "pause", "nodes": ["raft-1"]}
     own = {"ts": ts(6), "end_ts": ts(6.5), "action": "pause", "nodes": ["raft-2"]}
@@ -140,127 +152,126 @@ def test_page_opens_after_the_faults_of_earlier_labs(browser: Browser, tmp_path:
     (tmp_path / "faults.jsonl").write_bytes(msgspec.json.Encoder().encode_lines([earlier, own]))
     assert CliRunner().invoke(report, [str(tmp_path)]).exit_code == 0
 
-    open_timeline(browser, tmp_path / "report.html")
-    assert moment(browser).endswith("pause raft-2")
+    open_timeline(tab, tmp_path / "report.html")
+    assert moment(tab).endswith("pause raft-2")
 
 
-def test_simulated_violation_shows_the_logs_and_no_date(browser: Browser, pages: dict[str, Path]) -> None:
-    browser.open(pages["simulated"])
-    text = browser.evaluate("document.body.innerText")
+def test_simulated_violation_shows_the_logs_and_no_date(tab: Page, pages: dict[str, Path]) -> None:
+    tab.goto(pages["simulated"].as_uri())
+    text = tab.evaluate("document.body.innerText")
     assert ("2000-01-01" in text, "UTC" in text, "Simulated run" in text) == (False, False, True)
-    assert browser.evaluate("document.querySelectorAll('.logs td.committed').length") > 0
+    assert tab.evaluate("document.querySelectorAll('.logs td.committed').length") > 0
 
 
-def test_arrow_keys_select_neighboring_events(browser: Browser, pages: dict[str, Path]) -> None:
-    open_timeline(browser, pages["passed"])
-    browser.press("ArrowLeft")  # from the fault to an event
-    first = moment(browser)
-    browser.press("ArrowRight")
-    assert moment(browser) != first
-    browser.press("ArrowLeft")
-    assert moment(browser) == first
+def test_arrow_keys_select_neighboring_events(tab: Page, pages: dict[str, Path]) -> None:
+    open_timeline(tab, pages["passed"])
+    tab.keyboard.press("ArrowLeft")  # from the fault to an event
+    first = moment(tab)
+    tab.keyboard.press("ArrowRight")
+    assert moment(tab) != first
+    tab.keyboard.press("ArrowLeft")
+    assert moment(tab) == first
 
 
-def test_button_jumps_to_first_violation(browser: Browser, pages: dict[str, Path]) -> None:
-    open_timeline(browser, pages["simulated"])
-    browser.press("ArrowLeft")
-    assert browser.evaluate("scrollY") == 0
-    browser.evaluate("document.querySelector('[data-action=violation]').click()")
-    shown = moment(browser)
+def test_button_jumps_to_first_violation(tab: Page, pages: dict[str, Path]) -> None:
+    open_timeline(tab, pages["simulated"])
+    tab.keyboard.press("ArrowLeft")
+    assert tab.evaluate("scrollY") == 0
+    tab.dispatch_event("[data-action=violation]", "click")
+    shown = moment(tab)
     assert first_violation(pages["simulated"]) in shown
-    assert shown.startswith(f"{float(browser.evaluate('location.hash').removeprefix('#t=')):.3f} s")
+    assert shown.startswith(f"{float(tab.evaluate('location.hash').removeprefix('#t=')):.3f} s")
 
 
-def test_back_button_returns_to_the_last_situation_or_view(browser: Browser, pages: dict[str, Path]) -> None:
+def test_back_button_returns_to_the_last_situation_or_view(tab: Page, pages: dict[str, Path]) -> None:
     shown = "document.querySelector('#run-view').hidden ? document.querySelector('.stories > :checked').id : 'timeline'"
-    browser.open(pages["failed"])
+    tab.goto(pages["failed"].as_uri())
     visited = []
     for selector in (*[".stories > input:not(:checked)"] * 2, "[data-view=run]", "[data-view=stories]"):
-        visited.append(browser.evaluate(shown))
-        browser.evaluate(f"document.querySelector('{selector}').click()")
-        browser.press("ArrowLeft")  # a step on the timeline adds no entry
+        visited.append(tab.evaluate(shown))
+        tab.dispatch_event(f"{selector}", "click")
+        tab.keyboard.press("ArrowLeft")  # a step on the timeline adds no entry
     for expected in reversed(visited):
-        browser.evaluate("new Promise(done => { addEventListener('hashchange', () => done(true)); history.back() })")
-        assert browser.evaluate(shown) == expected
+        tab.evaluate("new Promise(done => { addEventListener('hashchange', () => done(true)); history.back() })")
+        assert tab.evaluate(shown) == expected
 
 
-def test_link_zooms_to_the_violation(browser: Browser, pages: dict[str, Path]) -> None:
-    open_timeline(browser, pages["simulated"])
-    browser.evaluate("document.querySelector('[data-action=violation]').click()")
-    jumped = drawing(browser)
-    at = float(browser.evaluate("location.hash").removeprefix("#t="))
-    browser.press("0")
-    assert drawing(browser) != jumped
-    browser.evaluate("history.replaceState(null, '', '#')")  # an equal address would cause no event
+def test_link_zooms_to_the_violation(tab: Page, pages: dict[str, Path]) -> None:
+    open_timeline(tab, pages["simulated"])
+    tab.dispatch_event("[data-action=violation]", "click")
+    jumped = drawing(tab)
+    at = float(tab.evaluate("location.hash").removeprefix("#t="))
+    tab.keyboard.press("0")
+    assert drawing(tab) != jumped
+    tab.evaluate("history.replaceState(null, '', '#')")  # an equal address would cause no event
     link = f"location.hash = '#t={int(at * 1000) / 1000:.3f}'"
-    browser.evaluate(f"new Promise(done => {{ addEventListener('hashchange', () => done(true)); {link} }})")
-    assert first_violation(pages["simulated"]) in moment(browser)
-    assert drawing(browser) == jumped
-    assert browser.evaluate("document.querySelectorAll('#around .evidence').length") > 0
+    tab.evaluate(f"new Promise(done => {{ addEventListener('hashchange', () => done(true)); {link} }})")
+    assert first_violation(pages["simulated"]) in moment(tab)
+    assert drawing(tab) == jumped
+    assert tab.evaluate("document.querySelectorAll('#around .evidence').length") > 0
 
 
-def test_arrow_keys_reach_the_violation(browser: Browser, pages: dict[str, Path]) -> None:
+def test_arrow_keys_reach_the_violation(tab: Page, pages: dict[str, Path]) -> None:
     """It is the last event of the run, though no node logs it."""
-    open_timeline(browser, pages["simulated"])
-    browser.evaluate("document.querySelector('[data-action=violation]').click()")
+    open_timeline(tab, pages["simulated"])
+    tab.dispatch_event("[data-action=violation]", "click")
     current = "document.querySelector('#around [aria-current]')"
-    assert browser.evaluate(f"{current}.className") == "evidence"
-    violation = browser.evaluate(f"{current}.textContent")
-    browser.press("ArrowLeft")
-    assert browser.evaluate(f"{current}.textContent") != violation
-    browser.press("ArrowRight")
-    assert browser.evaluate(f"{current}.textContent") == violation
+    assert tab.evaluate(f"{current}.className") == "evidence"
+    violation = tab.evaluate(f"{current}.textContent")
+    tab.keyboard.press("ArrowLeft")
+    assert tab.evaluate(f"{current}.textContent") != violation
+    tab.keyboard.press("ArrowRight")
+    assert tab.evaluate(f"{current}.textContent") == violation
 
 
-def test_toolbar_stays_visible_beside_the_events(browser: Browser, pages: dict[str, Path]) -> None:
-    open_timeline(browser, pages["failed"])
-    browser.evaluate("document.body.style.paddingBottom = '100vh'; document.getElementById('around').scrollIntoView()")
-    assert browser.evaluate("scrollY") > 0
-    assert abs(browser.evaluate("document.querySelector('.bar').getBoundingClientRect().top")) < 1
+def test_toolbar_stays_visible_beside_the_events(tab: Page, pages: dict[str, Path]) -> None:
+    open_timeline(tab, pages["failed"])
+    tab.evaluate("document.body.style.paddingBottom = '100vh'; document.getElementById('around').scrollIntoView()")
+    assert tab.evaluate("scrollY") > 0
+    assert abs(tab.evaluate("document.querySelector('.bar').getBoundingClientRect().top")) < 1
 
 
-def test_filter_limits_events_to_a_node(browser: Browser, pages: dict[str, Path]) -> None:
-    open_timeline(browser, pages["passed"])
-    browser.evaluate("document.getElementById('filter-node').value = '1'")
-    browser.evaluate("document.getElementById('filter-node').dispatchEvent(new Event('change'))")
+def test_filter_limits_events_to_a_node(tab: Page, pages: dict[str, Path]) -> None:
+    open_timeline(tab, pages["passed"])
+    tab.select_option("#filter-node", "1")
     listed = "[...new Set([...document.querySelectorAll('#around strong')].map(one => one.textContent))]"
-    assert browser.evaluate(listed) == ["raft-1"]
+    assert tab.evaluate(listed) == ["raft-1"]
 
 
-def test_click_selects_an_operation(browser: Browser, tmp_path: Path) -> None:
+def test_click_selects_an_operation(tab: Page, tmp_path: Path) -> None:
     sample = Sample()
     sample.operations = [put("a", 1.5, 7.5)]
     assert CliRunner().invoke(report, [str(sample.write(tmp_path))]).exit_code == 0
-    open_timeline(browser, tmp_path / "report.html")
-    browser.evaluate("document.getElementById('more').click()")
+    open_timeline(tab, tmp_path / "report.html")
+    tab.evaluate("document.getElementById('more').click()")
     place = (
         "(() => { const box = document.getElementById('timeline').getBoundingClientRect();"
         " const label = [...document.querySelectorAll('.label')].find(one => one.textContent.startsWith('Requests'));"
         " return [box.left, box.width, label.getBoundingClientRect().top + 28]; })()"
     )
-    browser.evaluate("document.getElementById('timeline').scrollIntoView()")
+    tab.evaluate("document.getElementById('timeline').scrollIntoView()")
     details = "document.getElementById('details').textContent"
-    assert "invoked at" not in browser.evaluate(details)
+    assert "invoked at" not in tab.evaluate(details)
     for _ in range(6):  # until the operation begins before the visible period
-        browser.press("+")
-    drawing(browser)
-    visible = browser.evaluate(OVERVIEW)
-    left, width, top = browser.evaluate(place)
-    browser.click(left + width / 4, top)
-    assert "invoked at" in browser.evaluate(details)
-    drawing(browser)
-    assert browser.evaluate(OVERVIEW) == visible
+        tab.keyboard.press("+")
+    drawing(tab)
+    visible = tab.evaluate(OVERVIEW)
+    left, width, top = tab.evaluate(place)
+    tab.mouse.click(left + width / 4, top)
+    assert "invoked at" in tab.evaluate(details)
+    drawing(tab)
+    assert tab.evaluate(OVERVIEW) == visible
 
 
-def test_all_sections_are_open_only_while_printing(browser: Browser, pages: dict[str, Path]) -> None:
-    open_timeline(browser, pages["passed"])
+def test_all_sections_are_open_only_while_printing(tab: Page, pages: dict[str, Path]) -> None:
+    open_timeline(tab, pages["passed"])
     for event, is_shown in (("beforeprint", True), ("afterprint", False)):
-        browser.evaluate(f"dispatchEvent(new Event('{event}'))")
-        text = browser.evaluate("document.body.innerText")
+        tab.evaluate(f"dispatchEvent(new Event('{event}'))")
+        text = tab.evaluate("document.body.innerText")
         assert [part in text for part in ("Election Safety", "p99", "RESULT: passed")] == [is_shown] * 3
 
 
-def test_situation_leads_to_its_period_and_fits_on_a_phone(tmp_path: Path) -> None:
+def test_situation_leads_to_its_period_and_fits_on_a_phone(phone: Page, tmp_path: Path) -> None:
     reached = Reached(
         "a kill", "raft-1 took over", (), ts(4), ts(5), action="Killed the leader.", duty="Elect another."
     )
@@ -268,50 +279,47 @@ def test_situation_leads_to_its_period_and_fits_on_a_phone(tmp_path: Path) -> No
     (Sample().write(tmp_path) / "situations.json").write_bytes(msgspec.json.encode(scenario))
     assert CliRunner().invoke(report, [str(tmp_path)]).exit_code == 0
 
-    with Browser() as phone:
-        phone.resize(360, 740)
-        phone.open(tmp_path / "report.html")
-        assert phone.evaluate("document.documentElement.scrollWidth") == 360
-        assert phone.evaluate("document.querySelector('.picture').getBoundingClientRect().bottom") < 740
+    phone.goto((tmp_path / "report.html").as_uri())
+    assert phone.evaluate("document.documentElement.scrollWidth") == 360
+    assert phone.evaluate("document.querySelector('.picture').getBoundingClientRect().bottom") < 740
 
-        phone.evaluate("document.querySelector('.stories button').click()")
-        assert moment(phone).startswith("2.000 s")  # after the scenario began
-        assert phone.problems == []
+    phone.dispatch_event(".stories button", "click")
+    assert moment(phone).startswith("2.000 s")  # after the scenario began
 
 
-def test_answer_and_picture_fit_on_a_projector(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_answer_and_picture_fit_on_a_projector(
+    chromium: Browser, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.chdir(tmp_path)
     CliRunner().invoke(experiment, ["run", "split-votes", "--link", "run"])
-    with Browser(1280, 720) as projector:
-        projector.open(tmp_path / "run" / "report.html")
+    with new_tab(chromium, 1280, 720) as projector:
+        projector.goto((tmp_path / "run" / "report.html").as_uri())
         picture = "document.querySelector(':checked + label + section .picture')"
         assert 0 < projector.evaluate(f"{picture}.getBoundingClientRect().bottom") <= 720
 
 
-def test_one_story_is_shown_at_a_time(browser: Browser, pages: dict[str, Path]) -> None:
+def test_one_story_is_shown_at_a_time(tab: Page, pages: dict[str, Path]) -> None:
     shown = "[...document.querySelectorAll('.title, canvas')].filter(one => one.offsetWidth).map(one => one.innerText)"
-    browser.open(pages["passed"])
-    assert browser.evaluate(shown) == ["The first election"]
-    browser.evaluate("document.querySelector('[for=choice-2]').click()")
-    assert browser.evaluate(shown) == ["Delay raft-2"]
+    tab.goto(pages["passed"].as_uri())
+    assert tab.evaluate(shown) == ["The first election"]
+    tab.dispatch_event("[for=choice-2]", "click")
+    assert tab.evaluate(shown) == ["Delay raft-2"]
 
 
-def test_selected_violation_shows_code_and_no_markup(browser: Browser, tmp_path: Path) -> None:
+def test_selected_violation_shows_code_and_no_markup(tab: Page, tmp_path: Path) -> None:
     crash = of(FAULT_SCENARIO, Violation(ts=ts(3), node="raft-0", what="It printed `<b>x</b>` and a`b`c."))
     scenario = FaultScenario(ts(2), ts(3), violations=[crash])
     (Sample().write(tmp_path) / "situations.json").write_bytes(msgspec.json.encode(scenario))
     assert CliRunner().invoke(report, [str(tmp_path)]).exit_code == 0
 
-    open_timeline(browser, tmp_path / "report.html")
-    assert moment(browser).endswith("It printed <b>x</b> and a`b`c.")
-    assert browser.evaluate("document.querySelector('#moment code').textContent") == "<b>x</b>"
+    open_timeline(tab, tmp_path / "report.html")
+    assert moment(tab).endswith("It printed <b>x</b> and a`b`c.")
+    assert tab.evaluate("document.querySelector('#moment code').textContent") == "<b>x</b>"
 
 
-def test_labels_fit_on_a_phone(pages: dict[str, Path]) -> None:
+def test_labels_fit_on_a_phone(phone: Page, pages: dict[str, Path]) -> None:
     clipped = "[...labels.children].filter(label => label.scrollHeight > label.clientHeight).map(row => row.innerText)"
-    with Browser() as phone:
-        phone.resize(360, 740)
-        open_timeline(phone, pages["passed"])
-        assert phone.evaluate(clipped) == []
-        assert phone.evaluate("timeline.clientWidth") > 300
-        assert phone.evaluate("document.documentElement.scrollWidth") == 360
+    open_timeline(phone, pages["passed"])
+    assert phone.evaluate(clipped) == []
+    assert phone.evaluate("timeline.clientWidth") > 300
+    assert phone.evaluate("document.documentElement.scrollWidth") == 360

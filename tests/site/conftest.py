@@ -7,14 +7,13 @@ from collections.abc import Iterator
 
 import msgspec
 import pytest
+from playwright.sync_api import Browser, sync_playwright
 
-from tests.browser import Browser
+from tests.browser import launch_chromium
 from tests.network import own_network
 from tests.simulation.mistakes import SOLUTION
-from tests.site.page import MAIN, Page
+from tests.site.page import HEIGHT, MAIN, Page, new_visitor
 from tests.site.server import address_of, build_site, serve_site
-
-WIDTH, HEIGHT = 1366, 640  # a small laptop
 
 
 @pytest.fixture(scope="package")
@@ -25,12 +24,17 @@ def network() -> Iterator[None]:
 
 
 @pytest.fixture(scope="package")
-def page(network: None) -> Iterator[Page]:
+def chromium(network: None) -> Iterator[Browser]:
+    with sync_playwright() as playwright, launch_chromium(playwright) as browser:
+        yield browser
+
+
+@pytest.fixture(scope="package")
+def page(chromium: Browser) -> Iterator[Page]:
     """The page when Python runs its cluster."""
-    with serve_site() as server, Browser(WIDTH, HEIGHT, still=True) as browser:
-        browser.visit(address_of(server))
-        page = Page(browser, server)
-        page.wait("!!document.querySelector('.server.leader')")
+    with serve_site() as server, new_visitor(chromium, server, HEIGHT) as page:
+        page.visit(address_of(server))
+        page.wait_for(".server.leader")
         # The lessons take longest, and run in a worker of their own while the first tests use the cluster.
         solution = msgspec.json.encode(SOLUTION.read_text(encoding="utf-8")).decode()
         page.evaluate(f"localStorage.setItem('raftlab.my_raft', {solution})")  # as earlier versions stored it

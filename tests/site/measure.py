@@ -9,7 +9,9 @@ import sys
 import time
 from pathlib import Path
 
-from tests.browser import Browser
+from playwright.sync_api import Browser, Playwright, sync_playwright
+
+from tests.browser import launch_chromium
 from tests.network import own_network
 from tests.site.server import Host, address_of, build_site, serve_site
 
@@ -46,24 +48,32 @@ class AllTypes(Host):
         return known.get(Path(str(path)).suffix) or super().guess_type(path)
 
 
-def visit(folder: Path) -> dict[str, float]:
+def processor_s(browser: Browser) -> float:
+    """The processor time of the browser so far, with all its processes."""
+    processes = browser.new_browser_cdp_session().send("SystemInfo.getProcessInfo")["processInfo"]
+    return float(sum(process["cpuTime"] for process in processes))
+
+
+def visit(playwright: Playwright, folder: Path) -> dict[str, float]:
     """The figures of one visit in a new browser."""
-    with serve_site(folder, AllTypes) as server, Browser(1366, 768) as browser:
+    with serve_site(folder, AllTypes) as server, launch_chromium(playwright) as browser:
+        tab = browser.new_page(viewport={"width": 1366, "height": 768})
         before_s = -QUIET_S
         deadline_s = time.monotonic() + START_S_MAX
-        while (now_s := browser.processor_s()) - before_s >= QUIET_S and time.monotonic() < deadline_s:
+        while (now_s := processor_s(browser)) - before_s >= QUIET_S and time.monotonic() < deadline_s:
             before_s = now_s
             time.sleep(CHECK_S)
-        browser.visit_unwatched(address_of(server), VISITOR)
-        times: dict[str, float] = browser.evaluate("times")
-        return {**times, "processor time of the browser": browser.processor_s() - now_s}
+        tab.add_init_script(VISITOR)
+        tab.goto(address_of(server), wait_until="commit")
+        times: dict[str, float] = tab.evaluate("times")
+        return {**times, "processor time of the browser": processor_s(browser) - now_s}
 
 
 def main() -> None:
     """Print the median and the range of each figure."""
     folders = [Path(name) for name in sys.argv[1:]] or [build_site()]
-    with own_network():
-        rounds = [[visit(folder) for folder in folders] for _ in range(VISITS)]
+    with own_network(), sync_playwright() as playwright:
+        rounds = [[visit(playwright, folder) for folder in folders] for _ in range(VISITS)]
     print("| seconds |", " | ".join(folder.name for folder in folders), "|")
     for name in rounds[0][0]:
         columns = ([figures[name] for figures in visits] for visits in zip(*rounds, strict=True))

@@ -1,29 +1,28 @@
 """The web page of the lab in a real browser, for all tests of this folder."""
 
 import base64
-from collections.abc import Callable
+from collections.abc import Iterator
+from contextlib import contextmanager
 from http.server import HTTPServer
 from typing import Any
 
 import msgspec
+from playwright.sync_api import Browser, Locator, expect
+from playwright.sync_api import Page as Tab
 
 from raftlab.playground.plan import Plan
 from raftlab.playground.recording import Playground
-from tests.browser import Browser
+from tests.browser import watch
 from tests.waiting import wait_until
 
 MAIN = "import('./main.js')"
 EDITOR = f"{MAIN}.then(({{own}}) => own.editor.text())"
 TIMEOUT_S = 300  # on an overloaded machine, Python alone takes more than a minute to start
+WIDTH, HEIGHT = 1366, 640  # a small laptop
 IN_VIEW = """((element) => {
   const { left, width, top, bottom } = element.getBoundingClientRect();
   const found = [top + 3, bottom - 3].map((y) => document.elementFromPoint(left + width / 2, y));
   return width > 0 && found.every((each) => element.contains(each));
-})(document.querySelector('%s'))"""
-CENTER = """((element) => {
-  element.scrollIntoView({ block: 'center' });
-  const { left, top, width, height } = element.getBoundingClientRect();
-  return [left + width / 2, top + height / 2];
 })(document.querySelector('%s'))"""
 # After two frames of the page, which pauses between them.
 DRAWN = """(async () => {
@@ -38,25 +37,45 @@ GO_TO_ADDRESS = """new Promise((done) => {
 
 
 class Page:
-    """The page in a browser."""
+    """The page in a tab. `problems` are its exceptions, its error messages, and its requests for other resources."""
 
-    def __init__(self, browser: Browser, server: HTTPServer) -> None:
-        self.browser = browser
+    def __init__(self, tab: Tab, server: HTTPServer) -> None:
+        self.tab = tab
         self.server = server
+        self.problems: list[str] = []
+        self.folder = ""
+
+    def visit(self, address: str) -> None:
+        """Start to load the page. Requests to its own folder are no problem."""
+        self.folder = address.rpartition("/")[0]
+        self.tab.goto(address, wait_until="commit")
 
     def evaluate(self, expression: str) -> Any:
-        return self.browser.evaluate(expression)
+        return self.tab.evaluate(expression)
 
     def wait(self, expression: str) -> None:
-        self._wait_until(lambda: self.evaluate(expression), expression, "#now")
+        """Wait until an expression is true. Playwright's `wait_for_function` would take any promise for true."""
+        with self._naming_problems():
+            wait_until(lambda: self.evaluate(expression), expression, TIMEOUT_S)
 
-    def _wait_until(self, condition: Callable[[], object], what: str, selector: str) -> None:
-        """A failure names the text of an element, and what the browser has reported."""
+    @contextmanager
+    def _naming_problems(self) -> Iterator[None]:
         try:
-            wait_until(condition, what, TIMEOUT_S)
+            yield
         except AssertionError as error:
-            error.add_note(f"{selector}: {self.text(selector)!r}\nproblems: {self.browser.problems}")
+            error.add_note(f"#now: {self.text('#now')!r}\nproblems: {self.problems}")
             raise
+
+    def wait_for(self, selector: str) -> None:
+        self.tab.locator(selector).first.wait_for(state="attached")
+
+    def _offered(self, selector: str) -> Locator:
+        return self.tab.locator(f"{selector}:not(:disabled)").first
+
+    def resize(self, width: int, height: int) -> None:
+        """Change the size of the window; a narrow one is that of a phone. `set_viewport_size` cannot switch that."""
+        metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600}
+        self.tab.context.new_cdp_session(self.tab).send("Emulation.setDeviceMetricsOverride", metrics)
 
     def wait_for_python(self) -> None:
         """Wait until the cluster reacts, and the page shows that."""
@@ -68,32 +87,28 @@ class Page:
         self.wait("navigator.serviceWorker.controller?.state === 'activated'")
 
     def reload(self) -> None:
-        self.browser.reload()
-        self.wait("!!document.querySelector('[role=tab][aria-selected]')")
+        self.tab.reload(wait_until="domcontentloaded")
+        self.wait_for("[role=tab][aria-selected]")
 
     def click(self, selector: str) -> None:
         """Click on an element as soon as the page offers it."""
-        event = "new MouseEvent('click', {bubbles: true})"
-        self.wait(f"document.querySelector('{selector}:not(:disabled)')?.dispatchEvent({event})")
+        self._offered(selector).dispatch_event("click")
 
     def double_click(self, selector: str) -> None:
         """Click twice with the mouse at the element's place, whatever is there after the first click."""
-        self.wait(f"!!document.querySelector('{selector}:not(:disabled)')")
-        x, y = self.evaluate(CENTER % selector)
+        self._offered(selector).hover(force=True)
         for count in (1, 2):
-            self.browser.click(x, y, count)
+            self.tab.mouse.down(click_count=count)
+            self.tab.mouse.up(click_count=count)
             self.settle()
 
     def press(self, selector: str) -> None:
         """Press a button with the keyboard as soon as the page offers it."""
-        self.wait(f"!!document.querySelector('{selector}:not(:disabled)')")
-        self.evaluate(f"document.querySelector('{selector}').focus()")
-        self.browser.press(" ")
+        self._offered(selector).press("Space")
 
     def choose(self, selector: str, value: str) -> None:
         """Choose an item of a list."""
-        self.evaluate(f"document.querySelector('{selector}').value = '{value}'")
-        self.evaluate(f"document.querySelector('{selector}').dispatchEvent(new Event('change'))")
+        self.tab.locator(selector).select_option(value, force=True)
 
     def inject(self, bug: str) -> None:
         """Start a run with this bug."""
@@ -109,7 +124,8 @@ class Page:
 
     def shows(self, selector: str, text: str) -> None:
         """Wait for a text."""
-        self._wait_until(lambda: text in self.text(selector), f"{selector} with {text!r}", selector)
+        with self._naming_problems():
+            expect(self.tab.locator(selector).first).to_contain_text(text, timeout=TIMEOUT_S * 1000)
 
     def is_in_view(self, selector: str) -> bool:
         """Whether nothing covers or cuts the upper and the lower edge of an element."""
@@ -151,7 +167,7 @@ class Page:
     def write(self, source: str) -> None:
         """Write a Raft."""
         self.click("[data-tab=own]")
-        self.wait("!!document.querySelector('.cm-content')")
+        self.wait_for(".cm-content")
         text = msgspec.json.encode(source).decode()
         self.evaluate(f"{MAIN}.then(({{own}}) => own.editor.setText({text}))")
 
@@ -161,6 +177,17 @@ class Page:
         self.write(source)
         self.evaluate(f"{MAIN}.then(({{own}}) => own.grade())")
         return self.text("#results")
+
+
+@contextmanager
+def new_visitor(browser: Browser, server: HTTPServer, height: int = 1000, *, still: bool = True) -> Iterator[Page]:
+    """An empty tab that shares neither storage nor caches with any other. A `still` page shows no movement."""
+    motion = "reduce" if still else "no-preference"
+    with browser.new_context(viewport={"width": WIDTH, "height": height}, reduced_motion=motion) as context:
+        context.set_default_timeout(TIMEOUT_S * 1000)
+        page = Page(context.new_page(), server)
+        page.problems = watch(context, lambda address: address.startswith(page.folder))
+        yield page
 
 
 def is_hint(problem: str) -> bool:

@@ -59,10 +59,10 @@ def test_stale_leader_differs_from_the_current_one(page: Page) -> None:
 def test_link_is_cut_with_the_keyboard(page: Page) -> None:
     page.open(Plan(), 0.9)
     page.evaluate("document.querySelector('.server').focus()")
-    page.browser.press("Enter")
-    page.wait("!!document.querySelector('.server.selected')")
+    page.tab.keyboard.press("Enter")
+    page.wait_for(".server.selected")
     page.evaluate("document.querySelector('.hit[tabindex=\"0\"]').focus()")
-    page.browser.press("Enter")
+    page.tab.keyboard.press("Enter")
     page.wait("document.querySelectorAll('.link.cut').length === 1")
 
 

@@ -25,7 +25,7 @@ def test_each_task_is_failed_and_solved(page: Page) -> None:
                 page.click(f"[data-choice={choice!r}]".replace("'", '"'))
             if task.many:
                 page.click("#course .choices .primary")
-            page.wait(f"!!document.querySelector('#course {result}')")
+            page.wait_for(f"#course {result}")
             marked = page.evaluate(
                 "[...document.querySelectorAll('.choices .right')].map((each) => each.dataset.choice)"
             )
@@ -93,7 +93,7 @@ def test_question_is_asked_again_after_another_run(page: Page) -> None:
     page.click("#restart")
     page.click("[data-tab=course]")
     page.click('[data-choice="it is replaced"]')
-    page.wait("!!document.querySelector('#course .right')")
+    page.wait_for("#course .right")
 
 
 def test_course_keeps_the_keyboard_focus(page: Page) -> None:
@@ -113,7 +113,7 @@ def test_arrow_keys_move_through_the_list_of_tasks(page: Page) -> None:
     page.follow("task=1")
     page.evaluate("document.querySelector('#course select').focus()")
     for waits in (True, False, True):
-        page.browser.press("ArrowDown")
+        page.tab.keyboard.press("ArrowDown")
         if waits:
             page.settle()
     assert page.evaluate("[location.hash, document.activeElement.selectedIndex]") == ["#task=4", 3]

@@ -42,7 +42,7 @@ def test_mistake_is_explained_with_its_line(page: Page, mistake: Any) -> None:
     assert mistake.places[0].rule in found
     assert "line " in found
     assert "Log replication (not attempted)" in found
-    page.wait("!!document.querySelector('.cm-line.mistake')")
+    page.wait_for(".cm-line.mistake")
 
 
 def test_passed_lesson_comes_before_the_next_one(page: Page) -> None:
@@ -80,7 +80,7 @@ def test_only_stop_ends_a_grading(page: Page) -> None:
     page.write("sum(iter(int, 1))")  # a loop in Python would end after seconds, perhaps before the test stops it
     box = page.evaluate("document.querySelector('#grade').getBoundingClientRect().toJSON()")
     for _ in range(2):
-        page.browser.click(box["x"] + 10, box["y"] + 10)
+        page.tab.mouse.click(box["x"] + 10, box["y"] + 10)
     page.settle()
     assert "stopped" not in page.text("#results"), "a double click only starts the grading"
     assert page.evaluate("getComputedStyle(document.querySelector('#results'), '::before').animationName") == "turn"
@@ -103,9 +103,8 @@ def test_guide_is_beside_the_editor(page: Page, language: str, limits: str) -> N
 
 def test_report_of_a_failed_cluster_opens(page: Page) -> None:
     page.grade(elections_only(WITH_REPORT.source()))
-    page.evaluate(
-        "window.open = (address) => fetch(address).then((file) => file.text()).then((text) => (window.opened = text))"
-    )
+    read = "(address) => fetch(address).then((file) => file.text()).then((text) => (window.opened = text))"
+    page.evaluate(f"void (window.open = {read})")  # Playwright would call a function that the expression returns
     page.click("#results button")
     page.wait("window.opened?.includes('InitialElection')")
 
@@ -166,7 +165,7 @@ def test_reload_does_not_replay_a_run_of_the_class_without_it(page: Page) -> Non
     page.shows("#notice", "n1 runs your Raft")
     page.click(".server")
     page.click("[data-action=kill]")
-    page.wait("!!document.querySelector('.server.down')")
+    page.wait_for(".server.down")
     page.reload()
     page.wait_for_python()
     page.settle()

@@ -1,48 +1,55 @@
-"""The main way through the page in Firefox. Its Python starts from memory that Node.js has saved."""
+"""The main way through the page in Firefox. Its Python starts from memory that Node.js has saved.
+
+Selenium drives it, because Playwright needs a WebDriver BiDi command that Firefox ESR 153 lacks.
+"""
+
+import shutil
 
 import pytest
+from selenium.webdriver import Firefox, FirefoxOptions, FirefoxService
+from selenium.webdriver.support.wait import WebDriverWait
 
 from tests.conftest import firefox_path
-from tests.firefox import Firefox
 from tests.site.page import TIMEOUT_S
 from tests.site.server import address_of, serve_site, without_network
-from tests.waiting import wait_until
 
 pytestmark = [pytest.mark.firefox, pytest.mark.node, pytest.mark.timeout(900)]  # a busy machine builds for minutes
 
 
-class Visit:
-    """What a visitor does and sees."""
+def start_firefox() -> Firefox:
+    options = FirefoxOptions()
+    options.binary_location = firefox_path()
+    options.add_argument("--headless")
+    return Firefox(options, FirefoxService(shutil.which("geckodriver")))  # with a path, Selenium downloads no driver
 
-    def __init__(self, browser: Firefox) -> None:
-        self._browser = browser
 
-    def click(self, selector: str) -> None:
-        found = f"document.querySelector('{selector}:not(:disabled)')"
-        click = f"{found}?.dispatchEvent(new MouseEvent('click', {{bubbles: true}}))"
-        wait_until(lambda: self._browser.evaluate(click), selector, TIMEOUT_S)
+def wait(browser: Firefox, expression: str) -> None:
+    WebDriverWait(browser, TIMEOUT_S).until(lambda _: browser.execute_script(f"return {expression}"), expression)
 
-    def reads(self, selector: str, text: str) -> None:
-        found = f"document.querySelector('{selector}')?.textContent ?? ''"
-        wait_until(lambda: text in self._browser.evaluate(found), f"{selector} with {text!r}", TIMEOUT_S)
+
+def click(browser: Firefox, selector: str) -> None:
+    event = "new MouseEvent('click', {bubbles: true})"
+    wait(browser, f"document.querySelector('{selector}:not(:disabled)')?.dispatchEvent({event})")
+
+
+def read(browser: Firefox, selector: str, text: str) -> None:
+    wait(browser, f"document.querySelector('{selector}')?.textContent.includes('{text}')")
 
 
 @pytest.mark.nightly
 @pytest.mark.usefixtures("network")
 def test_leader_is_cut_off_and_a_class_graded_in_firefox() -> None:
-    with serve_site() as server, Firefox(firefox_path()) as browser:
-        browser.visit(address_of(server))
-        visit = Visit(browser)
+    with serve_site() as server, start_firefox() as browser:
+        browser.get(address_of(server))
         for selector in (".server.leader", "[data-action=cut]", "[data-action=write]"):
-            visit.click(selector)
-        visit.reads("#story", "reaches only 1 of 5 servers")
-        visit.click("[data-tab=course]")
-        visit.click("[data-choice=n5]")
-        visit.reads("#course", "Correct: n5.")
-        kept = "!!navigator.serviceWorker.controller"  # it takes control after it has cached all files
-        wait_until(lambda: browser.evaluate(kept), "the files in the browser", TIMEOUT_S)
+            click(browser, selector)
+        read(browser, "#story", "reaches only 1 of 5 servers")
+        click(browser, "[data-tab=course]")
+        click(browser, "[data-choice=n5]")
+        read(browser, "#course", "Correct: n5.")
+        wait(browser, "!!navigator.serviceWorker.controller")  # it takes control after it has cached all files
         with without_network(server):
-            visit.click("[data-tab=own]")
-            visit.reads(".cm-content", "My Raft")
-            visit.click("#grade")
-            visit.reads("#results", "Lesson 1: Leader election")  # the template has no rules
+            click(browser, "[data-tab=own]")
+            read(browser, ".cm-content", "My Raft")
+            click(browser, "#grade")
+            read(browser, "#results", "Lesson 1: Leader election")  # the template has no rules

@@ -1,10 +1,10 @@
 """A first visit on a slow network that then ends. Unlike the page of the other tests, this one moves."""
 
 import pytest
+from playwright.sync_api import Browser
 
-from tests.browser import Browser
 from tests.simulation.mistakes import SOLUTION
-from tests.site.page import EDITOR, MAIN, Page
+from tests.site.page import EDITOR, HEIGHT, MAIN, Page, new_visitor
 from tests.site.server import address_of, python_held_back, serve_site, without_network
 
 pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  # a busy machine builds for minutes
@@ -17,15 +17,13 @@ COUNT_RESTARTS = f"""{MAIN}.then(({{ simulation: {{ recording }} }}) => {{
 }})"""
 
 
-@pytest.mark.usefixtures("network")
-def test_first_visit_goes_on_without_a_network() -> None:
-    with serve_site() as server, Browser(1366, 640) as browser:
-        page = Page(browser, server)
+def test_first_visit_goes_on_without_a_network(chromium: Browser) -> None:
+    with serve_site() as server, new_visitor(chromium, server, HEIGHT, still=False) as page:
         with python_held_back():
-            browser.visit(address_of(server))
+            page.visit(address_of(server))
             act_while_python_loads(page)
         page.wait_for_python()
-        browser.press("y")
+        page.tab.keyboard.press("y")
         assert page.evaluate(EDITOR).startswith("xy"), "the visitor writes on"
         page.wait_until_kept()
         with without_network(server):
@@ -38,14 +36,14 @@ def test_first_visit_goes_on_without_a_network() -> None:
 
 
 def act_while_python_loads(page: Page) -> None:
-    page.wait("!!document.querySelector('.server')")
+    page.wait_for(".server")
     assert page.evaluate("!!document.querySelector('.server.leader')"), "the first picture has a leader"
     page.wait("(({hidden, value}) => !hidden && value > 0 && value < 1)(document.querySelector('#loading'))")
     for selector in (".server.leader", "[data-action=cut]", "[data-action=write]", "[data-tab=own]"):
         page.click(selector)
-    page.wait("!!document.querySelector('.cm-content')")
+    page.wait_for(".cm-content")
     page.evaluate("document.querySelector('.cm-content').focus()")
-    page.browser.press("x")
+    page.tab.keyboard.press("x")
 
 
 def see_the_effect(page: Page) -> None:

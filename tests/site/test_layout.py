@@ -6,8 +6,7 @@ import pytest
 
 from raftlab.playground.plan import Plan
 from tests.sampling import sweep
-from tests.site.conftest import HEIGHT, WIDTH
-from tests.site.page import Page
+from tests.site.page import HEIGHT, WIDTH, Page
 
 pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  # a busy machine builds for minutes
 
@@ -24,14 +23,14 @@ def reader(page: Page, request: pytest.FixtureRequest) -> Iterator[Page]:
     page.use_language(request.param)
     yield page
     page.use_language("en")
-    page.browser.resize(WIDTH, HEIGHT)
+    page.resize(WIDTH, HEIGHT)
 
 
 def hidden(page: Page, sizes: tuple[tuple[int, int], ...], *selectors: str) -> list[tuple[int, str]]:
     """The elements that are not in view, each with the width of the window."""
     found: list[tuple[int, str]] = []
     for width, height in sizes:
-        page.browser.resize(width, height)
+        page.resize(width, height)
         page.settle()
         page.evaluate("for (const element of document.querySelectorAll('html, #side, #facts')) element.scrollTop = 0")
         found += ((width, selector) for selector in selectors if not page.is_in_view(selector))
@@ -78,7 +77,7 @@ def test_controls_stay_in_place_when_their_labels_change(reader: Page, size: tup
             reader.settle()
             assert reader.evaluate(PLACES % row)[: len(before)] == before, selector
 
-    reader.browser.resize(*size)
+    reader.resize(*size)
     reader.open(Plan(), 0.95)
     stay_in_place("#controls", "#play", "#play")
     stay_in_place("#actions", "[data-action=lose_messages]")
@@ -109,7 +108,7 @@ def test_selection_and_faults_look_unlike_the_timer_and_the_player(page: Page) -
 
 
 def test_phone_shows_the_first_question_with_the_timers(reader: Page) -> None:
-    reader.browser.resize(390, 760)
+    reader.resize(390, 760)
     reader.follow("task=2")  # the shared page may already show the first
     reader.follow("task=1")
     assert reader.is_in_view("#course .know")

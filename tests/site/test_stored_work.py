@@ -6,9 +6,9 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from playwright.sync_api import Browser
 
-from tests.browser import Browser
-from tests.site.page import EDITOR, Page
+from tests.site.page import EDITOR, Page, new_visitor
 from tests.site.server import FOLDERS, address_of, serve_site
 
 pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  # a busy machine builds for minutes
@@ -16,7 +16,6 @@ pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  
 PREFIX = f"raftlab {FOLDERS[0]} "
 # All of localStorage after a visit to that release's page: one solved task, "Start over", a grading, and an edit.
 RELEASED = json.loads((Path(__file__).parents[1] / "released" / "page-storage-0.12.0.json").read_text(encoding="utf-8"))
-IS_OPEN = "!!document.querySelector('.cm-content')"
 VERSIONS = "import('./versions.js')"
 FILL_STORAGE = """for (let size = 1 << 23; size; size >>= 1) {
   try { localStorage.setItem(`filler ${size}`, 'x'.repeat(size)); } catch {}
@@ -28,19 +27,11 @@ FREE_STORAGE = (
 WARNS_ON_LEAVING = "!dispatchEvent(new Event('beforeunload', {cancelable: true}))"
 
 
-class SecondTab(Page):
-    """The page once more, in a frame. Like a tab, it has its own scripts and shares the storage."""
-
-    def evaluate(self, expression: str):
-        return self.browser.evaluate(f"frames[0].eval({json.dumps(expression)})")
-
-
 @pytest.fixture(scope="module")
-def visit(network: None) -> Iterator[Page]:
-    with serve_site() as server, Browser(still=True) as browser:
-        browser.visit(f"{address_of(server)}#write")
-        page = Page(browser, server)
-        page.wait(IS_OPEN)
+def visit(chromium: Browser) -> Iterator[Page]:
+    with serve_site() as server, new_visitor(chromium, server) as page:
+        page.visit(f"{address_of(server)}#write")
+        page.wait_for(".cm-content")
         yield page
 
 
@@ -57,14 +48,15 @@ def tab(visit: Page) -> Page:
 
 @contextmanager
 def second_tab(page: Page) -> Iterator[Page]:
+    """The page once more, in a frame. Like a tab, it has its own scripts and shares the storage."""
     page.evaluate(
         """new Promise((onload) => document.body.append(
           Object.assign(document.createElement('iframe'), {src: 'index.html?second#write', height: 600, onload})
         )).then(() => true)"""
     )
     try:
-        second = SecondTab(page.browser, page.server)
-        second.wait(IS_OPEN)
+        second = Page(page.tab.frames[-1], page.server)
+        second.wait_for(".cm-content")
         yield second
     finally:
         page.evaluate("document.querySelector('iframe').remove()")

@@ -34,7 +34,7 @@ def test_progress_of_two_tabs_is_merged(page: Page) -> None:
     page.follow("task=10")
     page.evaluate(f"localStorage.setItem('{key}', '[0, 2]')")  # another tab, whose event this one has missed
     page.click('[data-choice="it is replaced"]')
-    page.wait("!!document.querySelector('#course .result.right')")
+    page.wait_for("#course .result.right")
     assert {0, 2, 9} <= set(page.evaluate(f"JSON.parse(localStorage.getItem('{key}'))"))
 
 
@@ -69,7 +69,7 @@ def test_back_button_returns_to_the_last_tab(page: Page) -> None:
     page.evaluate("history.back()")
     page.wait("document.querySelector('[data-tab=course]').getAttribute('aria-selected') === 'true'")
     page.evaluate("document.querySelector('[data-tab=course]').focus()")
-    page.browser.press("ArrowRight")
+    page.tab.keyboard.press("ArrowRight")
     page.wait("!document.querySelector('#own').hidden && document.activeElement.dataset.tab === 'own'")
 
 
@@ -78,7 +78,7 @@ def test_reload_shows_the_same_part_with_the_last_result(page: Page) -> None:
     result = page.text("#results")
     assert "line 1" in result
     page.reload()
-    page.wait("!!document.querySelector('.cm-content')")
+    page.wait_for(".cm-content")
     page.shows("#results", result)
     page.wait_for_python()
     assert page.evaluate("!document.querySelector('#own').hidden")
@@ -121,7 +121,7 @@ def test_own_actions_stand_beside_their_effects(page: Page) -> None:
 
 def test_experiment_begins_with_its_fault_and_ends_with_a_verdict(page: Page) -> None:
     page.open(Plan(), 0.95)
-    page.wait("!!document.querySelector('#experiment optgroup')")
+    page.wait_for("#experiment optgroup")
     titles = page.evaluate("[...document.querySelector('#experiment optgroup').children].map(({text}) => text)")
     assert titles == list(TITLES.values())[:FIRST]
     page.choose("#experiment", "leader-killed")

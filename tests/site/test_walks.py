@@ -4,12 +4,12 @@ from random import Random
 from typing import Any
 
 import pytest
+from playwright.sync_api import Browser
 
 from raftlab.playground.situations import COURSE
 from raftlab.site.choices import BUG_TITLES, TITLES
-from tests.browser import Browser
 from tests.sampling import sweep
-from tests.site.page import EDITOR, MAIN, Page, is_hint
+from tests.site.page import EDITOR, MAIN, Page, is_hint, new_visitor
 from tests.site.server import address_of, serve_site
 
 pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  # a busy machine builds for minutes
@@ -47,11 +47,10 @@ class Walk:
 
     def __init__(self, page: Page, address: str, seed: int) -> None:
         self._page, self._address, self._random = page, address, Random(seed)
-        self._tabs = [page.browser.first_tab]  # the one in use comes first
         self._linked_runs: dict[str, Any] = {}
         self._solved: set[int] = set()
         self._texts: list[str] = []
-        self._load(address)
+        load(page, address)
 
     def steps(self) -> list[Any]:
         """Each kind of step, in random order. Those that involve a second run or a second tab come twice."""
@@ -96,7 +95,7 @@ class Walk:
             page.click(f'[data-choice="{choice}"]')
         if task.many:
             page.click("#course .choices .primary")
-        page.wait("!!document.querySelector('#course .result.right')")
+        page.wait_for("#course .result.right")
         self._solved.add(number)
         page.click("#forward")
 
@@ -104,7 +103,7 @@ class Walk:
         """Add a line to the code, and sometimes start over afterward."""
         page = self._page
         page.click("[data-tab=own]")
-        page.wait("!!document.querySelector('.cm-content')")
+        page.wait_for(".cm-content")
         self._texts.append(f"line_{len(self._texts)} = 1\n")
         page.write(page.evaluate(EDITOR) + self._texts[-1])
         if self._random.random() < 0.5:
@@ -117,51 +116,55 @@ class Walk:
         before = page.evaluate(RUN)
         is_kept = page.evaluate(IS_KEPT)
         page.reload()
-        self._wait_until_ready()
+        wait_until_ready(page)
         assert page.evaluate(RUN) == before or not is_kept
 
     def switch_tab(self) -> None:
-        if len(self._tabs) == 1:
-            self._tabs.insert(0, self._page.browser.open_tab())
-            self._load(self._address)
+        page = self._page
+        if others := [tab for tab in page.tab.context.pages if tab is not page.tab]:
+            page.tab = others[0]
+            page.tab.bring_to_front()
+            page.evaluate("dispatchEvent(new Event('focus'))")  # under Playwright, no tab ever loses the focus
         else:
-            self._tabs.reverse()
-            self._page.browser.use_tab(self._tabs[0])
+            page.tab = page.tab.context.new_page()
+            load(page, self._address)
 
     def check(self) -> None:
         page = self._page
-        self._wait_until_ready()
-        assert [problem for problem in page.browser.problems if not is_hint(problem)] == []
+        wait_until_ready(page)
+        assert [problem for problem in page.problems if not is_hint(problem)] == []
         stored = page.evaluate(STORED)
         assert set(stored["solved"]) == self._solved
         assert [line for line in self._texts if not any(line in text for text in stored["texts"])] == []
 
         run, link = page.evaluate(RUN), page.evaluate(LINK)
         if link not in self._linked_runs:
-            with page.browser.fresh_profile():
-                self._load(self._address + link)
-                self._linked_runs[link] = page.evaluate(RUN)
+            with new_visitor(page.tab.context.browser, page.server) as stranger:
+                load(stranger, self._address + link)
+                self._linked_runs[link] = stranger.evaluate(RUN)
+                page.problems += stranger.problems
         assert run == self._linked_runs[link], link
 
     def _in_cluster(self) -> Page:
         self._page.click("[data-tab=cluster]")
         return self._page
 
-    def _load(self, address: str) -> None:
-        self._page.browser.visit_unwatched(address, "")
-        self._page.wait("!!document.querySelector('[role=tab][aria-selected]')")
-        self._wait_until_ready()
 
-    def _wait_until_ready(self) -> None:
-        self._page.wait(IS_READY)
-        self._page.settle()
+def load(page: Page, address: str) -> None:
+    page.visit(address)
+    page.wait_for("[role=tab][aria-selected]")
+    wait_until_ready(page)
 
 
-@pytest.mark.usefixtures("network")
+def wait_until_ready(page: Page) -> None:
+    page.wait(IS_READY)
+    page.settle()
+
+
 @pytest.mark.parametrize("seed", sweep([*range(8), TELLING_SEED], TELLING_SEED))
-def test_page_shows_the_run_of_its_link_and_loses_no_work(seed: int) -> None:
-    with serve_site() as server, Browser(still=True) as browser:
-        walk = Walk(Page(browser, server), address_of(server), seed)
+def test_page_shows_the_run_of_its_link_and_loses_no_work(chromium: Browser, seed: int) -> None:
+    with serve_site() as server, new_visitor(chromium, server) as page:
+        walk = Walk(page, address_of(server), seed)
         for step in walk.steps():
             print(step.__name__)
             step()

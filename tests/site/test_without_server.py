@@ -15,7 +15,7 @@ WITHOUT_SCRIPT = """fetch('index.html').then((response) => response.text()).then
 
 def test_page_asks_no_other_host(page: Page) -> None:
     host = "http://{}:{}/".format(*page.server.server_address)  # another course there is the page's own host
-    assert [problem for problem in page.browser.problems if host not in problem] == []
+    assert [problem for problem in page.problems if host not in problem] == []
 
 
 def test_page_says_that_a_script_is_missing(page: Page) -> None:
