@@ -14,7 +14,6 @@ from raftlab.last_backup import online
 from raftlab.last_backup.__main__ import Saver
 from raftlab.remote.kubernetes.objects import is_chart_statefulset
 from raftlab.remote.kubernetes.release import Release
-from roles.decide.decisions.release import only_nodes
 from tests.kubectl import Exit, chart_nodes
 
 DOCKER = """#!/bin/sh
@@ -253,14 +252,13 @@ def test_failure_of_docker_is_not_an_empty_cluster(lab):
         lab.save()
 
 
-@pytest.mark.parametrize("is_ours", [is_chart_statefulset, lambda nodes: only_nodes([nodes])], ids=["lab", "role"])
-def test_first_build_is_recognized_but_not_a_new_chart_of_its_name(is_ours):
+def test_first_build_is_recognized_but_not_a_new_chart_of_its_name():
     nodes = statefulset(ours=False)
     nodes["metadata"]["labels"]["helm.sh/chart"] = "raft-0.1.0"
-    assert not is_ours(nodes)
+    assert not is_chart_statefulset(nodes)
 
     nodes["metadata"]["labels"]["app.kubernetes.io/part-of"] = "raft"
-    assert is_ours(nodes)
+    assert is_chart_statefulset(nodes)
 
 
 def test_local_nodes_are_copied_even_without_their_settings(tmp_path):
