@@ -50,7 +50,7 @@ RUN python -m venv --without-pip /opt/raft \
 FROM server-libraries AS server-code
 COPY tools/images/server.toml pyproject.toml
 COPY chart/Chart.yaml chart/
-COPY raftlab/image_programs programs
+COPY tools/images/programs programs
 COPY raft_zmq raft_zmq
 RUN $INSTALL --root /out --no-deps . \
  && install -D programs/ps.py /out/opt/raft/fallback/ps \

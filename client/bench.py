@@ -22,7 +22,7 @@ import msgspec
 from raft_zmq.client.engine import Engine
 from raft_zmq.errors import NotDoneError, OperationError, OutcomeUnknownError, RaftLabError, RejectedError
 from raft_zmq.wire.commands import Get, Outcome, Put
-from raftlab.workload.loop import Loop, Requests, Steps, is_permanent, output_of_call
+from raftlab.clusters.workload.loop import Loop, Requests, Steps, is_permanent, output_of_call
 
 # Kinds of errors. A rejected request has the kind that the node gave it.
 NO_RESPONSE, UNKNOWN = "no_answer", "unknown"

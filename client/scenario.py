@@ -20,9 +20,9 @@ from raft_zmq.client.engine import Engine
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wire.commands import Get, Increment
 from raft_zmq.wire.invocations import Invocation, Result, to_wire
-from raftlab.remote.linux.process_group import send_signal
-from raftlab.workload.clients import Workload, run
-from raftlab.workload.history import HistoryOutput, HistoryWriter, to_history
+from raftlab.clusters.linux.process_group import send_signal
+from raftlab.clusters.workload.clients import Workload, run
+from raftlab.clusters.workload.history import HistoryOutput, HistoryWriter, to_history
 
 STEP_TIMEOUT_S = 10.0
 

@@ -15,8 +15,8 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-from raftlab.remote import programs
-from raftlab.remote.kubernetes.release import lab_context
+from raftlab.clusters import programs
+from raftlab.clusters.kubernetes.release import lab_context
 from tests.kubectl import Kubectl, serving
 
 # pytest-xdist sets a terminal width of 80 columns for its workers, but tests check tables without a limit.

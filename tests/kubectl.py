@@ -16,9 +16,9 @@ from typing import NamedTuple
 
 import yaml
 
-from raftlab.foreign.manifests.inspection import matches
-from raftlab.remote.kubernetes.objects import field_of, labels_of, name_of
-from raftlab.remote.programs import run as run_program
+from raftlab.clusters.kubernetes.objects import field_of, labels_of, name_of
+from raftlab.clusters.programs import run as run_program
+from raftlab.servers.manifests.inspection import matches
 
 # The kubectl on PATH, for Ansible and for commands in the background. It asks the test's process.
 CLIENT = """

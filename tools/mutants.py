@@ -20,10 +20,10 @@ _TESTS: Final = {
     "raft_zmq/core": "tests/unit/core",
     "raft_zmq/state_machine": "tests/unit/state_machine",
     "raft_zmq/requests": "tests/unit/requests",
-    "raftlab/checker/checks": "tests/unit/checker",
+    "raftlab/verdict/checks": "tests/unit/checker",
     "raftlab/experiments/judging": "tests/unit/experiments",
-    "raftlab/evidence": "tests/unit/evidence tests/unit/remote/test_one_release.py tests/chart/test_probe_pod.py",
-    "raftlab/last_backup": "tests/unit/last_backup",
+    "raftlab/clusters/evidence": "tests/unit/evidence tests/unit/remote/test_one_release.py tests/chart/test_probe_pod.py",
+    "raftlab/clusters/backups": "tests/unit/last_backup",
 }
 _NOTICED: Final = ("killed", "timeout")  # a mutant that loops forever fails its test too
 

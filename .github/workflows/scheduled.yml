@@ -46,13 +46,13 @@ jobs:
           - name: mutants of the requests
             command: make mutants PACKAGE=raft_zmq/requests MUTANTS=--floor=90
           - name: mutants of the checks
-            command: make mutants PACKAGE=raftlab/checker/checks MUTANTS=--floor=75
+            command: make mutants PACKAGE=raftlab/verdict/checks MUTANTS=--floor=75
           - name: mutants of the experiments' verdicts
             command: make mutants PACKAGE=raftlab/experiments/judging MUTANTS=--floor=90
           - name: mutants of the last backup
-            command: make mutants PACKAGE=raftlab/last_backup MUTANTS=--floor=85
+            command: make mutants PACKAGE=raftlab/clusters/backups MUTANTS=--floor=85
           - name: mutants of the collector
-            command: make mutants PACKAGE=raftlab/evidence MUTANTS=--floor=60
+            command: make mutants PACKAGE=raftlab/clusters/evidence MUTANTS=--floor=60
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7

@@ -3,7 +3,7 @@
     python -m raftlab.experiments.control FOLDER
 
 This process runs wherever it can reach the nodes: locally or in a pod. Its input is the contents of client.yaml,
-followed by calls (remote/calls.py). It exits when its input closes, so no client outlives the experiment.
+followed by calls (clusters/calls.py). It exits when its input closes, so no client outlives the experiment.
 """
 
 import asyncio
@@ -28,15 +28,15 @@ from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.waiting import wait
 from raft_zmq.wire.client_messages import NodeStatus, Read
 from raft_zmq.wire.invocations import Invocation, to_wire
-from raftlab import steady_clock
-from raftlab.checker.reading.gather import HISTORY
+from raftlab.base import steady_clock
+from raftlab.base.history import PROBE
+from raftlab.clusters.calls import open_input, serve
+from raftlab.clusters.tail import lines_since
+from raftlab.clusters.workload.clients import Keys, Workload, run
+from raftlab.clusters.workload.history import HistoryWriter, to_history
+from raftlab.clusters.workload.loop import output_of_call
 from raftlab.experiments.background import Background
-from raftlab.history import PROBE
-from raftlab.remote.calls import open_input, serve
-from raftlab.remote.tail import lines_since
-from raftlab.workload.clients import Keys, Workload, run
-from raftlab.workload.history import HistoryWriter, to_history
-from raftlab.workload.loop import output_of_call
+from raftlab.verdict.reading.gather import HISTORY
 
 STATUS_S = 1.0  # timeout for a status request
 REQUEST_S = 2.0

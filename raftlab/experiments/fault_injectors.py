@@ -6,13 +6,13 @@ from typing import ClassVar, Literal, assert_never, cast, get_args
 
 import msgspec
 
-from raftlab.checker.words import counted, listed
+from raftlab.clusters.linux.disk_faults import Loss
+from raftlab.clusters.processes import ProcessControl
 from raftlab.experiments.plan.experiment_format import Experiment, seconds
 from raftlab.experiments.plan.targets import Effect, Fault, Link, power_lost
-from raftlab.foreign.network.bypasses import Shortcut
-from raftlab.foreign.network.faults import Carrier
-from raftlab.remote.linux.disk_faults import Loss
-from raftlab.remote.processes import ProcessControl
+from raftlab.servers.network.bypasses import Shortcut
+from raftlab.servers.network.faults import Carrier
+from raftlab.verdict.words import counted, listed
 
 _DID = {
     "partition": "blocked",
@@ -30,7 +30,7 @@ Restart = Callable[[Sequence[str]], object]  # restarts nodes that have exited
 
 
 class ProcessFaults:
-    """Terminates or suspends all of a node's processes, using remote/processes.py."""
+    """Terminates or suspends all of a node's processes, using clusters/processes.py."""
 
     actions: ClassVar[frozenset[str]] = frozenset(get_args(ProcessAction))
 
@@ -68,7 +68,7 @@ def _stopped(processes: ProcessControl, names: Collection[str]) -> str:
 
 
 class DiskFaults:
-    """Injects disk faults into nodes whose syncs the lab intercepts (remote/linux/disk_faults.py)."""
+    """Injects disk faults into nodes whose syncs the lab intercepts (clusters/linux/disk_faults.py)."""
 
     actions: ClassVar[frozenset[str]] = frozenset(get_args(DiskAction))
 

@@ -10,15 +10,15 @@ from typing import NamedTuple
 import msgspec
 
 from raft_zmq.errors import RaftLabError
-from raftlab.checker.facts import Run
-from raftlab.checker.times import to_unix_s
-from raftlab.checker.verdict import Violation
-from raftlab.checker.words import counted, listed
 from raftlab.experiments.plan.experiment_format import Experiment, Step, schedule, seconds
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
 from raftlab.experiments.runner import examine
-from raftlab.simulator.shrink import fewest
+from raftlab.simulation.core.shrink import fewest
+from raftlab.verdict.facts import Run
+from raftlab.verdict.times import to_unix_s
+from raftlab.verdict.verdict import Violation
+from raftlab.verdict.words import counted, listed
 
 TARGETS = {
     "leader": "the leader",

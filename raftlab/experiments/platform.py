@@ -13,15 +13,15 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, ClassVar, Protocol, Self
 
-from raftlab.checker.facts import Histories
+from raftlab.base.history import Operation, decode
+from raftlab.clusters.linux.own_stalls import Lateness
 from raftlab.experiments import run_folder
 from raftlab.experiments.judging.expectations import Evidence, Observed, Result
 from raftlab.experiments.judging.situations import Limits
 from raftlab.experiments.plan.experiment_format import Experiment, Step
 from raftlab.experiments.plan.targets import Effect, Fault
 from raftlab.experiments.steps import Cluster
-from raftlab.history import Operation, decode
-from raftlab.remote.linux.own_stalls import Lateness
+from raftlab.verdict.facts import Histories
 
 CONTROL = "control"  # the part of the lab that starts nodes and injects faults
 RECENT_S = 5.0  # operations that started this long before a fault can still be part of its situation

@@ -21,7 +21,7 @@ from raftlab.experiments.plan.random_steps import drawn
 from raftlab.experiments.plan.targets import Fault
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.steps import POLL_S, play
-from raftlab.simulator.checker import ViolationError
+from raftlab.simulation.core.checker import ViolationError
 
 HEALTHY_S = 60.0  # timeout before and after the steps
 WARM_UP_S = 1.0  # clients run at least this long before the first step …

@@ -1,4 +1,4 @@
-"""A run's directory, in the format that `raftlab verify` and `raftlab report` read (raftlab/checker/facts.py)."""
+"""A run's directory, in the format that `raftlab verify` and `raftlab report` read (raftlab/verdict/facts.py)."""
 
 import datetime
 import math
@@ -10,15 +10,15 @@ import msgspec
 from msgspec.structs import replace
 
 from raft_zmq.errors import SettingsError
-from raftlab.checker.facts import Fault as RecordedFault
-from raftlab.checker.facts import Histories
-from raftlab.checker.formats.lines import write_lines
-from raftlab.checker.reading.gather import EXPECTATIONS_FILE, EXPERIMENT_FILE, FAULTS_FILE, REPEAT_FILE
-from raftlab.checker.words import in_order, utc
 from raftlab.experiments.judging.expectations import PROMISES, RULES, Observed, Result
 from raftlab.experiments.judging.situations import SITUATIONS
 from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.experiments.plan.targets import Fault
+from raftlab.verdict.facts import Fault as RecordedFault
+from raftlab.verdict.facts import Histories
+from raftlab.verdict.parsers.lines import write_lines
+from raftlab.verdict.reading.gather import EXPECTATIONS_FILE, EXPERIMENT_FILE, FAULTS_FILE, REPEAT_FILE
+from raftlab.verdict.words import in_order, utc
 
 RUNS = Path("artifacts") / "experiments"
 RECORD_FILE = "observed.json"

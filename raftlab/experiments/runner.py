@@ -15,13 +15,7 @@ import msgspec
 from rich.text import Text
 
 from raft_zmq.errors import RaftLabError
-from raftlab.checker.check import check_run
-from raftlab.checker.command import write_verdict
-from raftlab.checker.explaining.finding_text import headline
-from raftlab.checker.facts import Run
-from raftlab.checker.printed_verdict import RESULT_STYLES, new_console
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.verdict import Verdict
+from raftlab.clusters.kubernetes.diagnosis.watching import PodsError
 from raftlab.experiments import run_folder
 from raftlab.experiments.judging.expectations import LAB, REACH, RULES, Result, expected_values
 from raftlab.experiments.judging.judge import verdict
@@ -29,9 +23,15 @@ from raftlab.experiments.plan.experiment_format import Experiment, length_s
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
 from raftlab.experiments.show import NOT_RUN, Row, code, evidence, explain, fill, show_results, wrapped
-from raftlab.foreign.smoke_test.first_operations import ServerFailedError
-from raftlab.remote.kubernetes.diagnosis.watching import PodsError
-from raftlab.report.page import write_report
+from raftlab.servers.smoke_test.first_operations import ServerFailedError
+from raftlab.verdict.check import check_run
+from raftlab.verdict.command import write_verdict
+from raftlab.verdict.explaining.finding_text import headline
+from raftlab.verdict.facts import Run
+from raftlab.verdict.printed_verdict import RESULT_STYLES, new_console
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.page import write_report
+from raftlab.verdict.verdict import Verdict
 
 RESERVE = 2.0  # safety factor for an experiment's overhead
 OVERHEAD_S_MAX = 30.0  # an experiment that hit a timeout is a poor predictor for the next one
@@ -204,7 +204,7 @@ def possible_jobs(cores: int) -> int:
 
 def run_apart(name: str, command: str) -> tuple[Row, str]:
     """Run one experiment in a `raftlab` subprocess. Returns its result and output."""
-    words = [sys.executable, "-P", "-m", "raftlab.cli", *shlex.split(command)[1:], "--json"]
+    words = [sys.executable, "-P", "-m", "raftlab", *shlex.split(command)[1:], "--json"]
     done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     try:
         found = msgspec.json.decode(done.stdout)

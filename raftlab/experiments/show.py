@@ -13,18 +13,18 @@ from rich.text import Text
 
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wrapping import wrap
-from raftlab.checker import printed_verdict as verdict_table
-from raftlab.checker.explaining.finding_text import by_severity
-from raftlab.checker.facts import Run
-from raftlab.checker.printed_verdict import RESULT_STYLES, TEXT_WIDTH_MIN, new_console
-from raftlab.checker.reading.gather import read_output
-from raftlab.checker.times import to_unix_s
-from raftlab.checker.verdict import Verdict, Violation
-from raftlab.checker.words import clock, counted, shortened
-from raftlab.events.columns import sentence, show
-from raftlab.events.sources import Event, fault_events, time_of
+from raftlab.clusters.log_command.columns import sentence, show
+from raftlab.clusters.log_command.sources import Event, fault_events, time_of
 from raftlab.experiments.judging.expectations import Result
-from raftlab.report.foreign import near
+from raftlab.verdict import printed_verdict as verdict_table
+from raftlab.verdict.explaining.finding_text import by_severity
+from raftlab.verdict.facts import Run
+from raftlab.verdict.printed_verdict import RESULT_STYLES, TEXT_WIDTH_MIN, new_console
+from raftlab.verdict.reading.gather import read_output
+from raftlab.verdict.report.foreign import near
+from raftlab.verdict.times import to_unix_s
+from raftlab.verdict.verdict import Verdict, Violation
+from raftlab.verdict.words import clock, counted, shortened
 
 NOT_RUN = "not run"
 LINES_MAX = 8  # per node
@@ -35,7 +35,7 @@ INTERRUPTED = "The run was interrupted."
 class Row(NamedTuple):
     """An experiment's result, its directory, and the evidence for a failure as Markdown.
 
-    `findings` are defined in raftlab/checker/findings.py. `reached` and `missed` list situations or phases.
+    `findings` are defined in raftlab/verdict/findings.py. `reached` and `missed` list situations or phases.
     """
 
     name: str

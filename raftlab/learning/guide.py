@@ -4,7 +4,7 @@ import posixpath
 import re
 from pathlib import Path
 
-_INSTALLED = Path(__file__).parents[1] / "site" / "docs"
+_INSTALLED = Path(__file__).parents[1] / "browser" / "docs"
 DOCS = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[2] / "docs"  # in a checkout
 GUIDES = {"en": "learn/write-your-own.md", "es": "es/write-your-own.md"}
 PAGES = (*GUIDES.values(), "reference/common-mistakes.md", "reference/json-protocol.md")

@@ -7,9 +7,9 @@ from pathlib import Path
 import click
 
 from raft_zmq.errors import SettingsError
+from raftlab.base.texts import Text, for_terminal, language_of_terminal
 from raftlab.learning.guide import find_guide
 from raftlab.learning.runtime.languages import LANGUAGES, TEMPLATES
-from raftlab.texts import Text, for_terminal, language_of_terminal
 
 TEMPLATE = Path(__file__).with_name("template.py")
 SERVICE_TEMPLATE = Path(__file__).with_name("service_template.py")

@@ -37,10 +37,10 @@ def test_images_have_the_packages_libraries_in_supported_versions():
 @pytest.mark.parametrize(
     ("file", "raft", "changes"),
     [
-        ("raftlab/texts/es.po", "", [False, True]),
+        ("raftlab/base/texts/es.po", "", [False, True]),
         ("pyproject.toml", "", [False, True]),
         ("raft_zmq/settings.py", "", [True, True]),
-        ("raftlab/texts/es.po", str(ROOT / "examples/my_raft.py"), [True, True]),
+        ("raftlab/base/texts/es.po", str(ROOT / "examples/my_raft.py"), [True, True]),
     ],
 )
 def test_nodes_get_a_new_tag_only_if_they_contain_the_changed_file(decide, tmp_path, monkeypatch, file, raft, changes):

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 import yaml
 
-from raftlab.foreign.description.github_workflow import TEMPLATE
+from raftlab.servers.server_yaml.github_workflow import TEMPLATE
 from tests.ansible.workflows import VERSION, WORKFLOWS, path_with_gh, run_step
 
 pytestmark = pytest.mark.packaging

@@ -7,9 +7,9 @@ import pytest
 import yaml
 
 from raft_zmq.errors import SettingsError
-from raftlab.foreign.description.server_format import Chart
-from raftlab.foreign.manifests import capabilities
-from raftlab.foreign.manifests.rendering import render_all
+from raftlab.servers.manifests import capabilities
+from raftlab.servers.manifests.rendering import render_all
+from raftlab.servers.server_yaml.server_format import Chart
 
 pytestmark = pytest.mark.servers
 

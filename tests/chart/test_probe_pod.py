@@ -5,12 +5,12 @@ import json
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.checker.formats.evidence_file import Period
-from raftlab.evidence import probe_pod
-from raftlab.evidence.probe_pod import Report, describe_pod, run_probe, with_missing_members
-from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
-from raftlab.remote.kubernetes.pods import client_image, pod_beside
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.evidence import probe_pod
+from raftlab.clusters.evidence.probe_pod import Report, describe_pod, run_probe, with_missing_members
+from raftlab.clusters.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.clusters.kubernetes.pods import client_image, pod_beside
+from raftlab.clusters.kubernetes.release import Release
+from raftlab.verdict.parsers.evidence_file import Period
 from tests.kubectl import Exit
 
 pytestmark = pytest.mark.playbooks

@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from raftlab import portable_yaml
+from raftlab.base import portable_yaml
 
 AMBIGUOUS = [
     "1234e56",

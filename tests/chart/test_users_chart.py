@@ -7,11 +7,11 @@ from types import SimpleNamespace
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.experiments.own_deployment.folder_checks import read_deployment
-from raftlab.foreign.description.reading import read_running
-from raftlab.foreign.description.server_format import Chart
-from raftlab.foreign.draft.writing import describe_folder
-from raftlab.foreign.manifests.rendering import objects_of, render, render_all
+from raftlab.servers.draft.writing import describe_folder
+from raftlab.servers.manifests.rendering import objects_of, render, render_all
+from raftlab.servers.own_deployment.folder_checks import read_deployment
+from raftlab.servers.server_yaml.reading import read_running
+from raftlab.servers.server_yaml.server_format import Chart
 from tests.released import extract
 
 NODES = """\

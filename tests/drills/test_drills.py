@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.drills.table import DRILLS
+from raftlab.experiments.drills.table import DRILLS
 from tests.sampling import sweep
 from tests.waiting import wait_until
 
@@ -21,7 +21,7 @@ LOCAL_DRILLS = [drill.name for drill in DRILLS if "local" in drill.ways]
 SOLUTIONS = {
     "failed-node": f"{START} {SILENT}",
     "hanging-node": f"node={SILENT}; raftctl local stop --dir $D $node; {START} $node",
-    "slow-disk": 'kill $(pgrep -f "raftlab.drills.export n. $D")',
+    "slow-disk": 'kill $(pgrep -f "raftlab.experiments.drills.export n. $D")',
     "lost-disk": f"{START} {SILENT}",
     "lost-majority": "raftctl --config $D/client.yaml recover --yes; "
     f"for node in n1 n2 n3; do [ -e $D/$node ] || {START} $node; done",
@@ -64,7 +64,7 @@ def test_a_drill_is_solved_by_its_commands_only(name, tmp_path):
         lost = "were lost: those made after the backup" if name == "lost-everything" else "\n  0 of "
         assert lost in done.stdout, done.stdout
         assert not folder.exists()
-        customer = ("pgrep", "-f", f"raftlab.drills.customer {folder}")
+        customer = ("pgrep", "-f", f"raftlab.experiments.drills.customer {folder}")
         wait_until(lambda: subprocess.run(customer, capture_output=True).returncode == 1, "the end of the customer")
     finally:
         if folder.exists():

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.drills.local import LocalDrillCluster
-from raftlab.drills.situation import DrillState
+from raftlab.experiments.drills.local import LocalDrillCluster
+from raftlab.experiments.drills.situation import DrillState
 
 pytestmark = pytest.mark.smoke
 

@@ -8,10 +8,10 @@ from types import TracebackType
 
 from raft_zmq.client import config
 from raft_zmq.client.engine import Engine
-from raftlab.checker.formats.lines import read_lines
-from raftlab.checker.linearizability import read_history
-from raftlab.workload.clients import Workload, run
-from raftlab.workload.history import HistoryWriter
+from raftlab.clusters.workload.clients import Workload, run
+from raftlab.clusters.workload.history import HistoryWriter
+from raftlab.verdict.linearizability import read_history
+from raftlab.verdict.parsers.lines import read_lines
 from tests.waiting import TIMEOUT_S, wait_until
 
 OPERATION_TIMEOUT_S = 10.0

@@ -23,8 +23,8 @@ from raft_zmq.local.folder import LocalNode, load
 from raft_zmq.local.ports import HOST
 from raft_zmq.local.processes import process_id
 from raft_zmq.local.readiness import get_status
-from raftlab.checker.check import check_run
-from raftlab.checker.reading.gather import gather
+from raftlab.verdict.check import check_run
+from raftlab.verdict.reading.gather import gather
 from tests.integration.background import Background
 from tests.integration.disks import small_disk  # noqa: F401  (a fixture)
 from tests.waiting import TIMEOUT_S, wait_until
@@ -217,7 +217,7 @@ class RunningCluster:
         wait_until(equal, f"equal states of {', '.join(names)}")
 
     def check(self) -> None:
-        """Run the checker (raftlab/checker) on all logs and histories so far; no check may fail."""
+        """Run the checker (raftlab/verdict) on all logs and histories so far; no check may fail."""
         verdict = check_run(gather(self.directory))
         for check in verdict.checks:
             assert check.status != "fail", f"{check.name} ({check.section}): {verdict.violations}"

@@ -35,7 +35,7 @@ def test_scenario_finds_a_missing_fsync(tmp_path):
     try:
         started = python(tmp_path, *local, "up", f"--dir={folder}", "--set=fault_injection=true")
         assert started.returncode == 0, started.stderr
-        python(tmp_path, "raftlab.fault_scenario", f"--dir={folder}", "--new-cluster")
+        python(tmp_path, "raftlab.experiments.fault_scenario", f"--dir={folder}", "--new-cluster")
     finally:
         python(tmp_path, *local, "down", f"--dir={folder}")
 

@@ -27,7 +27,7 @@ def ask(name: str, *requests: dict[str, str], user: str = "postgres") -> list[di
 
 
 def run(name: str, *arguments: str, text: str = "", user: str = "postgres") -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-P", "-m", f"raftlab.foreign.databases.{name}", *arguments]
+    command = [sys.executable, "-P", "-m", f"raftlab.servers.databases.{name}", *arguments]
     environment = {name: value for name, value in os.environ.items() if not name.startswith("PG")}
     return subprocess.run(command, input=text, capture_output=True, text=True, env=environment | {"PGUSER": user})
 

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.reading.gather import gather
 from raftlab.experiments.our_nodes.local import Local
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
+from raftlab.verdict.check import check_run
+from raftlab.verdict.reading.gather import gather
 from tests.sampling import sweep
 from tests.verdicts import assert_passes
 from tests.waiting import wait_until
@@ -75,7 +75,7 @@ def test_real_node_that_votes_twice_is_found(tmp_path):
 def test_killed_runner_leaves_no_fault(tmp_path):
     """SIGKILL during a partition: the nodes stop, and their keys and data are gone."""
     (tmp_path / "long.yaml").write_text(PARTITION)
-    command = [sys.executable, "-m", "raftlab.cli", "experiment", "run", "long.yaml", "--on", "local"]
+    command = [sys.executable, "-m", "raftlab", "experiment", "run", "long.yaml", "--on", "local"]
     with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as runner:
         assert runner.stdout is not None
         try:

@@ -20,8 +20,8 @@ from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.config import ClientConfig, Endpoint
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.wire.client_messages import Status
-from raftlab.node_simulator.registry import Registry
-from raftlab.node_simulator.registry_history import Kind
+from raftlab.simulation.nodes.registry import Registry
+from raftlab.simulation.nodes.registry_history import Kind
 from tests.lone_node import lone_node
 from tests.waiting import TIMEOUT_S, wait_until
 

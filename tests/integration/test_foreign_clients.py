@@ -6,9 +6,9 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from raftlab.foreign.clients import workload
-from raftlab.foreign.description.server_format import HttpClient, Read, Request, Write
-from raftlab.remote.connection import start_process
+from raftlab.clusters.connection import start_process
+from raftlab.servers.clients import workload
+from raftlab.servers.server_yaml.server_format import HttpClient, Read, Request, Write
 from tests.waiting import wait_until
 
 pytestmark = pytest.mark.servers

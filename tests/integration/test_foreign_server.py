@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from raftlab.remote.linux import namespaces
+from raftlab.clusters.linux import namespaces
 from tests.servers.foreign import HTTP, MISTAKES, SERVERS, WITHOUT_QUORUM, quoted, raftlab, run_experiment, write_server
 from tests.verdicts import stall_in_output
 from tests.waiting import wait_until
@@ -235,7 +235,7 @@ def test_lab_that_stands_still_is_named_first(tmp_path):
     """Its three processes stop for longer than the fault lasts."""
     write_server(tmp_path)
     (tmp_path / "short.yaml").write_text(SHORT.replace("3s", "2s"))
-    command = [sys.executable, "-m", "raftlab.cli", "experiment", "run", "short.yaml", "--server", "server.yaml"]
+    command = [sys.executable, "-m", "raftlab", "experiment", "run", "short.yaml", "--server", "server.yaml"]
     with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as lab:
         assert lab.stdout is not None
         while " partition n" not in (line := lab.stdout.readline()):
@@ -271,7 +271,7 @@ def test_killed_lab_leaves_no_process(tmp_path):
     text = (tmp_path / "server.yaml").read_text()
     (tmp_path / "start.sh").write_text('setsid sleep 600 &\nexec "$@"\n')
     (tmp_path / "server.yaml").write_text(text.replace("node: ", "node: sh ./start.sh "))
-    command = [sys.executable, "-m", "raftlab.cli", "experiment", "run", "leader-paused", "--server", "server.yaml"]
+    command = [sys.executable, "-m", "raftlab", "experiment", "run", "leader-paused", "--server", "server.yaml"]
     with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True, start_new_session=True) as lab:
         assert lab.stdout is not None
         while " pause n" not in (line := lab.stdout.readline()):

@@ -10,7 +10,7 @@ import pytest
 from testinfra.backend.local import LocalBackend
 from testinfra.host import Host
 
-from raftlab.image_programs import netstat, ps
+from tools.images.programs import netstat, ps
 
 pytestmark = [
     pytest.mark.packaging,

@@ -8,10 +8,10 @@ from contextlib import ExitStack, closing
 
 import pytest
 
-from raftlab.foreign.description.node_commands import own_hosts
-from raftlab.foreign.network import switch as switch_module
-from raftlab.remote.connection import start_process
-from raftlab.remote.linux.namespaces import HUB
+from raftlab.clusters.connection import start_process
+from raftlab.clusters.linux.namespaces import HUB
+from raftlab.servers.network import switch as switch_module
+from raftlab.servers.server_yaml.node_commands import own_hosts
 from tests.waiting import TIMEOUT_S, wait_until
 
 pytestmark = [pytest.mark.namespaces, pytest.mark.servers]

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.remote.kubernetes import partition_proof
-from raftlab.remote.kubernetes.privileged_faults import Machine
+from raftlab.clusters.kubernetes import partition_proof
+from raftlab.clusters.kubernetes.privileged_faults import Machine
 from tests.integration.control_groups import remove_group
 from tests.network import own_network
 from tests.waiting import TIMEOUT_S, wait_until
@@ -111,7 +111,7 @@ def test_cut_leaves_only_the_allowed_addresses_and_ends_by_itself(pod: str) -> N
 
 
 def test_cut_ends_with_a_killed_process(pod: str) -> None:
-    code = "from raftlab.remote.kubernetes.privileged_faults import Machine; "
+    code = "from raftlab.clusters.kubernetes.privileged_faults import Machine; "
     code += f"print(Machine().cut({pod!r}, [{ALLOWED!r}], 60)); input()"
     with subprocess.Popen([sys.executable, "-c", code], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert process.stdout

@@ -18,8 +18,8 @@ from raft_zmq.client import config
 from raft_zmq.client.client import RaftClient
 from raft_zmq.local import cluster as local
 from raft_zmq.wire.commands import ReleaseLock, decode_client_command
-from raftlab.events.sources import read_folder
-from raftlab.learning.classroom.mark_table import MarkTable, columns
+from raftlab.classroom.mark_table import MarkTable, columns
+from raftlab.clusters.log_command.sources import read_folder
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.marks import marks_of, total
 from raftlab.learning.runtime.load import load

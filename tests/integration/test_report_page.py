@@ -10,16 +10,16 @@ import pytest
 from click.testing import CliRunner
 from playwright.sync_api import Browser, Page, sync_playwright
 
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import FaultScenario, Reached
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.verdict import Violation, of
-from raftlab.experiments.commands.experiment import experiment
-from raftlab.report.command import report
-from raftlab.rules import FAULT_SCENARIO
-from raftlab.simulator.known_bugs import BUGS
-from raftlab.simulator.run import Result, run_plan
-from raftlab.simulator.run_folder import write_run
+from raftlab.base.rules import FAULT_SCENARIO
+from raftlab.cli.experiment import experiment
+from raftlab.simulation.core.known_bugs import BUGS
+from raftlab.simulation.core.run import Result, run_plan
+from raftlab.simulation.core.run_folder import write_run
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import FaultScenario, Reached
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.command import report
+from raftlab.verdict.verdict import Violation, of
 from tests.browser import launch_chromium, watch
 from tests.unit.report.faulty_samples import put, ts
 from tests.unit.verify_samples import Sample

@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.foreign.clients import certificates
-from raftlab.foreign.clients.drivers import Http
-from raftlab.foreign.databases.redis import Redis
-from raftlab.foreign.description.server_format import HttpClient, Read, Write
+from raftlab.servers.clients import certificates
+from raftlab.servers.clients.drivers import Http
+from raftlab.servers.databases.redis import Redis
+from raftlab.servers.server_yaml.server_format import HttpClient, Read, Write
 from tests.ports import free_port
 from tests.waiting import wait_until
 

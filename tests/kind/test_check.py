@@ -3,9 +3,9 @@
 import msgspec
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.verdict import Verdict
+from raftlab.verdict.check import check_run
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.verdict import Verdict
 from tests.commands import run
 from tests.kind.release import temporary
 from tests.waiting import wait_until

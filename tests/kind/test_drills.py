@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.drills.table import DRILLS
+from raftlab.experiments.drills.table import DRILLS
 from tests.infra.named_tests import ROOT
 
 pytestmark = [pytest.mark.drills, pytest.mark.nightly, pytest.mark.timeout(1200)]

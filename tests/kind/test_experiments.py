@@ -13,9 +13,9 @@ from pathlib import Path
 
 import pytest
 
+from raftlab.clusters.kubernetes.pods import NODES as NODE_PODS
 from raftlab.experiments.our_nodes import kubernetes
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
-from raftlab.remote.kubernetes.pods import NODES as NODE_PODS
 from tests.kind.release import NODES, QUOTA, Release
 from tests.sampling import sweep
 from tests.verdicts import assert_passes
@@ -77,7 +77,7 @@ def test_interrupted_runner_leaves_no_fault(
 ) -> None:
     """During a partition: the nodes end the partition, also if one restarts, and the pod with the clients ends."""
     (tmp_path / "long.yaml").write_text(PARTITION)
-    command = [sys.executable, "-m", "raftlab.cli", "experiment", "run", "long.yaml", "--on", "kubernetes"]
+    command = [sys.executable, "-m", "raftlab", "experiment", "run", "long.yaml", "--on", "kubernetes"]
     command += [f"--context={lab.context}", f"--namespace={lab.namespace}"]
 
     def isolated() -> list[str]:

@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from raftlab.foreign.pods.generated_objects import SELECTOR
+from raftlab.servers.pods.generated_objects import SELECTOR
 from tests.commands import run
 from tests.conftest import LAB_CONTEXT
 from tests.kind.release import CLUSTER
@@ -163,7 +163,7 @@ def test_correct_server_survives_a_power_failure_in_another_cluster(tmp_path, la
 def test_killed_lab_leaves_nothing_in_the_cluster(tmp_path):
     shutil.copy(SERVERS / "small_raft.py", tmp_path)
     (tmp_path / "server.yaml").write_text(f"node: python3 small_raft.py {PEERS}{HTTP}")
-    command = [sys.executable, "-m", "raftlab.cli", *IN_CLUSTER, "leader-killed"]
+    command = [sys.executable, "-m", "raftlab", *IN_CLUSTER, "leader-killed"]
     environment = {**os.environ, "PYTHONUNBUFFERED": "1"}
     with subprocess.Popen(command, cwd=tmp_path, env=environment, stdout=subprocess.PIPE, text=True) as lab:
         assert next((line for line in lab.stdout if "kill server-" in line), None), "the experiment runs"

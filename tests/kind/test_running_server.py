@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.foreign.pods.lab_pods import SELECTOR
+from raftlab.servers.pods.lab_pods import SELECTOR
 from tests.conftest import LAB_CONTEXT
 from tests.kind.release import QUOTA, Release
 from tests.servers.foreign import HTTP, SERVERS, WITHOUT_QUORUM, raftlab
@@ -121,7 +121,7 @@ def test_tenant_cuts_with_a_policy_or_learns_why_not(tmp_path, tenant):
 
 def test_killed_lab_leaves_no_policy(tmp_path, tenant):
     describe(tmp_path, "keeps")
-    command = [sys.executable, "-m", "raftlab.cli", "experiment", "run", "leader-isolated", *tenant, "--yes"]
+    command = [sys.executable, "-m", "raftlab", "experiment", "run", "leader-isolated", *tenant, "--yes"]
     with subprocess.Popen(command, cwd=tmp_path) as lab:
         try:
             wait_until(lambda: lab.poll() is not None or "NetworkPolicy" in guests(), "the cut", timeout_s=START_S)
@@ -151,7 +151,7 @@ def test_isolated_leader_that_acknowledges_writes_fails(tmp_path):
 
 def test_killed_lab_leaves_nothing_beside_a_running_server(tmp_path):
     describe(tmp_path, "keeps")
-    command = [sys.executable, "-m", "raftlab.cli", "experiment", "run", "leader-isolated", *PLACE, "--yes"]
+    command = [sys.executable, "-m", "raftlab", "experiment", "run", "leader-isolated", *PLACE, "--yes"]
     environment = {**os.environ, "PYTHONUNBUFFERED": "1"}
     with subprocess.Popen(command, cwd=tmp_path, env=environment, stdout=subprocess.PIPE, text=True) as lab:
         line = next(line for line in lab.stdout if "partition keeps-" in line)

@@ -59,7 +59,7 @@ def install_oldest_with_uv(wheel: Path, folder: Path) -> None:
 def test_readme_works_in_an_empty_folder(wheel: Path, tmp_path: Path) -> None:
     installed, folder = tmp_path / "installed", tmp_path / "empty"
     install_oldest_with_uv(wheel, installed)
-    copy = "from pathlib import Path; from raftlab.installed import write_wheel; write_wheel(Path())"
+    copy = "from pathlib import Path; from raftlab.base.installed import write_wheel; write_wheel(Path())"
     run(installed / "bin" / "python", "-c", copy, folder=tmp_path)
     assert files(tmp_path / wheel.name) == files(wheel), "a bug report installs the same"
     folder.mkdir()

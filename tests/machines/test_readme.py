@@ -110,5 +110,5 @@ def check_installation(checkout: Path) -> None:
     if LIKE_MACOS:  # only Linux copies its Python into pods
         python = "copy/loader --library-path copy/lib copy/bin/python -I"
         show_module = f"{python} -c 'import raftlab; print(raftlab.__file__)'"
-        shown = shell(f".venv/bin/python -m raftlab.foreign.pods.portable_python copy; {show_module}", checkout, READER)
+        shown = shell(f".venv/bin/python -m raftlab.servers.pods.portable_python copy; {show_module}", checkout, READER)
         assert shown.startswith(f"{checkout}/copy/")

@@ -11,7 +11,7 @@ from raft_zmq.client import config
 from raft_zmq.client.engine import Engine
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wire.commands import Put
-from raftlab.workload.loop import Loop, Requests, Steps
+from raftlab.clusters.workload.loop import Loop, Requests, Steps
 
 FILL_WRITERS = 256
 FILL_WRITE_S = 60.0

@@ -50,7 +50,7 @@ def raftlab(folder, *arguments):
 
 
 def _run_once(folder, arguments):
-    command = [sys.executable, "-m", "raftlab.cli", *arguments]
+    command = [sys.executable, "-m", "raftlab", *arguments]
     done = subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     return done.returncode, " ".join(done.stdout.split())
 

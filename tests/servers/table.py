@@ -22,7 +22,7 @@ from typing import NamedTuple
 
 import click
 
-from raftlab.experiments.commands.server import TEMPLATES
+from raftlab.servers.command import TEMPLATES
 
 REAL = Path(__file__).with_name("real")
 
@@ -81,7 +81,7 @@ def write_files(pair, folder, is_safe):
 def run_once(experiment, folder):
     """The result, with the ID of the first finding."""
     arguments = ["experiment", "run", experiment, "--server", "server.yaml", "--json"]
-    done = subprocess.run([sys.executable, "-m", "raftlab.cli", *arguments], cwd=folder, capture_output=True, text=True)
+    done = subprocess.run([sys.executable, "-m", "raftlab", *arguments], cwd=folder, capture_output=True, text=True)
     with (folder / "output.txt").open("a", encoding="utf-8") as output:
         output.write(done.stderr)
     found = json.loads(done.stdout)

@@ -4,5 +4,5 @@ from tests.servers.assignment import EXAMPLE
 
 
 def test_lab_client_is_the_template():
-    template = EXAMPLE.parents[1] / "raftlab/foreign/templates/go-rpc/lab-client.go"
+    template = EXAMPLE.parents[1] / "raftlab/servers/templates/go-rpc/lab-client.go"
     assert (EXAMPLE / "lab-client.go").read_text() == template.read_text()

@@ -6,9 +6,9 @@ from raftlab.learning.lessons.checks.every_call import RULES
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.load import load
-from raftlab.safety.lost_entries import SINGLE_SERVER
-from raftlab.safety.run import outcome_of
-from raftlab.safety.scenario import NOT_SAFETY, Outcome
+from raftlab.learning.safety.lost_entries import SINGLE_SERVER
+from raftlab.learning.safety.run import outcome_of
+from raftlab.learning.safety.scenario import NOT_SAFETY, Outcome
 from tests.simulation.planting import scenarios_in_this_process
 
 SCRIPTED = [(lesson, scenario) for lesson in LESSONS for scenario in lesson.scenarios() if not scenario.seed]

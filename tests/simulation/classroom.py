@@ -11,7 +11,7 @@ from pathlib import Path
 
 import msgspec
 
-from raftlab.learning.classroom.class_table import grade_class
+from raftlab.classroom.class_table import grade_class
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import LANGUAGES

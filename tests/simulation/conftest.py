@@ -3,7 +3,7 @@
 import pytest
 
 from raftlab.learning.runtime import processes
-from raftlab.safety import lost_entries, mixed_faults, progress
+from raftlab.learning.safety import lost_entries, mixed_faults, progress
 from tests.waiting import TIMEOUT_S
 
 

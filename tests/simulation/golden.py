@@ -32,11 +32,11 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
 from raft_zmq.sentences import sentence
 from raft_zmq.wire.commands import Get
-from raftlab.simulator.network import Conditions
-from raftlab.simulator.options import Options
-from raftlab.simulator.server import Server
-from raftlab.simulator.trace import show
-from raftlab.simulator.world import World, noop_command
+from raftlab.simulation.core.network import Conditions
+from raftlab.simulation.core.options import Options
+from raftlab.simulation.core.server import Server
+from raftlab.simulation.core.trace import show
+from raftlab.simulation.core.world import World, noop_command
 
 FOLDER = Path(__file__).parent / "golden"
 RULER = "---"

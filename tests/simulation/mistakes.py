@@ -10,8 +10,8 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from raftlab import rules
-from raftlab.fault_scenario import situations
+from raftlab.base import rules
+from raftlab.experiments.fault_scenario import situations
 from raftlab.learning.lessons.explain import Result
 from raftlab.learning.lessons.grade import LESSONS, Lesson, examine, run_lesson
 from raftlab.learning.runtime.load import load

@@ -5,7 +5,7 @@ from contextlib import AbstractContextManager
 from typing import Any
 from unittest.mock import patch
 
-from raftlab.simulator.known_bugs import BUGS
+from raftlab.simulation.core.known_bugs import BUGS
 
 
 def patched(name: str) -> AbstractContextManager[Any]:

@@ -6,8 +6,8 @@ from unittest.mock import patch
 
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
-from raftlab.safety import own_raft
-from raftlab.safety.run import outcome_of, scenarios_for
+from raftlab.learning.safety import own_raft
+from raftlab.learning.safety.run import outcome_of, scenarios_for
 from tests.simulation import designs
 
 

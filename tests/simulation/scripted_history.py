@@ -9,9 +9,9 @@ from collections import defaultdict
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import AppendEntries, Entry, EntryKind, HardState, InstallSnapshot, VoteReply, VoteRequest
 from raftlab.learning.lessons.solo import ME
-from raftlab.simulator import invariants
-from raftlab.simulator.disk import Log
-from raftlab.simulator.invariants import LEADER, Seen, View
+from raftlab.simulation.core import invariants
+from raftlab.simulation.core.disk import Log
+from raftlab.simulation.core.invariants import LEADER, Seen, View
 
 
 class History:

@@ -10,10 +10,10 @@ import msgspec
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.classroom import archives
-from raftlab.learning.classroom.archives import Space, unpack
-from raftlab.learning.classroom.exports import read_export
-from raftlab.learning.classroom.submissions import find_raft, fingerprint, gather
+from raftlab.classroom.exports import read_export
+from raftlab.classroom.submissions import find_raft, fingerprint, gather
+from raftlab.learning import archives
+from raftlab.learning.archives import Space, unpack
 from raftlab.learning.new import TEMPLATE
 from tests.simulation.archives import zipped
 
@@ -293,7 +293,7 @@ def test_other_files_of_a_project_do_not_count(own, text, other, tmp_path):
 
 @pytest.mark.parametrize("is_packed", [False, True])
 def test_large_file_takes_no_points(is_packed, tmp_path, monkeypatch):
-    monkeypatch.setattr("raftlab.learning.classroom.submissions.Space", lambda: Space(9, 5000))
+    monkeypatch.setattr("raftlab.classroom.submissions.Space", lambda: Space(9, 5000))
     files = {"a/demo.mp4": "x" * 5001, "a/my_raft.py": RAFT}
     if is_packed:
         files = {"a.zip": zipped(files, zipfile.ZIP_DEFLATED)}

@@ -13,9 +13,9 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.classroom import grading
-from raftlab.learning.classroom.class_table import grade_class
-from raftlab.learning.command import grade
+from raftlab.classroom import grading
+from raftlab.classroom.class_table import grade_class
+from raftlab.cli.grade import grade
 from raftlab.learning.lessons.explain import Failure, Result
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.scenarios.election import start_election
@@ -445,7 +445,7 @@ def test_table_opened_in_a_run_loses_nothing(school, monkeypatch):
 
     school.write("new")
     with monkeypatch.context() as locked:
-        locked.setattr("raftlab.learning.classroom.mark_table.write", refuse)
+        locked.setattr("raftlab.classroom.mark_table.write", refuse)
         with pytest.raises(SettingsError, match=r"marks-unsaved\.csv"):
             school.grade()
     graded = len(school.graded)
@@ -500,8 +500,8 @@ def test_whole_class_in_real_lessons(tmp_path, monkeypatch):
     # This scenario needs few servers, each of which is a new process.
     short = msgspec.structs.replace(LESSON, functions=(start_election,))
     monkeypatch.setattr("raftlab.learning.lessons.grade.SEEDS", 0)
-    monkeypatch.setattr("raftlab.learning.command.read_course", lambda _: Course([short]))
-    monkeypatch.setattr("raftlab.learning.command.cores", lambda: 1)
+    monkeypatch.setattr("raftlab.cli.grade.read_course", lambda _: Course([short]))
+    monkeypatch.setattr("raftlab.cli.grade.cores", lambda: 1)
     solution = SOLUTION.read_text()
     files = {
         "Ana García_1_file_/src/raft (2).py": solution,

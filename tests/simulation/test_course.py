@@ -13,11 +13,11 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.classroom.course import course
-from raftlab.learning.classroom.course_file import NAME, read_course
-from raftlab.learning.classroom.similarity import runs_of, similar
-from raftlab.learning.classroom.workers import in_order
-from raftlab.learning.command import grade
+from raftlab.classroom.course import course
+from raftlab.classroom.course_file import NAME, read_course
+from raftlab.classroom.similarity import runs_of, similar
+from raftlab.classroom.workers import in_order
+from raftlab.cli.grade import grade
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.marks import LessonMarks
 from raftlab.learning.lessons.syllabus import Course

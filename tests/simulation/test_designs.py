@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from raftlab.learning.lessons.grade import LESSONS
-from raftlab.safety.run import run_tests
+from raftlab.learning.safety.run import run_tests
 from tests.sampling import sweep
 from tests.simulation.accusations import IN_LESSONS, failed_safety_tests, lost_points
 from tests.simulation.designs import DESIGNS, source

@@ -10,9 +10,9 @@ pytestmark = [pytest.mark.engine, pytest.mark.slow]
 
 PROGRAM = """
 import hashlib, sys
-from raftlab.simulator.plan import draw
-from raftlab.simulator.run import run_plan
-from raftlab.simulator.trace import as_text
+from raftlab.simulation.core.plan import draw
+from raftlab.simulation.core.run import run_plan
+from raftlab.simulation.core.trace import as_text
 for seed in sys.argv[1:]:
     _, world = run_plan(draw(int(seed)))
     print(hashlib.sha256("\\n".join(as_text(world.trace)).encode()).hexdigest())

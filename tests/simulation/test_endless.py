@@ -7,11 +7,11 @@ from types import SimpleNamespace
 
 import pytest
 
+from raftlab.base.texts import Text, from_json
+from raftlab.browser import grading
+from raftlab.browser.bridge import Bridge
+from raftlab.browser.playground import own_raft
 from raftlab.learning.runtime import endless
-from raftlab.playground import own_raft
-from raftlab.site import grading
-from raftlab.site.bridge import Bridge
-from raftlab.texts import Text, from_json
 from tests.simulation.mistakes import EXAMPLE
 
 pytestmark = [pytest.mark.grader, pytest.mark.site]

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from raftlab.experiments.commands.experiment import experiment
+from raftlab.cli.experiment import experiment
 from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run

@@ -2,8 +2,8 @@
 
 import pytest
 
-from raftlab.experiments.commands.selection import select
-from raftlab.experiments.platforms import PLATFORMS, options_of
+from raftlab.cli.experiment_selection import select
+from raftlab.cli.platforms import PLATFORMS, options_of
 from tests.simulation import generated_designs
 
 pytestmark = pytest.mark.experiments

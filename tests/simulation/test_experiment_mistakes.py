@@ -15,8 +15,8 @@ from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
-from raftlab.simulator.disk import Disk
-from raftlab.simulator.server import Server
+from raftlab.simulation.core.disk import Disk
+from raftlab.simulation.core.server import Server
 from tests.sampling import nightly
 from tests.simulation.patched_bugs import patched
 

@@ -6,9 +6,9 @@ from itertools import pairwise
 import pytest
 from click.testing import CliRunner
 
-from raftlab.checker.reading.gather import gather
 from raftlab.cli import raftlab
 from raftlab.experiments.plan import catalog
+from raftlab.verdict.reading.gather import gather
 from tests.sampling import sweep
 from tests.unit.report.pages import answers_of, count_sentences, opening_answer, stories_of
 

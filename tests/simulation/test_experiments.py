@@ -10,10 +10,12 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from raft_zmq.errors import SettingsError
-from raftlab.actions import ACTIONS
-from raftlab.checker.facts import Histories
-from raftlab.checker.verdict import Violation
-from raftlab.experiments.commands.experiment import experiment
+from raftlab.base.actions import ACTIONS
+from raftlab.base.history import Operation
+from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.recording import Playground
+from raftlab.cli.experiment import experiment
+from raftlab.cli.platforms import PLACES, PLATFORMS, options_of
 from raftlab.experiments.judging.expectations import CHECKS, Evidence, Observed
 from raftlab.experiments.judging.judge import check, verdict
 from raftlab.experiments.judging.situations import SITUATIONS
@@ -22,11 +24,9 @@ from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Expectations, Step, schedule
 from raftlab.experiments.plan.targets import Fault
-from raftlab.experiments.platforms import PLACES, PLATFORMS, options_of
 from raftlab.experiments.run import run
-from raftlab.history import Operation
-from raftlab.playground.plan import Plan
-from raftlab.playground.recording import Playground
+from raftlab.verdict.facts import Histories
+from raftlab.verdict.verdict import Violation
 from tests.sampling import sweep
 
 pytestmark = pytest.mark.experiments

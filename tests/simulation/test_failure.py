@@ -6,15 +6,15 @@ from collections import Counter
 import pytest
 from click.testing import CliRunner
 
-from raftlab.checker.reading.gather import MESSAGES_FILE
-from raftlab.checker.verdict import Violation
-from raftlab.node_simulator.command import simulate
-from raftlab.simulator import command
-from raftlab.simulator.known_bugs import BUGS, find
-from raftlab.simulator.network import NORMAL
-from raftlab.simulator.run import Result, run_plan
-from raftlab.simulator.run_folder import write_run
-from raftlab.simulator.world import World
+from raftlab.simulation.command import simulate
+from raftlab.simulation.core import command
+from raftlab.simulation.core.known_bugs import BUGS, find
+from raftlab.simulation.core.network import NORMAL
+from raftlab.simulation.core.run import Result, run_plan
+from raftlab.simulation.core.run_folder import write_run
+from raftlab.simulation.core.world import World
+from raftlab.verdict.reading.gather import MESSAGES_FILE
+from raftlab.verdict.verdict import Violation
 
 pytestmark = pytest.mark.engine
 

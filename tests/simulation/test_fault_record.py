@@ -2,16 +2,16 @@
 
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.explaining.fault_words import fault_label
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.verdict import Violation
 from raftlab.learning.lessons import run_page
 from raftlab.learning.lessons.cluster import Cluster
-from raftlab.report.picture import FAULTS_MAX, draw
-from raftlab.report.timeline import build_timeline
-from raftlab.simulator.network import bridge, one_way, split
-from raftlab.simulator.trace import utc
+from raftlab.simulation.core.network import bridge, one_way, split
+from raftlab.simulation.core.trace import utc
+from raftlab.verdict.check import check_run
+from raftlab.verdict.explaining.fault_words import fault_label
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.picture import FAULTS_MAX, draw
+from raftlab.verdict.report.timeline import build_timeline
+from raftlab.verdict.verdict import Violation
 from tests.unit.report.pages import stories_of
 
 pytestmark = pytest.mark.experiments

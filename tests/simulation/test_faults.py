@@ -10,13 +10,13 @@ import msgspec
 import pytest
 
 from raft_zmq.wire.client_messages import Done, Unknown
-from raftlab.simulator import network
-from raftlab.simulator.faults import Fault
-from raftlab.simulator.options import Options
-from raftlab.simulator.plan import Plan
-from raftlab.simulator.run import AGREEMENT_S_MAX, run_plan
-from raftlab.simulator.trace import as_text
-from raftlab.simulator.world import World, noop_command
+from raftlab.simulation.core import network
+from raftlab.simulation.core.faults import Fault
+from raftlab.simulation.core.options import Options
+from raftlab.simulation.core.plan import Plan
+from raftlab.simulation.core.run import AGREEMENT_S_MAX, run_plan
+from raftlab.simulation.core.trace import as_text
+from raftlab.simulation.core.world import World, noop_command
 
 pytestmark = [pytest.mark.engine, pytest.mark.slow]
 

@@ -4,7 +4,7 @@ from functools import partial
 
 import pytest
 
-from raftlab import rules
+from raftlab.base import rules
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.runtime.load import load

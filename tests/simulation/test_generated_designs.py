@@ -15,9 +15,9 @@ from raftlab.learning.lessons.lab import Lab, Scenario
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.observer import Observer
-from raftlab.safety import lost_entries, mixed_faults, progress
-from raftlab.safety.random_run import RandomRun
-from raftlab.safety.run import run_tests
+from raftlab.learning.safety import lost_entries, mixed_faults, progress
+from raftlab.learning.safety.random_run import RandomRun
+from raftlab.learning.safety.run import run_tests
 from tests.sampling import sweep
 from tests.simulation.accusations import IN_LESSONS, failed_safety_tests, lost_points
 from tests.simulation.generated_designs import CHOICES, IN_THE_MANUAL, name_of, pairwise_designs, write

@@ -9,8 +9,8 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.classroom.course import course
-from raftlab.learning.classroom.gradebook import fill
+from raftlab.classroom.course import course
+from raftlab.classroom.gradebook import fill
 from tests.simulation.archives import zipped
 
 pytestmark = pytest.mark.grader

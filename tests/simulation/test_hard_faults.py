@@ -5,9 +5,9 @@ import pytest
 
 from raft_zmq.wire.client_messages import Done, Response
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
-from raftlab.simulator import network
-from raftlab.simulator.server import STAGES
-from raftlab.simulator.world import World
+from raftlab.simulation.core import network
+from raftlab.simulation.core.server import STAGES
+from raftlab.simulation.core.world import World
 
 pytestmark = pytest.mark.engine
 

@@ -14,17 +14,17 @@ for missing in ("client", "zmq", "yaml", "zlib_ng", "prometheus_client"):
 import pkgutil
 from importlib import import_module
 
-import raftlab.checker
+import raftlab.verdict
 import raftlab.learning.lessons
 import raftlab.learning.runtime
-import raftlab.simulator
+import raftlab.simulation.core
 
-for package in (raftlab.checker, raftlab.learning.lessons, raftlab.learning.runtime, raftlab.simulator):
+for package in (raftlab.verdict, raftlab.learning.lessons, raftlab.learning.runtime, raftlab.simulation.core):
     for module in pkgutil.walk_packages(package.__path__, package.__name__ + "."):
         import_module(module.name)
 
-from raftlab.simulator.plan import draw
-from raftlab.simulator.run import run_plan
+from raftlab.simulation.core.plan import draw
+from raftlab.simulation.core.run import run_plan
 
 result, _ = run_plan(draw(1))
 assert not result.failure, result.failure

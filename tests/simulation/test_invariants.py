@@ -7,9 +7,7 @@ import pytest
 
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import AppendReply, Entry, EntryKind, HardState, SnapshotReply, VoteReply, VoteRequest
-from raftlab.checker.check import CHECKS
-from raftlab.checker.explaining.usual_causes import USUAL_CAUSES
-from raftlab.rules import (
+from raftlab.base.rules import (
     APPLYING_YIELDS,
     ENGINE_GUARANTEES,
     NEEDED_ENTRIES_ARE_KEPT,
@@ -17,9 +15,11 @@ from raftlab.rules import (
     RULES,
     SAFETY_TESTS,
 )
-from raftlab.simulator import checker, invariants
-from raftlab.simulator.disk import Log
-from raftlab.simulator.invariants import Seen, View
+from raftlab.simulation.core import checker, invariants
+from raftlab.simulation.core.disk import Log
+from raftlab.simulation.core.invariants import Seen, View
+from raftlab.verdict.check import CHECKS
+from raftlab.verdict.explaining.usual_causes import USUAL_CAUSES
 
 pytestmark = pytest.mark.engine
 

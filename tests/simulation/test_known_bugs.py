@@ -2,8 +2,8 @@
 
 import pytest
 
-from raftlab.simulator.known_bugs import BUGS, CAUGHT, DOCUMENT, find, table
-from raftlab.simulator.server import no_bug
+from raftlab.simulation.core.known_bugs import BUGS, CAUGHT, DOCUMENT, find, table
+from raftlab.simulation.core.server import no_bug
 from tests.sampling import sweep
 
 pytestmark = pytest.mark.engine
@@ -34,4 +34,4 @@ def test_every_rule_of_the_list_is_broken_once():
 
 
 def test_the_document_lists_the_bugs():
-    assert table() + "\n" in DOCUMENT.read_text(), "run: python -m raftlab.simulator.known_bugs"
+    assert table() + "\n" in DOCUMENT.read_text(), "run: python -m raftlab.simulation.core.known_bugs"

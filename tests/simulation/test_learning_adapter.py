@@ -14,7 +14,7 @@ from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.observer import Observer
-from raftlab.simulator.world import World
+from raftlab.simulation.core.world import World
 
 pytestmark = pytest.mark.grader
 

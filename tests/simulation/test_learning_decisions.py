@@ -10,7 +10,7 @@ from raft_zmq.core.inputs import Tick
 from raft_zmq.events import LogTruncated, VoteRefused
 from raftlab.learning import VoteReply
 from raftlab.learning.runtime.bootstrap import factory
-from raftlab.simulator.invariants import Seen
+from raftlab.simulation.core.invariants import Seen
 from tests.simulation.designs import EAGER, SOLUTION
 from tests.unit.raft_server import Server, append, ask_vote, log
 

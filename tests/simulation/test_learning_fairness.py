@@ -5,13 +5,13 @@ from functools import partial
 import pytest
 from click.testing import CliRunner
 
-from raftlab.learning.command import grade
+from raftlab.cli.grade import grade
 from raftlab.learning.lessons import run_page
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.lab import Lab, Scenario
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.runtime.load import load
-from raftlab.safety.run import run_tests
+from raftlab.learning.safety.run import run_tests
 from tests.simulation.designs import EAGER, SOLUTION
 from tests.simulation.mistakes import named
 from tests.simulation.planting import first_violation

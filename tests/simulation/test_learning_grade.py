@@ -11,8 +11,8 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
+from raftlab.cli.grade import grade
 from raftlab.learning import template
-from raftlab.learning.command import grade
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.grade import INCLUDED, LESSONS, run_lesson
 from raftlab.learning.runtime.limits import RESPONSE_S_MAX

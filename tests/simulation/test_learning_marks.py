@@ -5,7 +5,7 @@ from functools import partial
 import msgspec
 import pytest
 
-from raftlab.learning.classroom.similarity import runs_of, similar
+from raftlab.classroom.similarity import runs_of, similar
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.explain import Failure, Result
 from raftlab.learning.lessons.grade import LESSONS, SEEDS, examine, run_all
@@ -84,7 +84,7 @@ def test_harmless_failure_does_not_hide_a_safety_violation(hint_lines, fits, cap
 @pytest.mark.parametrize(
     ("line", "loads"),
     [
-        ("from raftlab.learning.classroom.examples.my_raft import MyRaft", True),
+        ("from raftlab.classroom.examples.my_raft import MyRaft", True),
         ("MyRaft = runpy.run_path(similarity.EXAMPLES / 'my_raft.py')['MyRaft']", True),
         ("exec(next(Path(raftlab.__file__).parent.rglob('my_raft.py')).read_text())", True),
         ("from my_raft import MyRaft  # not examples/my_raft.py", False),

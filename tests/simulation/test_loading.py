@@ -7,10 +7,10 @@ import sys
 import pytest
 from click.testing import CliRunner
 
-from raftlab.experiments.commands.experiment import experiment
+from raftlab.cli.experiment import experiment
 from raftlab.learning.runtime.load import load_factory
 from raftlab.learning.runtime.sources import sources_of
-from raftlab.simulator.world import World
+from raftlab.simulation.core.world import World
 from tests.sampling import sweep
 from tests.simulation.generated_designs import name_of, pairwise_designs, source, write
 

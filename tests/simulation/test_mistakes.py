@@ -7,9 +7,8 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker import printed_verdict
-from raftlab.fault_scenario import driver, run
-from raftlab.fault_scenario.phases import PHASES
+from raftlab.experiments.fault_scenario import driver, run
+from raftlab.experiments.fault_scenario.phases import PHASES
 from raftlab.learning.lessons.explain import attempt, fails
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all, run_lesson
 from raftlab.learning.lessons.marks import marks_of
@@ -17,6 +16,7 @@ from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.output import TextOutput
 from raftlab.learning.runtime.limits import PRINTED_CHARACTERS_MAX, PRINTED_LINES_MAX
 from raftlab.learning.runtime.load import load
+from raftlab.verdict import printed_verdict
 from tests.simulation.mistakes import (
     DOCUMENT,
     IN_LESSONS,

@@ -22,8 +22,8 @@ from raftlab.learning.lessons.mit.probes import unreachable
 from raftlab.learning.lessons.mit.simulation import FRAME
 from raftlab.learning.lessons.scenarios import election, replication
 from raftlab.learning.lessons.solo import SAVES, Solo
-from raftlab.mit.build import build
-from raftlab.mit.solution import find_solution, require_solution
+from raftlab.learning.mit.build import build
+from raftlab.learning.mit.solution import find_solution, require_solution
 from tests.sampling import nightly, sweep
 from tests.simulation import mit
 from tests.simulation.mit import BUG_VARIABLE, BUGS, Bug, adding

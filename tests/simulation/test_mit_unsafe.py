@@ -5,8 +5,8 @@ import pytest
 from raftlab.learning.lessons.grade import LESSONS, run_all
 from raftlab.learning.lessons.mit.examine import Examiner
 from raftlab.learning.lessons.mit.wording import NEVER_SENT
-from raftlab.mit.build import build
-from raftlab.mit.solution import require_solution
+from raftlab.learning.mit.build import build
+from raftlab.learning.mit.solution import require_solution
 from tests.sampling import nightly
 from tests.simulation import mit
 

@@ -8,8 +8,8 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
+from raftlab.cli.grade import grade
 from raftlab.learning import Entry
-from raftlab.learning.command import grade
 from raftlab.learning.runtime.languages import TEMPLATES, built
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.program import ProgramError

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from raftlab.learning.command import grade
+from raftlab.cli.grade import grade
 from tests.sampling import slow
 from tests.simulation.mistakes import ROOT
 

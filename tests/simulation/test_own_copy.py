@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from raftlab.cli.grade import grade
 from raftlab.experiments.our_nodes.unsupported import unsupported_by
-from raftlab.learning.classroom import own_copy
-from raftlab.learning.command import grade
-from raftlab.safety.command import safety
+from raftlab.learning import own_copy
+from raftlab.learning.safety.command import safety
 from tests.simulation.mistakes import SOLUTION
 
 pytestmark = pytest.mark.grader

@@ -10,13 +10,13 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from raftlab.learning.classroom.course_file import as_line
-from raftlab.learning.command import grade
+from raftlab.browser import grading
+from raftlab.browser.bridge import Bridge
+from raftlab.browser.playground import own_raft
+from raftlab.classroom.course_file import as_line
+from raftlab.cli.grade import grade
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.syllabus import Course
-from raftlab.playground import own_raft
-from raftlab.site import grading
-from raftlab.site.bridge import Bridge
 from tests.sampling import nightly
 from tests.simulation.mistakes import EXAMPLE, ROOT, named
 

@@ -7,11 +7,11 @@ import pytest
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, EntryKind, HardState
 from raft_zmq.core.ready import Ready
-from raftlab.simulator import network
-from raftlab.simulator.clock import Clock
-from raftlab.simulator.disk import Disk, Snapshot, seal
-from raftlab.simulator.simulation import TooSlowError
-from raftlab.simulator.world import World
+from raftlab.simulation.core import network
+from raftlab.simulation.core.clock import Clock
+from raftlab.simulation.core.disk import Disk, Snapshot, seal
+from raftlab.simulation.core.simulation import TooSlowError
+from raftlab.simulation.core.world import World
 
 pytestmark = pytest.mark.engine
 

@@ -3,13 +3,13 @@
 import pytest
 from click.testing import CliRunner
 
+from raftlab.base.texts import LANGUAGES, translate
+from raftlab.browser.playground.code_line import CodeLine
+from raftlab.browser.playground.questions import draw
+from raftlab.browser.playground.run import Run
+from raftlab.browser.playground.situations import IsCommitted, MayBeLost, QuizQuestion, TwoLogs, WhoCanWin, WhoVotes
+from raftlab.browser.playground.story import may_win
 from raftlab.cli import raftlab
-from raftlab.playground.code_line import CodeLine
-from raftlab.playground.questions import draw
-from raftlab.playground.run import Run
-from raftlab.playground.situations import IsCommitted, MayBeLost, QuizQuestion, TwoLogs, WhoCanWin, WhoVotes
-from raftlab.playground.story import may_win
-from raftlab.texts import LANGUAGES, translate
 from tests.sampling import sample, sweep
 from tests.simulation.designs import ONE_ENTRY, ONLY_HEARTBEATS
 from tests.simulation.mistakes import SOLUTION
@@ -110,7 +110,7 @@ def test_each_server_has_its_own_class_attributes(tmp_path):
 
 
 def test_own_answers_of_a_student_stay(tmp_path, monkeypatch):
-    monkeypatch.setattr("raftlab.playground.questions.draw", lambda *_: [])
+    monkeypatch.setattr("raftlab.browser.playground.questions.draw", lambda *_: [])
     command = ["questions", str(tmp_path / "my_raft.py")]
     assert [CliRunner().invoke(raftlab, [*command, "--language", each]).exit_code for each in LANGUAGES] == [0, 0]
     own = (tmp_path / "my_raft-questions.md").read_bytes() + b"My answers"  # in a copy of the sheet
@@ -121,7 +121,7 @@ def test_own_answers_of_a_student_stay(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("place", ["\n<!--", "-->\n"])
 def test_answers_within_the_sheet_stay(tmp_path, monkeypatch, place):
-    monkeypatch.setattr("raftlab.playground.questions.draw", lambda *_: [])
+    monkeypatch.setattr("raftlab.browser.playground.questions.draw", lambda *_: [])
     command, file = ["questions", str(tmp_path / "my_raft.py")], tmp_path / "my_raft-questions.md"
     assert CliRunner().invoke(raftlab, command).exit_code == 0
     empty = file.read_text()

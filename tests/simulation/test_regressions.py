@@ -11,7 +11,7 @@ from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import Entry, EntryKind, HardState, InstallSnapshot, VoteRequest
 from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
-from raftlab.simulator.world import World, noop_command
+from raftlab.simulation.core.world import World, noop_command
 
 pytestmark = [pytest.mark.engine, pytest.mark.quick]
 

@@ -8,15 +8,15 @@ from click.testing import CliRunner
 from raft_zmq import events
 from raft_zmq.core import elections
 from raft_zmq.requests.reads import Reads
-from raftlab import rules
-from raftlab.node_simulator import run as nodes
-from raftlab.node_simulator.checker import Checker
-from raftlab.safety import engine
-from raftlab.safety.command import safety
-from raftlab.safety.run import run_tests
-from raftlab.safety.scenario import NOT_SAFETY
-from raftlab.simulator.checker import ViolationError
-from raftlab.simulator.simulation import TooSlowError, UndecidedError
+from raftlab.base import rules
+from raftlab.learning.safety import engine
+from raftlab.learning.safety.command import safety
+from raftlab.learning.safety.run import run_tests
+from raftlab.learning.safety.scenario import NOT_SAFETY
+from raftlab.simulation.core.checker import ViolationError
+from raftlab.simulation.core.simulation import TooSlowError, UndecidedError
+from raftlab.simulation.nodes import run as nodes
+from raftlab.simulation.nodes.checker import Checker
 from tests.sampling import sweep
 from tests.simulation.nodes.injected_bugs import BUGS
 from tests.simulation.planting import first_violation

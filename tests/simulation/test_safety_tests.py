@@ -11,11 +11,11 @@ from msgspec.structs import replace
 from raft_zmq.core import elections
 from raft_zmq.core.interface import Role
 from raft_zmq.errors import SettingsError
-from raftlab import rules
-from raftlab.safety import run
-from raftlab.safety.run import outcome_of, run_tests
-from raftlab.safety.scenario import Scenario
-from raftlab.simulator import known_bugs
+from raftlab.base import rules
+from raftlab.learning.safety import run
+from raftlab.learning.safety.run import outcome_of, run_tests
+from raftlab.learning.safety.scenario import Scenario
+from raftlab.simulation.core import known_bugs
 from tests.sampling import sweep
 from tests.simulation import designs
 from tests.simulation.nodes import injected_bugs

@@ -13,10 +13,10 @@ from raftlab.learning.lessons.solo import ME, ScriptError, Solo, append
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
-from raftlab.safety import engine, figure_2
-from raftlab.safety.peers import Peers
-from raftlab.safety.scenario import NOT_SAFETY, NotReachedError
-from raftlab.simulator.options import Options
+from raftlab.learning.safety import engine, figure_2
+from raftlab.learning.safety.peers import Peers
+from raftlab.learning.safety.scenario import NOT_SAFETY, NotReachedError
+from raftlab.simulation.core.options import Options
 from tests.simulation.generated_designs import write
 from tests.simulation.scripted_history import History
 

@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 from click.testing import CliRunner
 
-from raftlab import rules
+from raftlab.base import rules
 from raftlab.cli import raftlab
 from raftlab.learning.lessons.explain import error_in
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all

@@ -10,12 +10,12 @@ import pytest
 
 from raft_zmq.core import quorum, witness
 from raft_zmq.errors import InvariantError
-from raftlab.simulator.command import simulate
-from raftlab.simulator.faults import KINDS
-from raftlab.simulator.options import Options
-from raftlab.simulator.plan import Plan, draw
-from raftlab.simulator.run import check_linearizable, run_plan
-from raftlab.simulator.trace import as_text
+from raftlab.simulation.core.command import simulate
+from raftlab.simulation.core.faults import KINDS
+from raftlab.simulation.core.options import Options
+from raftlab.simulation.core.plan import Plan, draw
+from raftlab.simulation.core.run import check_linearizable, run_plan
+from raftlab.simulation.core.trace import as_text
 from tests.sampling import sweep
 
 pytestmark = pytest.mark.engine

@@ -2,10 +2,10 @@
 
 import pytest
 
-from raftlab.simulator.faults import Fault
-from raftlab.simulator.plan import draw
-from raftlab.simulator.run import run_plan
-from raftlab.simulator.shrink import fewest, kind_of, shrink
+from raftlab.simulation.core.faults import Fault
+from raftlab.simulation.core.plan import draw
+from raftlab.simulation.core.run import run_plan
+from raftlab.simulation.core.shrink import fewest, kind_of, shrink
 
 pytestmark = pytest.mark.engine
 

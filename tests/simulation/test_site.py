@@ -9,15 +9,17 @@ from random import Random
 import msgspec
 import pytest
 
-from raftlab import site
-from raftlab.experiments.plan.catalog import find, read
-from raftlab.learning import template
-from raftlab.playground import own_raft, story
-from raftlab.playground.experiment_file import experiment_file
-from raftlab.playground.plan import Action, Plan
-from raftlab.playground.recording import Playground, Records, ServerState, Verdict
-from raftlab.playground.run import Run
-from raftlab.playground.situations import (
+from raftlab import browser
+from raftlab.base.texts import Text, from_json
+from raftlab.browser.bridge import Bridge
+from raftlab.browser.choices import TITLES, choices
+from raftlab.browser.grading import Grader
+from raftlab.browser.playground import own_raft, story
+from raftlab.browser.playground.experiment_file import experiment_file
+from raftlab.browser.playground.plan import Action, Plan
+from raftlab.browser.playground.recording import Playground, Records, ServerState, Verdict
+from raftlab.browser.playground.run import Run
+from raftlab.browser.playground.situations import (
     COURSE,
     Figure8,
     Figure8Safe,
@@ -32,10 +34,8 @@ from raftlab.playground.situations import (
     Votes,
     WhoCanWin,
 )
-from raftlab.site.bridge import Bridge
-from raftlab.site.choices import TITLES, choices
-from raftlab.site.grading import Grader
-from raftlab.texts import Text, from_json
+from raftlab.experiments.plan.catalog import find, read
+from raftlab.learning import template
 from tests.sampling import sample, sweep
 from tests.simulation.mistakes import SOLUTION
 
@@ -43,7 +43,7 @@ pytestmark = pytest.mark.site
 
 FIRST_LINE = "        self.role = "  # of the constructor in the solution
 TEMPLATE = Path(template.__file__)
-PAGE = Path(site.__file__).parent / "page"
+PAGE = Path(browser.__file__).parent / "page"
 CHAOS = Plan(
     seed=7,
     actions=(

@@ -3,11 +3,11 @@
 import pytest
 from click.testing import CliRunner
 
+from raftlab.base.texts import translate
 from raftlab.cli import raftlab
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.load import load
-from raftlab.texts import translate
 from tests.simulation.generated_designs import PLAIN, write
 from tests.simulation.mistakes import named
 from tests.simulation.planting import first_violation

@@ -8,27 +8,27 @@ from msgspec.structs import replace
 
 from raft_zmq.events import LogTruncated
 from raft_zmq.node.process_faults import RESPONSE_S
-from raftlab.checker.check import check_run
-from raftlab.checker.explaining import outcomes
-from raftlab.checker.explaining.answers.scene import Record, Scene
-from raftlab.checker.explaining.situations import situations_of
-from raftlab.checker.node_logs.gaps import ROTATED
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.times import to_unix_s
-from raftlab.checker.verdict import Gap
-from raftlab.checker.words import utc
 from raftlab.experiments import run_folder
 from raftlab.experiments.our_nodes import simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run as run_experiment
-from raftlab.report import reported_logs, timeline
-from raftlab.report.experiment import read as read_experiment
-from raftlab.report.situations import STORIES_MAX, stories_of
-from raftlab.simulator.checker import InvariantChecker
-from raftlab.simulator.run import run_plan
-from raftlab.simulator.run_folder import write_run
-from raftlab.simulator.server import Server
-from raftlab.simulator.trace import BEGIN_S
+from raftlab.simulation.core.checker import InvariantChecker
+from raftlab.simulation.core.run import run_plan
+from raftlab.simulation.core.run_folder import write_run
+from raftlab.simulation.core.server import Server
+from raftlab.simulation.core.trace import BEGIN_S
+from raftlab.verdict.check import check_run
+from raftlab.verdict.explaining import outcomes
+from raftlab.verdict.explaining.answers.scene import Record, Scene
+from raftlab.verdict.explaining.situations import situations_of
+from raftlab.verdict.inferences.gaps import ROTATED
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report import reported_logs, timeline
+from raftlab.verdict.report.experiment import read as read_experiment
+from raftlab.verdict.report.situations import STORIES_MAX, stories_of
+from raftlab.verdict.times import to_unix_s
+from raftlab.verdict.verdict import Gap
+from raftlab.verdict.words import utc
 from tests.sampling import nightly, sweep
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.simulation.patched_bugs import patched

@@ -7,10 +7,10 @@ from typing import NamedTuple
 
 from raft_zmq.core.log import RaftLog
 from raft_zmq.core.raft import Raft
-from raftlab.checker.times import to_unix_s
-from raftlab.node_simulator.node import SimulatedNode
-from raftlab.simulator.server import Server
-from raftlab.simulator.trace import BEGIN_S
+from raftlab.simulation.core.server import Server
+from raftlab.simulation.core.trace import BEGIN_S
+from raftlab.simulation.nodes.node import SimulatedNode
+from raftlab.verdict.times import to_unix_s
 
 ROUNDING_S = 2e-6  # of a timestamp
 BAR_ROUNDING = 0.04  # in percent of a picture

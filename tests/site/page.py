@@ -10,8 +10,8 @@ import msgspec
 from playwright.sync_api import Browser, Locator, expect
 from playwright.sync_api import Page as Tab
 
-from raftlab.playground.plan import Plan
-from raftlab.playground.recording import Playground
+from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.recording import Playground
 from tests.browser import watch
 from tests.waiting import wait_until
 

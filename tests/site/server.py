@@ -10,7 +10,7 @@ from http.server import HTTPServer, SimpleHTTPRequestHandler, ThreadingHTTPServe
 from pathlib import Path
 from typing import ClassVar, NamedTuple
 
-from raftlab.site.build import build, is_current
+from raftlab.browser.build import build, is_current
 
 SITE = Path(__file__).parents[2] / "build" / "site"
 FOLDERS = ("/raft-2026/", "/raft-2027/")  # two courses on one host

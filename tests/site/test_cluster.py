@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftlab.playground.plan import Action, Plan
+from raftlab.browser.playground.plan import Action, Plan
 from tests.sampling import sweep
 from tests.site.page import MAIN, Page, native
 

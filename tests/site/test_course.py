@@ -2,8 +2,8 @@
 
 import pytest
 
-from raftlab.playground.plan import Plan
-from raftlab.playground.situations import COURSE, FourthServer
+from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.situations import COURSE, FourthServer
 from tests.sampling import nightly
 from tests.site.page import Page
 

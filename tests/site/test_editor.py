@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
+from raftlab.browser.playground.plan import Plan
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.limits import PRINTED_LINES_MAX
-from raftlab.playground.plan import Plan
 from tests.sampling import nightly, sweep
 from tests.simulation.mistakes import MISTAKES, SOLUTION
 from tests.site.page import Page

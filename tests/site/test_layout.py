@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from raftlab.playground.plan import Plan
+from raftlab.browser.playground.plan import Plan
 from tests.sampling import sweep
 from tests.site.page import HEIGHT, WIDTH, Page
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from raftlab.playground.plan import Plan
-from raftlab.site.choices import FIRST, TITLES
+from raftlab.browser.choices import FIRST, TITLES
+from raftlab.browser.playground.plan import Plan
 from tests.site.page import EDITOR, Page
 from tests.site.server import FOLDERS, python_held_back
 

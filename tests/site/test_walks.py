@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser
 
-from raftlab.playground.situations import COURSE
-from raftlab.site.choices import BUG_TITLES, TITLES
+from raftlab.browser.choices import BUG_TITLES, TITLES
+from raftlab.browser.playground.situations import COURSE
 from tests.sampling import sweep
 from tests.site.page import EDITOR, MAIN, Page, is_hint, new_visitor
 from tests.site.server import address_of, serve_site

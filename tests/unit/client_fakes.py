@@ -29,8 +29,8 @@ from raft_zmq.wire.client_messages import (
     Write,
 )
 from raft_zmq.wire.frames import PROTOCOL_VERSION, ClientHeader
-from raftlab.node_simulator.host import SimulatedHost
-from raftlab.node_simulator.network import Machine, Network
+from raftlab.simulation.nodes.host import SimulatedHost
+from raftlab.simulation.nodes.network import Machine, Network
 from tests.unit.node_status import STATUS
 
 Responder = Callable[[Request], Response | None]

@@ -11,9 +11,9 @@ import pytest
 from raft_zmq.client import command_line
 from raft_zmq.client.client import RaftClient
 from raft_zmq.host import REAL_HOST, Host
-from raftlab.node_simulator.host import SimulatedHost
-from raftlab.node_simulator.network import Machine, Network
-from raftlab.node_simulator.processes import Scheduler
+from raftlab.simulation.nodes.host import SimulatedHost
+from raftlab.simulation.nodes.network import Machine, Network
+from raftlab.simulation.nodes.processes import Scheduler
 from tests.unit.client_fakes import FakeNode, LoopbackFakeNode, SimulatedFakeNode, config
 from tests.waiting import TIMEOUT_S
 

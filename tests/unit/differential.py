@@ -13,9 +13,9 @@ from functools import cache
 from msgspec import UNSET
 from msgspec.structs import replace
 
-from raftlab.checker.checks import clients
-from raftlab.checker.facts import Histories, Run
-from raftlab.history import Operation
+from raftlab.base.history import Operation
+from raftlab.verdict.checks import clients
+from raftlab.verdict.facts import Histories, Run
 
 MIXES = ["put", "put cas", "put cas delete", "append", "put append", "incr", "put incr", "put cas append incr delete"]
 BUGS = ["none", "stale", "stale", "wrong", "twice", "aborted", "lost", "diverged"]

@@ -8,11 +8,11 @@ from types import SimpleNamespace
 import msgspec
 
 from raft_zmq.waiting import wait
-from raftlab.checker.check import check_run
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.times import to_unix_s
-from raftlab.evidence.collect import collect
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.evidence.collect import collect
+from raftlab.clusters.kubernetes.release import Release
+from raftlab.verdict.check import check_run
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.times import to_unix_s
 from tests.kubectl import Exit, chart_nodes, made
 from tests.unit.node_status import STATUS
 from tests.unit.verify_samples import MEMBERS, Sample, Writer, history_lines
@@ -47,9 +47,9 @@ def restarted(node, at_s):
 def use_clock(monkeypatch, now_s, sleep, monotonic_s=None):
     """Replace the clock of the collector alone, because other threads of this process need the real one."""
     clock = SimpleNamespace(time=now_s, monotonic=monotonic_s or now_s, sleep=sleep)
-    monkeypatch.setattr("raftlab.evidence.settling.time", clock)
+    monkeypatch.setattr("raftlab.clusters.evidence.settling.time", clock)
     survey_clock = SimpleNamespace(now_s=clock.monotonic, sleep=sleep)
-    monkeypatch.setattr("raftlab.evidence.survey.wait", partial(wait, clock=survey_clock))
+    monkeypatch.setattr("raftlab.clusters.evidence.survey.wait", partial(wait, clock=survey_clock))
 
 
 class FakeRelease:

@@ -1,8 +1,8 @@
 """Recorded operations and faults, from which the checker derives findings."""
 
-from raftlab.checker.facts import Fault
-from raftlab.checker.words import utc
-from raftlab.history import Operation
+from raftlab.base.history import Operation
+from raftlab.verdict.facts import Fault
+from raftlab.verdict.words import utc
 
 NODES = ("n1", "n2", "n3")
 BEGIN_S = 1_900_000_000

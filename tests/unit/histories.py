@@ -4,7 +4,7 @@ import heapq
 import random
 from typing import Any
 
-from raftlab.history import Operation
+from raftlab.base.history import Operation
 
 
 def operation(client: str, number: int, op: str, call: int, back: int | None, **fields: Any) -> Operation:

@@ -6,8 +6,8 @@ from typing import Any
 import msgspec
 from hypothesis import strategies as st
 
-from raftlab.checker.linearizability.model import State, effect
-from raftlab.history import Operation
+from raftlab.base.history import Operation
+from raftlab.verdict.linearizability.model import State, effect
 from tests.unit.histories import operation
 
 

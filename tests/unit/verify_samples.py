@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from raftlab.history import Operation
+from raftlab.base.history import Operation
 from tests.unit.histories import recorded
 
 MEMBERS = ("raft-0", "raft-1", "raft-2")

@@ -7,15 +7,15 @@ from typing import Any, Literal, Self
 
 import msgspec
 
-from raftlab.checker import findings as checker
-from raftlab.checker.checks import clients
-from raftlab.checker.facts import Expectation, Histories, Primary, Run
-from raftlab.checker.verdict import Checked, Violation
-from raftlab.checker.words import counted
 from raftlab.experiments.judging.majority import check_majority
 from raftlab.experiments.judging.situations import Election, Install, Limits, Seen
 from raftlab.experiments.plan.experiment_format import Experiment, seconds
 from raftlab.experiments.plan.targets import Fault
+from raftlab.verdict import findings as checker
+from raftlab.verdict.checks import clients
+from raftlab.verdict.facts import Expectation, Histories, Primary, Run
+from raftlab.verdict.verdict import Checked, Violation
+from raftlab.verdict.words import counted
 
 Status = Literal["passed", "failed", "inconclusive"]
 RULES = "raft_rules"

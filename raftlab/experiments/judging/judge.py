@@ -6,10 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from raftlab.checker.ambiguous_responses import STATUS
-from raftlab.checker.findings import NodeCrashed, WritesUnavailable
-from raftlab.checker.linearizability.final_state import CONVERGED_NS
-from raftlab.checker.words import counted, listed
+from raftlab.base.history import Operation
 from raftlab.experiments.judging.expectations import (
     FAULTS,
     LAB,
@@ -24,7 +21,10 @@ from raftlab.experiments.judging.expectations import (
 from raftlab.experiments.judging.situations import SITUATIONS, Seen, primaries, proof
 from raftlab.experiments.plan.experiment_format import HOLDS, RANDOM_GROUPS, Experiment, length_s
 from raftlab.experiments.plan.targets import Effect, Fault
-from raftlab.history import Operation
+from raftlab.verdict.ambiguous_responses import STATUS
+from raftlab.verdict.findings import NodeCrashed, WritesUnavailable
+from raftlab.verdict.linearizability.final_state import CONVERGED_NS
+from raftlab.verdict.words import counted, listed
 
 SAFETY = (RULES, MAJORITY, "lost_writes", "linearizable")  # must hold under any fault or stall
 DOUBTS = (LAB, FAULTS, MAJORITY)  # if one of these is inconclusive, the server may not be to blame

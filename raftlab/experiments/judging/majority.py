@@ -3,11 +3,11 @@
 from collections.abc import Collection, Iterator, Sequence
 from typing import Literal, NamedTuple
 
-from raftlab.checker.explaining.finding_text import headline
-from raftlab.checker.findings import WriteWithoutQuorum
-from raftlab.checker.linearizability import Operation
-from raftlab.checker.words import counted, listed
 from raftlab.experiments.plan.targets import Fault
+from raftlab.verdict.explaining.finding_text import headline
+from raftlab.verdict.findings import WriteWithoutQuorum
+from raftlab.verdict.linearizability import Operation
+from raftlab.verdict.words import counted, listed
 
 ALONE_MIN = 3  # a node may have forwarded one or two writes to another node, as a client would
 

@@ -3,9 +3,9 @@
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from raftlab.checker.findings import Finding, NodeCrashed, NodeUnresponsive, SplitBrain, WritesUnavailable
-from raftlab.checker.words import listed
 from raftlab.experiments.judging.expectations import Status
+from raftlab.verdict.findings import Finding, NodeCrashed, NodeUnresponsive, SplitBrain, WritesUnavailable
+from raftlab.verdict.words import listed
 
 
 class Responses(NamedTuple):

@@ -13,12 +13,12 @@ from typing import NamedTuple
 
 import msgspec
 
-from raftlab.checker.reading.gather import read_output
-from raftlab.checker.times import to_unix_s
-from raftlab.checker.words import counted, listed, shortened
+from raftlab.base.history import PROBE, SERVICE, Operation
 from raftlab.experiments.plan.experiment_format import SHAPES
 from raftlab.experiments.plan.targets import Fault
-from raftlab.history import PROBE, SERVICE, Operation
+from raftlab.verdict.reading.gather import read_output
+from raftlab.verdict.times import to_unix_s
+from raftlab.verdict.words import counted, listed, shortened
 
 PENDING_S = 1.0  # minimum time before a client gives up on a request
 SYNCED_S = 10.0  # a node that acknowledges writes and uses its data directory has synced within this time

@@ -11,16 +11,16 @@ import click
 from raft_zmq.errors import RaftLabError
 from raft_zmq.own_files import make_directory
 from raft_zmq.waiting import wait
-from raftlab.checker.reading.gather import HISTORY
+from raftlab.clusters.backups import online
+from raftlab.clusters.kubernetes.diagnosis.watching import PodsError
+from raftlab.clusters.kubernetes.pod_states import PLACE_S, START_S, why_not_ready
+from raftlab.clusters.kubernetes.pods import of_release
+from raftlab.clusters.kubernetes.release import TIMEOUT_S, announce_target
 from raftlab.experiments.our_nodes.raft_nodes import CHANGE_S, voters_of
 from raftlab.experiments.our_nodes.release_nodes import POD_FOLDER, ReleaseNodes
 from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.experiments.run_folder import RUNS
-from raftlab.last_backup import online
-from raftlab.remote.kubernetes.diagnosis.watching import PodsError
-from raftlab.remote.kubernetes.pod_states import PLACE_S, START_S, why_not_ready
-from raftlab.remote.kubernetes.pods import of_release
-from raftlab.remote.kubernetes.release import TIMEOUT_S, announce_target
+from raftlab.verdict.reading.gather import HISTORY
 
 LEADER_S = 120.0
 

@@ -19,15 +19,15 @@ from raft_zmq.local import folder as files
 from raft_zmq.local.folder import LocalNode, Setting
 from raft_zmq.local.ports import HOST
 from raft_zmq.waiting import wait
-from raftlab.checker.formats.lines import event_time
+from raftlab.clusters import processes
+from raftlab.clusters.connection import start_process
+from raftlab.clusters.linux import system_calls
 from raftlab.experiments.fault_injectors import DiskFaults, ProcessFaults, breaks_disks
 from raftlab.experiments.our_nodes.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNodes
 from raftlab.experiments.our_nodes.unsupported import unsupported_by
 from raftlab.experiments.plan.experiment_format import Experiment, seconds
 from raftlab.experiments.plan.targets import Fault
-from raftlab.remote import processes
-from raftlab.remote.connection import start_process
-from raftlab.remote.linux import system_calls
+from raftlab.verdict.parsers.lines import event_time
 
 START_S = 60.0
 SETTINGS: dict[str, Setting] = {

@@ -6,13 +6,13 @@ from typing import ClassVar
 
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
-from raftlab.checker.words import listed
-from raftlab.evidence.node_logs import NodeLogs
+from raftlab.clusters.evidence.node_logs import NodeLogs
+from raftlab.clusters.kubernetes.objects import Object, name_of
+from raftlab.clusters.kubernetes.pod_states import POLL_S
+from raftlab.clusters.kubernetes.pods import node_pods
+from raftlab.clusters.kubernetes.release import TIMEOUT_S, Release
 from raftlab.experiments.plan.targets import Effect, Fault
-from raftlab.remote.kubernetes.objects import Object, name_of
-from raftlab.remote.kubernetes.pod_states import POLL_S
-from raftlab.remote.kubernetes.pods import node_pods
-from raftlab.remote.kubernetes.release import TIMEOUT_S, Release
+from raftlab.verdict.words import listed
 
 
 class PodDeletion:

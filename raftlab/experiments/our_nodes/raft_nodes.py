@@ -22,11 +22,7 @@ from raft_zmq.events import (
 )
 from raft_zmq.waiting import wait
 from raft_zmq.wire.client_messages import PROCESS_FAULTS, NodeStatus
-from raftlab.checker.command import check_folder
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.times import unix_s
-from raftlab.checker.verdict import missing_evidence
-from raftlab.checker.words import counted, listed
+from raftlab.clusters.connection import Connection
 from raftlab.experiments import run_folder
 from raftlab.experiments.judging.expectations import Evidence
 from raftlab.experiments.judging.situations import Election, Install, Limits, Seen
@@ -34,7 +30,11 @@ from raftlab.experiments.plan.experiment_format import Experiment, seconds
 from raftlab.experiments.plan.targets import Effect, Fault, power_lost
 from raftlab.experiments.platform import LivePlatform
 from raftlab.experiments.steps import LINGER_S
-from raftlab.remote.connection import Connection
+from raftlab.verdict.command import check_folder
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.times import unix_s
+from raftlab.verdict.verdict import missing_evidence
+from raftlab.verdict.words import counted, listed
 
 if TYPE_CHECKING:
     from raftlab.experiments.control import Control

@@ -12,15 +12,15 @@ from typing import Self
 import yaml
 
 from raft_zmq.errors import RaftLabError
-from raftlab.evidence.journals import installed_at
-from raftlab.evidence.node_logs import NodeLogs
+from raftlab.clusters.evidence.journals import installed_at
+from raftlab.clusters.evidence.node_logs import NodeLogs
+from raftlab.clusters.kubernetes.pods import find_nodes, name_of_release, start_beside
+from raftlab.clusters.kubernetes.release import NAMESPACE, Release, explain
 from raftlab.experiments.our_nodes.pod_deletion import PodDeletion
 from raftlab.experiments.our_nodes.raft_nodes import CONTROL, NodeFaults, RaftNodes
 from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.experiments.plan.targets import Fault
 from raftlab.experiments.run_folder import RUNS
-from raftlab.remote.kubernetes.pods import find_nodes, name_of_release, start_beside
-from raftlab.remote.kubernetes.release import NAMESPACE, Release, explain
 
 POD_FOLDER = "/experiment"
 

@@ -7,18 +7,18 @@ from msgspec.structs import replace
 
 from raft_zmq.core.inputs import DiskChanged, Tick
 from raft_zmq.core.membership import Member
-from raftlab.actions import ACTIONS
-from raftlab.checker.facts import Histories
-from raftlab.checker.words import counted
+from raftlab.base.actions import ACTIONS
+from raftlab.base.history import PROBE
 from raftlab.experiments.judging.expectations import Evidence
 from raftlab.experiments.judging.situations import Election, Install, Seen
 from raftlab.experiments.plan.experiment_format import Step, seconds
 from raftlab.experiments.plan.targets import Effect, Fault, Link, power_lost
 from raftlab.experiments.steps import Cluster
-from raftlab.history import PROBE
-from raftlab.simulator.clients import Client
-from raftlab.simulator.server import Server
-from raftlab.simulator.world import World
+from raftlab.simulation.core.clients import Client
+from raftlab.simulation.core.server import Server
+from raftlab.simulation.core.world import World
+from raftlab.verdict.facts import Histories
+from raftlab.verdict.words import counted
 
 TRANSFER_S = 0.2  # time that a graceful shutdown allows for a leadership transfer
 SNAPSHOT_S = 0.02

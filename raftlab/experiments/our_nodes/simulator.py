@@ -16,14 +16,14 @@ from raftlab.experiments.our_nodes.unsupported import unsupported_by
 from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.experiments.platform import Platform
 from raftlab.learning.runtime.load import load_factory
-from raftlab.simulator.failure import explain
-from raftlab.simulator.known_bugs import BUGS
-from raftlab.simulator.run import final_reads
-from raftlab.simulator.run_folder import write_run
-from raftlab.simulator.server import no_bug
-from raftlab.simulator.simulation import TooSlowError
-from raftlab.simulator.trace import BEGIN_S
-from raftlab.simulator.world import World
+from raftlab.simulation.core.failure import explain
+from raftlab.simulation.core.known_bugs import BUGS
+from raftlab.simulation.core.run import final_reads
+from raftlab.simulation.core.run_folder import write_run
+from raftlab.simulation.core.server import no_bug
+from raftlab.simulation.core.simulation import TooSlowError
+from raftlab.simulation.core.trace import BEGIN_S
+from raftlab.simulation.core.world import World
 
 # These limits prolong every outage. They apply only to the experiment and the bugs that need a new leader's old entries
 # to reach a majority before its own.

@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from raftlab.learning.classroom.own_copy import copy_around
 from raftlab.learning.lessons.features import FEATURES, MEMBERSHIP, SNAPSHOTS, absent_in_file
+from raftlab.learning.own_copy import copy_around
 from raftlab.learning.runtime.adapter import LACKS
 
 # The lesson that an action or a situation needs. The node serves reads and writes snapshots without the class's help.

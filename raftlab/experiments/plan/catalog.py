@@ -6,7 +6,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from raft_zmq.errors import SettingsError
-from raftlab.described_file import Structs, read_file
+from raftlab.base.described_file import Structs, read_file
 from raftlab.experiments.plan.experiment_format import RANDOM_FAULTS, Expectations, Experiment, Step, Workload
 from raftlab.experiments.plan.random_steps import draw_one_at_a_time, draw_overlapping, drawn
 from raftlab.experiments.plan.targets import why_too_few

@@ -6,8 +6,8 @@ from typing import Annotated, NamedTuple
 import msgspec
 from msgspec import UNSET, Meta, UnsetType
 
-from raftlab import actions
-from raftlab.actions import ACTIONS
+from raftlab.base import actions
+from raftlab.base.actions import ACTIONS
 
 SECONDS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
 SHAPES = ("ring", "bridge")  # partition topologies

@@ -7,10 +7,10 @@ from typing import Literal
 
 import msgspec
 
-from raftlab.checker.facts import NO_EFFECT
-from raftlab.checker.words import counted, listed
 from raftlab.experiments.plan.experiment_format import SHAPES, Step
-from raftlab.simulator import network
+from raftlab.simulation.core import network
+from raftlab.verdict.facts import NO_EFFECT
+from raftlab.verdict.words import counted, listed
 
 EVERY_NODE = ("all", *SHAPES)  # targets that need no leader
 

@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
+from raftlab.base.texts import Text
 from raftlab.learning.runtime.failure import RuleBrokenError
-from raftlab.texts import Text
 
 # For the checks that test another rule than their scenario does: each is the rule and a hint.
 NEWER_TERM = (

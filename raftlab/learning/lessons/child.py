@@ -14,12 +14,12 @@ from raftlab.learning.lessons.grade import LESSONS, Examine, examine, run_lesson
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.mit.examine import examining
 from raftlab.learning.lessons.scenarios import replication
+from raftlab.learning.mit.solution import find_solution
 from raftlab.learning.runtime.kinds import RAFT, Kind
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.load import is_program
 from raftlab.learning.runtime.other_interfaces import reject_other_interface, runs_as_server
 from raftlab.learning.runtime.processes import Host
-from raftlab.mit.solution import find_solution
 
 
 @contextlib.contextmanager

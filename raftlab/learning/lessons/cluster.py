@@ -8,7 +8,7 @@ from raft_zmq.core.interface import RaftFactory, Role
 from raft_zmq.core.membership import Member
 from raft_zmq.core.messages import AppendEntries, EntryKind, PeerMessage
 from raft_zmq.core.raft import Raft
-from raftlab.checker.facts import Fault
+from raftlab.base.texts import Text
 from raftlab.learning import LearnerRaft
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks.state import latest_members
@@ -19,13 +19,13 @@ from raftlab.learning.runtime.failure import (
     expect,
     expect_progress,
 )
-from raftlab.simulator.fault_record import recorded_faults
-from raftlab.simulator.liveness import diagnose
-from raftlab.simulator.network import Conditions, one_way, split
-from raftlab.simulator.run import check_linearizable, final_reads
-from raftlab.simulator.server import Server
-from raftlab.simulator.world import World, noop_command
-from raftlab.texts import Text
+from raftlab.simulation.core.fault_record import recorded_faults
+from raftlab.simulation.core.liveness import diagnose
+from raftlab.simulation.core.network import Conditions, one_way, split
+from raftlab.simulation.core.run import check_linearizable, final_reads
+from raftlab.simulation.core.server import Server
+from raftlab.simulation.core.world import World, noop_command
+from raftlab.verdict.facts import Fault
 
 ELECTION_S = 1.0  # twice the maximum election timeout: time for two elections
 LEADER_S = 10.0  # simulated time in which a majority must elect a leader …

@@ -8,7 +8,8 @@ from pathlib import Path
 import msgspec
 
 from raft_zmq.errors import RaftLabError
-from raftlab.checker.verdict import Violation
+from raftlab.base.rules import PROMISE_IS_DURABLE, READ_IS_FRESH
+from raftlab.base.texts import Text, said
 from raftlab.learning.lessons import advice, run_page
 from raftlab.learning.lessons.checks.every_call import LESSON_OF
 from raftlab.learning.lessons.cluster import Cluster
@@ -28,9 +29,8 @@ from raftlab.learning.runtime.failure import (
 )
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.program import ProgramError
-from raftlab.rules import PROMISE_IS_DURABLE, READ_IS_FRESH
-from raftlab.simulator.checker import ViolationError
-from raftlab.texts import Text, said
+from raftlab.simulation.core.checker import ViolationError
+from raftlab.verdict.verdict import Violation
 
 HIDDEN = Text("Your class violates this rule in a hidden scenario.")
 CALLERS_MAX = 3
@@ -49,7 +49,7 @@ class Failure(msgspec.Struct, kw_only=True):
     events: list[str] = []  # all events leading up to the failure; see `last_events`
     page: str = ""  # HTML report of the cluster's run
     alone: bool = False  # whether a single server failed, rather than a cluster
-    invariant: str = ""  # ID of the violated rule in raftlab/rules.py, if it is listed there
+    invariant: str = ""  # ID of the violated rule in raftlab/base/rules.py, if it is listed there
     in_call: bool = False  # whether it broke one of the rules that hold after every call
     unsafe: bool = False  # whether it violates a safety rule that the lesson teaches
     attempted: bool = True  # whether the program has any code for the lesson

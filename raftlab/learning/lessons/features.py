@@ -14,7 +14,7 @@ from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.load import is_program
 from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.program import ProgramError
-from raftlab.simulator.checker import ViolationError
+from raftlab.simulation.core.checker import ViolationError
 
 USUAL_TIMEOUT_S = 0.375  # the scenarios are written for election timeouts of 0.25 to 0.5 s
 TIMEOUT_S_MAX = 60.0

@@ -10,11 +10,11 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
+from raftlab.base.texts import Text, said
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ME, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import NotApplicableError, NotRunError, RuleBrokenError, UnreadableError
-from raftlab.texts import Text, said
 
 # `Solo.catches_up` uses terms 4 and 5, and the term before TERM.
 OLDER = 7

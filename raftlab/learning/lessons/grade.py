@@ -11,7 +11,8 @@ from typing import Any
 
 import msgspec
 
-from raftlab import rules
+from raftlab.base import rules
+from raftlab.base.texts import Text
 from raftlab.learning.lessons import attempts
 from raftlab.learning.lessons.explain import Failure, Result, attempt, fails, scenario_of
 from raftlab.learning.lessons.lab import SAVE_LESSON, Lab, Scenario
@@ -30,7 +31,6 @@ from raftlab.learning.lessons.scenarios import (
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.failure import expect
 from raftlab.learning.runtime.kinds import RAFT, SERVICE, Kind
-from raftlab.texts import Text
 
 SEEDS = 4
 INCLUDED = {  # MIT 6.5840 tests, each mapped to the scenario that subsumes it

@@ -11,7 +11,7 @@ from raft_zmq.core.config import Config
 from raft_zmq.core.interface import RaftCore, Uniform
 from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
-from raftlab import rules
+from raftlab.base import rules
 from raftlab.learning import Message, Node
 from raftlab.learning.lessons.checks.every_call import RULES, Checked
 from raftlab.learning.lessons.checks.reads import UNCONFIRMED_READ

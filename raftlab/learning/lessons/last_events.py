@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Sequence
 from itertools import groupby
 
-from raftlab.texts import Text
+from raftlab.base.texts import Text
 
 EVENTS_MAX = 20
 EVENTS_MIN = 4  # from the end of the list, and from the end of each loop

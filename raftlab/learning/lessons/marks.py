@@ -5,9 +5,9 @@ from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec
 
+from raftlab.base.texts import Text
 from raftlab.learning.lessons.explain import Result
 from raftlab.learning.lessons.grade import Lesson
-from raftlab.texts import Text
 
 UNSAFE_DIVISOR = 3  # violating one of a lesson's safety rules leaves a third of its points
 

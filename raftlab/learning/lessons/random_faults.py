@@ -7,14 +7,14 @@ from typing import Any, ClassVar
 
 import msgspec
 
+from raftlab.base.texts import Text
 from raftlab.learning.lessons import random_peers
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab
-from raftlab.simulator.checker import ViolationError
-from raftlab.simulator.liveness import demand_commit
-from raftlab.simulator.network import Conditions
-from raftlab.simulator.shrink import fewest
-from raftlab.texts import Text
+from raftlab.simulation.core.checker import ViolationError
+from raftlab.simulation.core.liveness import demand_commit
+from raftlab.simulation.core.network import Conditions
+from raftlab.simulation.core.shrink import fewest
 
 STEPS = 30
 SHRINK_S_MAX = 3.0

@@ -5,15 +5,15 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from raft_zmq.errors import RaftLabError
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import Fault
-from raftlab.checker.formats.lines import write_lines
-from raftlab.checker.reading.gather import FAULTS_FILE, REPORT_FILE, gather
-from raftlab.checker.verdict import Violation
-from raftlab.report.page import write_report
-from raftlab.simulator.failure import explain
-from raftlab.simulator.run_folder import write_run
-from raftlab.simulator.world import World
+from raftlab.simulation.core.failure import explain
+from raftlab.simulation.core.run_folder import write_run
+from raftlab.simulation.core.world import World
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import Fault
+from raftlab.verdict.parsers.lines import write_lines
+from raftlab.verdict.reading.gather import FAULTS_FILE, REPORT_FILE, gather
+from raftlab.verdict.report.page import write_report
+from raftlab.verdict.verdict import Violation
 
 
 def write(folder: Path, world: World, faults: Sequence[Fault], violation: Violation) -> str:

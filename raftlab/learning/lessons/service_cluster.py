@@ -3,11 +3,11 @@
 from random import Random
 from typing import NamedTuple
 
+from raftlab.base.texts import Text
 from raftlab.learning.lessons.service_reference import Reference
 from raftlab.learning.runtime.failure import RuleBrokenError, expect
 from raftlab.learning.runtime.service_program import ServiceProgram
 from raftlab.service_lesson import Request
-from raftlab.texts import Text
 
 
 class Services:

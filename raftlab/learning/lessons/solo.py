@@ -7,6 +7,8 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
+from raftlab.base.rules import PROMISE_IS_DURABLE
+from raftlab.base.texts import Text, said
 from raftlab.learning import (
     AppendEntries,
     AppendReply,
@@ -26,10 +28,8 @@ from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.failure import RuleBrokenError, SlowServerError, UnsafeCallError, expect, expect_progress
 from raftlab.learning.runtime.program import Program
-from raftlab.rules import PROMISE_IS_DURABLE
-from raftlab.simulator.checker import ViolationError
-from raftlab.simulator.invariants import is_pre_vote
-from raftlab.texts import Text, said
+from raftlab.simulation.core.checker import ViolationError
+from raftlab.simulation.core.invariants import is_pre_vote
 
 ME = "n1"
 LEADER = "n2"  # gives n1 its first entries, and its snapshots

@@ -23,7 +23,7 @@ from raftlab.learning.runtime.log import Log, to_core, to_student
 from raftlab.learning.runtime.observer import Observer
 from raftlab.learning.runtime.snapshots import Incoming, Outgoing
 from raftlab.learning.runtime.voting import Voting
-from raftlab.simulator.invariants import is_pre_vote
+from raftlab.simulation.core.invariants import is_pre_vote
 
 IDLE_S = 1.0  # interval between ticks while the class has no timer set
 

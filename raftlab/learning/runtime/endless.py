@@ -12,10 +12,10 @@ from time import monotonic
 from types import CodeType
 from typing import NoReturn, Self
 
+from raftlab.base.texts import Text
 from raftlab.learning.runtime.limits import CALL_S_MAX, FAILURES_MAX
 from raftlab.learning.runtime.program import ProgramError
 from raftlab.learning.runtime.watch import student_lines
-from raftlab.texts import Text
 
 TOOL = "raftlab"
 STEP_S_MAX = CALL_S_MAX / 4  # most time counted per check, in case the machine slept or was busy

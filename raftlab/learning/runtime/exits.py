@@ -3,8 +3,8 @@
 import re
 import signal
 
+from raftlab.base.texts import Text
 from raftlab.learning.runtime.limits import PRINTED_CHARACTERS_MAX, PROCESS_LIMITS
-from raftlab.texts import Text
 
 # The line of a stack trace that has the cause. The last few printed lines, which a failure shows, often lack it.
 CAUSE = re.compile(

@@ -5,8 +5,8 @@ from collections.abc import Iterator, Sequence
 from string.templatelib import Template
 
 from raft_zmq.errors import RaftLabError
-from raftlab.rules import Rule
-from raftlab.texts import Text
+from raftlab.base.rules import Rule
+from raftlab.base.texts import Text
 
 
 class RuleBrokenError(RaftLabError):

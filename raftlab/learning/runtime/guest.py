@@ -13,13 +13,13 @@ from typing import Any, ClassVar, Literal, assert_never
 
 import msgspec
 
+from raftlab.base.texts import Text, said
 from raftlab.learning import Configuration, Entry, Message
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.attributes import NAMES, Attributes, has_all_attributes, role_name
 from raftlab.learning.runtime.log import common_length
 from raftlab.learning.runtime.program import Change, Raised, RespondToRead, Response, Save, Send, SendSnapshot, SetTimer
 from raftlab.learning.runtime.watch import Watch, lines_of, student_lines
-from raftlab.texts import Text, said
 
 MISSING = object()
 EventType = Literal["start", "timer", "message", "command", "read", "snapshot"]

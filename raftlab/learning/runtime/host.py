@@ -24,13 +24,13 @@ import msgspec
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.waiting import wait
+from raftlab.base.texts import Text, said, to_json
 from raftlab.learning.runtime.attributes import Attributes
 from raftlab.learning.runtime.kinds import KINDS, describe
 from raftlab.learning.runtime.limits import CALL_S_MAX, EXIT_S_MAX, IMPORT_S_MAX, IMPORT_SEED, limit_process
 from raftlab.learning.runtime.load import import_class
 from raftlab.learning.runtime.printing import Printing
 from raftlab.learning.runtime.processes import NUMBER_BYTES, Loaded
-from raftlab.texts import Text, said, to_json
 
 Serve = Callable[[bool, int, int], None]  # arguments: whether to trace, event pipe, response pipe
 

@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 
+from raftlab.base.texts import Text, from_json, to_json
 from raftlab.learning.runtime.endless import LIMIT, EndlessLoopError, check_failures
 from raftlab.learning.runtime.guest import Event, Guest
 from raftlab.learning.runtime.kinds import RAFT, Here, describe
@@ -20,7 +21,6 @@ from raftlab.learning.runtime.printing import Printing
 from raftlab.learning.runtime.program import Print, Program, ProgramError, Response
 from raftlab.learning.runtime.responses import explain_invalid
 from raftlab.learning.runtime.sources import imports_of
-from raftlab.texts import Text, from_json, to_json
 
 NAME = Text("Your class")
 

@@ -13,11 +13,11 @@ import msgspec
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
+from raftlab.base.texts import Text
+from raftlab.clusters.linux.process_group import run
 from raftlab.learning.runtime.limits import BUILD_S_MAX, PROCESS_LIMITS, environment, limit_process
 from raftlab.learning.runtime.other_interfaces import reject_go_rpc_build, reject_go_rpc_project
 from raftlab.learning.runtime.reusable_java import CONSTANT_HASH_CODES, LAUNCHER_CLASS, LAUNCHER_SOURCE, can_reuse_jvm
-from raftlab.remote.linux.process_group import run
-from raftlab.texts import Text
 
 PROGRAMS = Path("artifacts") / "programs"
 TEMPLATES = Path(__file__).with_name("templates")

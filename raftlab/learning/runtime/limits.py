@@ -8,10 +8,10 @@ import os
 import site
 from pathlib import Path
 
-from raftlab.texts import Text
+from raftlab.base.texts import Text
 
 # One event. A server normally responds within a millisecond. Keep CALL_S_MAX < RESPONSE_S_MAX < PROCESS_S_MAX.
-RESPONSE_S_MAX = 10.0  # in a browser: BUILT_IN_CHECKS_MAX in raftlab/site/page/python.js
+RESPONSE_S_MAX = 10.0  # in a browser: BUILT_IN_CHECKS_MAX in raftlab/browser/page/python.js
 CALL_S_MAX = 2.0  # CPU time for a Python class, which can then report the line it is executing
 
 # One process

@@ -18,6 +18,7 @@ from typing import Any
 from raft_zmq.core.interface import RaftFactory
 from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
+from raftlab.base.texts import Text, said
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.languages import LANGUAGES, built
@@ -26,7 +27,6 @@ from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.program import ProgramError
 from raftlab.learning.runtime.sources import import_roots
 from raftlab.learning.runtime.watch import student_lines
-from raftlab.texts import Text, said
 
 MODULE = f"{PACKAGE}.raft"  # not the file's name, which could be random.py
 

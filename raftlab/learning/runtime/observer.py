@@ -4,10 +4,10 @@ from collections.abc import Iterator
 
 from raft_zmq import events
 from raft_zmq.core.interface import Role
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, LearnerRaft
 from raftlab.learning.runtime.attributes import role_name
 from raftlab.learning.runtime.failure import RuleBrokenError
-from raftlab.texts import Text
 
 _ROLES = {role.value: role for role in Role}  # calling the Enum is several times slower
 

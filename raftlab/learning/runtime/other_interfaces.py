@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
-from raftlab.texts import Text
+from raftlab.base.texts import Text
 
 # Message types that only Maelstrom has, or the import of one of its libraries. Executables contain them too.
 MAELSTROM = re.compile(rb"init_ok|write_ok|jepsen-io/maelstrom|\n(from|import|use) maelstrom")

@@ -26,6 +26,8 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import SettingsError
+from raftlab.base.texts import Text, changed, from_json, said
+from raftlab.clusters.linux.process_group import send_signal
 from raftlab.learning import Configuration, Entry
 from raftlab.learning.runtime.endless import check_failures, did_not_return
 from raftlab.learning.runtime.exits import explain_exit
@@ -47,8 +49,6 @@ from raftlab.learning.runtime.program import Channel, Print, ProgramError
 from raftlab.learning.runtime.responses import decode, explain_invalid, is_debug_message
 from raftlab.learning.runtime.reuse import Pool, ServerInProcess
 from raftlab.learning.runtime.watch import student_lines
-from raftlab.remote.linux.process_group import send_signal
-from raftlab.texts import Text, changed, from_json, said
 
 PROCESSES_MAX = 50  # at this many, crashed servers' processes are reaped before another starts
 TRACE = re.compile(b"^(Fatal Python error|Current thread|Stack)")  # faulthandler output

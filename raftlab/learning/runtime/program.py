@@ -13,11 +13,11 @@ from typing import Any, ClassVar, Literal, Protocol, assert_never
 import msgspec
 
 from raft_zmq.errors import RaftLabError
+from raftlab.base.texts import Text, said
 from raftlab.learning import Configuration, Entry, Message, Node
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.attributes import role_name
 from raftlab.learning.runtime.limits import PRINTED_CHARACTERS_MAX, PRINTED_LINES_MAX
-from raftlab.texts import Text, said
 
 
 class ReportedState(msgspec.Struct, kw_only=True):

@@ -5,7 +5,7 @@ from typing import Any
 
 import msgspec
 
-from raftlab.texts import Text
+from raftlab.base.texts import Text
 
 # Also matches a faulty response, which must be reported instead of being taken for a debug message.
 STATE_FIELD = re.compile(rb"""["'](role|current_term|commit_index)["']\s*:""", re.IGNORECASE)

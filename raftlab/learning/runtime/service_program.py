@@ -4,10 +4,10 @@ from typing import Any, ClassVar, Literal, assert_never
 
 import msgspec
 
+from raftlab.base.texts import Text
 from raftlab.learning.runtime.guest import raised
 from raftlab.learning.runtime.program import Raised, Remote
 from raftlab.service_lesson import Request
-from raftlab.texts import Text
 
 
 class Response(msgspec.Struct, omit_defaults=True):

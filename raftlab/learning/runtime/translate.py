@@ -9,9 +9,9 @@ from typing import assert_never
 import msgspec
 
 from raft_zmq.core import messages as core
+from raftlab.base.texts import Text
 from raftlab.learning import NUMBER_MAX, AppendEntries, AppendReply, Entry, Message, RequestVote, VoteReply
 from raftlab.learning.runtime.log import to_core, to_student
-from raftlab.texts import Text
 
 ENTRIES_MAX = 1_000  # in one message
 

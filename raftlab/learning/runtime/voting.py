@@ -7,7 +7,7 @@ from raft_zmq.core.messages import VoteReply, VoteRequest
 from raft_zmq.core.refusals import Refusals, reason_to_refuse
 from raft_zmq.events import VoteRefused
 from raftlab.learning.runtime.observer import Observer
-from raftlab.simulator.invariants import is_pre_vote
+from raftlab.simulation.core.invariants import is_pre_vote
 
 
 class Voting:

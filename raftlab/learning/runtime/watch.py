@@ -6,7 +6,7 @@ from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from raftlab.texts import Text
+from raftlab.base.texts import Text
 
 LINES_MAX = 10
 STATE = ("role", "current_term", "voted_for", "commit_index", "peers", "log")

@@ -145,7 +145,7 @@ def replace_local_nodes(run: Run, target: Target) -> Lab:
 
 
 def check_raft(run: Run) -> None:
-    program = [sys.executable, "-m", "raftlab.experiments.commands.check_raft"]
+    program = [sys.executable, "-m", "raftlab.learning.check_raft"]
     run.machine.read(*program, os.path.realpath(run.settings.raft))
 
 

@@ -17,7 +17,7 @@ from roles.decide.decisions.target import Target
 
 # The hash of an image's sources is its tag, because Kubernetes may keep running an old image under the same tag.
 _LIBRARY_LISTS = ("tools/images/server.txt", "tools/images/lab.txt")
-_SHARED_SOURCES = ("Dockerfile", ".dockerignore", "raft_zmq", "raftlab/image_programs", "tools/images/server.txt")
+_SHARED_SOURCES = ("Dockerfile", ".dockerignore", "raft_zmq", "tools/images/programs", "tools/images/server.txt")
 _SOURCES = {
     "server": (*_SHARED_SOURCES, "tools/images/server.toml"),
     "client": (*_SHARED_SOURCES, "tools/images/lab.txt", "pyproject.toml", "raftlab", "experiments", "client"),

@@ -55,7 +55,7 @@ def _check_server(run: Run, target: Target) -> None:
             f"cluster, but the platform is {target.platform}. Start Docker, and use LAB_PLATFORM=kind."
         )
     if target.platform != "local":
-        program = [sys.executable, "-m", "raftlab.experiments.commands.check_server"]
+        program = [sys.executable, "-m", "raftlab.servers.check_server"]
         experiment = run.request.variables.get("experiment", "all")
         run.machine.read(*program, os.path.realpath(server), f"--experiment={experiment}")
 
@@ -96,7 +96,13 @@ def _check_values(run: Run, target: Target) -> None:
     if chart_values["replicas"] != settings.nodes:
         run.notes.append(f"lab_chart_values sets replicas to {chart_values['replicas']}, which overrides lab_nodes.")
 
-    program = [sys.executable, "-m", "raftlab.check_values", *release_options(run, target), str(run.machine.chart_dir)]
+    program = [
+        sys.executable,
+        "-m",
+        "raftlab.clusters.kubernetes.check_values",
+        *release_options(run, target),
+        str(run.machine.chart_dir),
+    ]
     done = run.machine.ask(*program, text=json.dumps(chart_values, default=str))
     if done.returncode:
         raise RefusalError(f"The release {settings.release} cannot be installed with these settings.\n{done.stderr}")

@@ -60,7 +60,7 @@ class Cluster(TypedDict):
 class Teardown(TypedDict):
     """What is deleted. The lab owns all of it."""
 
-    saves: list[list[str]]  # the arguments of each `python -m raftlab.last_backup`
+    saves: list[list[str]]  # the arguments of each `python -m raftlab.clusters.backups`
     skip_option: str  # with which the user deletes without saving
     announcements: list[str]
     kind_cluster: str

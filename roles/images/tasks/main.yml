@@ -61,7 +61,7 @@
     argv:
       - "{{ ansible_playbook_python }}"
       - -m
-      - raftlab.experiments.commands.check_server
+      - raftlab.servers.check_server
       - "{{ lab.server }}"
       - --build-for={{ lab.image_registry }}
   changed_when: false

@@ -8,9 +8,9 @@
   failed_when: false
   vars:
     logs_program: "{{ logs_of_processes if lab.platform == 'local' else logs_of_pods }}"
-    logs_of_processes: [raftlab.evidence.local, "{{ lab.local_dir }}"]
+    logs_of_processes: [raftlab.clusters.evidence.local, "{{ lab.local_dir }}"]
     logs_of_pods:
-      - raftlab.evidence
+      - raftlab.clusters.evidence
       - --context={{ lab.context }}
       - --namespace={{ lab.namespace }}
       - --release={{ lab.release }}

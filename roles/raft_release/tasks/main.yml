@@ -15,7 +15,7 @@
     argv:
       - "{{ ansible_playbook_python }}"
       - -m
-      - raftlab.evidence.wait
+      - raftlab.clusters.evidence.wait
       - nodes
       - --context={{ lab.context }}
       - --namespace={{ lab.namespace }}

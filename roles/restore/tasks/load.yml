@@ -1,7 +1,7 @@
 ---
 - name: Wait until the nodes are running
   ansible.builtin.command:
-    argv: "{{ [ansible_playbook_python, '-m', 'raftlab.evidence.wait', 'running'] + restore_options }}"
+    argv: "{{ [ansible_playbook_python, '-m', 'raftlab.clusters.evidence.wait', 'running'] + restore_options }}"
   changed_when: false
   vars:
     restore_options: "{{ lab.release_options + ['--timeout-s=' ~ restore_timeout_s] }}"

@@ -17,7 +17,7 @@
 
 - name: Inject faults
   ansible.builtin.command:
-    argv: "{{ [ansible_playbook_python, '-m', 'raftlab.fault_scenario'] + scenario_options | select }}"
+    argv: "{{ [ansible_playbook_python, '-m', 'raftlab.experiments.fault_scenario'] + scenario_options | select }}"
     chdir: "{{ lab.root }}"
   environment:
     COLUMNS: "78"  # the output is indented

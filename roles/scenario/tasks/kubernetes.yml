@@ -24,7 +24,7 @@
     argv:
       - "{{ ansible_playbook_python }}"
       - -m
-      - raftlab.evidence.wait
+      - raftlab.clusters.evidence.wait
       - client
       - --context={{ lab.context }}
       - --namespace={{ lab.namespace }}

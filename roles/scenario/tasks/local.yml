@@ -4,7 +4,7 @@
     argv:
       - "{{ ansible_playbook_python }}"
       - -m
-      - raftlab.fault_scenario.local_client
+      - raftlab.experiments.fault_scenario.local_client
       - --verbosity={{ ansible_verbosity }}
       - "{{ lab.local_dir }}"
       - "{{ ansible_playbook_python }}"

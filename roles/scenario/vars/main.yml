@@ -1,4 +1,4 @@
 ---
 scenario_timeout_s: 300  # of the client
 scenario_lines_shown: 60
-scenario_broken_rc: 1  # of raftlab.fault_scenario
+scenario_broken_rc: 1  # of raftlab.experiments.fault_scenario

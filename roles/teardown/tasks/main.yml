@@ -2,7 +2,7 @@
 # The only role that deletes data. `lab.teardown` lists what goes, which may be nothing.
 - name: Save a backup of each working cluster, and a copy of the other volumes
   ansible.builtin.command:
-    argv: "{{ [ansible_playbook_python, '-m', 'raftlab.last_backup', '--timeout-s=15'] + item }}"
+    argv: "{{ [ansible_playbook_python, '-m', 'raftlab.clusters.backups', '--timeout-s=15'] + item }}"
     chdir: "{{ lab.users_dir }}"
   loop: "{{ lab.teardown.saves }}"
   loop_control: {label: "{{ item | first }}"}

@@ -11,7 +11,7 @@ Lab = Mapping[str, Any]
 Step = tuple[str, str]  # the label and the command
 
 LABEL_COLUMNS = 18
-FAILOVER = "writes at an isolated leader"  # a situation in raftlab/fault_scenario/situations.py
+FAILOVER = "writes at an isolated leader"  # a situation in raftlab/experiments/fault_scenario/situations.py
 
 
 def next_steps(lab: Lab) -> list[str]:

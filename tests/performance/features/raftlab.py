@@ -8,7 +8,7 @@ from pathlib import Path
 
 import msgspec
 
-from raftlab.history import Operation
+from raftlab.base.history import Operation
 from tests.performance.features.feature import Feature, Side, require, tenfold, timed
 from tests.performance.features.stores import Stores
 from tests.performance.figures import Times

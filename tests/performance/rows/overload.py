@@ -19,7 +19,7 @@ from raft_zmq.client.session import Session, opening
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.wire.client_messages import Busy, Done, Write
 from raft_zmq.wire.commands import Put
-from raftlab.report.latency import percentile
+from raftlab.verdict.report.latency import percentile
 from tests.performance.cluster import Cluster, resident_bytes
 from tests.performance.figures import Figure, Measured
 from tests.performance.load import bench_command, under_load

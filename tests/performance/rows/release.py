@@ -17,10 +17,10 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from raftlab.checker.command import check_folder
-from raftlab.checker.formats.lines import read_lines
-from raftlab.checker.linearizability import read_history
-from raftlab.history import Operation
+from raftlab.base.history import Operation
+from raftlab.verdict.command import check_folder
+from raftlab.verdict.linearizability import read_history
+from raftlab.verdict.parsers.lines import read_lines
 from tests.conftest import LAB_CONTEXT
 from tests.kind.release import NODES, Release, wait_for
 from tests.performance.figures import Figure, Measured

@@ -7,9 +7,9 @@ It grows between log compactions, so the benchmark compares peaks.
 
 import time
 
-from raftlab.checker.check import check_run
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.verdict import Verdict
+from raftlab.verdict.check import check_run
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.verdict import Verdict
 from tests.performance.cluster import Cluster, resident_bytes
 from tests.performance.figures import Figure, Measured
 from tests.performance.load import bench_command, under_load

@@ -10,9 +10,9 @@ import statistics
 from contextlib import ExitStack
 from pathlib import Path
 
+from raftlab.clusters.processes import DATA
 from raftlab.experiments.our_nodes.local import Local
 from raftlab.experiments.plan import catalog
-from raftlab.remote.processes import DATA
 from tests.performance.figures import Figure, Measured
 from tests.performance.load import bench_command
 from tests.performance.plan import FOLDER, Plan, run_json

@@ -13,8 +13,8 @@ from raft_zmq.cli.context import Control
 from raft_zmq.cli.ctl import raftctl
 from raft_zmq.client.config import to_yaml
 from raft_zmq.errors import RaftLabError
-from raftlab.node_simulator.cluster import SimulatedCluster
-from raftlab.simulator.trace import as_text
+from raftlab.simulation.core.trace import as_text
+from raftlab.simulation.nodes.cluster import SimulatedCluster
 
 SHOWN_EVENTS = 80
 

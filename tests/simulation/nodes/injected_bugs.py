@@ -20,8 +20,8 @@ from raft_zmq.errors import OutcomeUnknownError, StorageError
 from raft_zmq.requests.costs import UNKNOWN
 from raft_zmq.wire.client_messages import Write
 from raft_zmq.wire.commands import Put, SessionCommand, decode_client_command
-from raftlab.node_simulator.promises.fairness import Cell
-from raftlab.node_simulator.run import Plan, draw, run_plan
+from raftlab.simulation.nodes.promises.fairness import Cell
+from raftlab.simulation.nodes.run import Plan, draw, run_plan
 
 SEEDS_MAX = 20  # each bug must be caught within this many seeds
 

@@ -11,17 +11,17 @@ import msgspec
 from raft_zmq import events
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.node.process_faults import RESPONSE_S
-from raftlab.checker.command import check_folder
-from raftlab.checker.words import utc
+from raftlab.experiments.fault_scenario.clusters import LabCluster
+from raftlab.experiments.fault_scenario.control import ScriptedControl
+from raftlab.experiments.fault_scenario.run import run
 from raftlab.experiments.our_nodes.pod_deletion import PodDeletion
 from raftlab.experiments.our_nodes.raft_nodes import NodeFaults
 from raftlab.experiments.plan.targets import Effect
-from raftlab.fault_scenario.clusters import LabCluster
-from raftlab.fault_scenario.control import ScriptedControl
-from raftlab.fault_scenario.run import run
 from raftlab.learning.runtime.bootstrap import factory
-from raftlab.node_simulator.cluster import SimulatedCluster
-from raftlab.simulator.trace import BEGIN_S
+from raftlab.simulation.core.trace import BEGIN_S
+from raftlab.simulation.nodes.cluster import SimulatedCluster
+from raftlab.verdict.command import check_folder
+from raftlab.verdict.words import utc
 
 START_S = 0.4  # of a Python process
 POD_S = 3.0

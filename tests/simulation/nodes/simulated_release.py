@@ -17,16 +17,16 @@ import msgspec
 import pytest
 
 from raft_zmq import events
-from raftlab.checker.command import check_folder
-from raftlab.checker.formats.evidence_file import read_manifest, write_manifest
-from raftlab.checker.words import utc
-from raftlab.evidence.collect import collect
-from raftlab.evidence.settling import ROLLOUT_S
-from raftlab.node_simulator.cluster import SimulatedCluster
-from raftlab.remote import programs
-from raftlab.remote.kubernetes import kind_volumes
-from raftlab.remote.kubernetes.release import Release
-from raftlab.simulator.trace import BEGIN_S
+from raftlab.clusters import programs
+from raftlab.clusters.evidence.collect import collect
+from raftlab.clusters.evidence.settling import ROLLOUT_S
+from raftlab.clusters.kubernetes import kind_volumes
+from raftlab.clusters.kubernetes.release import Release
+from raftlab.simulation.core.trace import BEGIN_S
+from raftlab.simulation.nodes.cluster import SimulatedCluster
+from raftlab.verdict.command import check_folder
+from raftlab.verdict.parsers.evidence_file import read_manifest, write_manifest
+from raftlab.verdict.words import utc
 from tests.unit.fake_release import BOUND_CLAIM, UNSCHEDULABLE, use_clock
 
 START_S = 1.0  # of a container

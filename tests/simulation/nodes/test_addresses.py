@@ -5,7 +5,7 @@ import pytest
 from raft_zmq import events
 from raft_zmq.addresses import duplicates
 from raft_zmq.cli.backup_files import save
-from raftlab.node_simulator.cluster import CLIENTS
+from raftlab.simulation.nodes.cluster import CLIENTS
 
 
 def name_new_addresses(cluster, *names: str) -> None:

@@ -13,9 +13,9 @@ import pytest
 import yaml
 
 from raft_zmq.node.mailbox import Mailbox
-from raftlab.node_simulator.host import SimulatedHost
-from raftlab.node_simulator.workloads import Writes
-from raftlab.simulator.trace import BEGIN_S
+from raftlab.simulation.core.trace import BEGIN_S
+from raftlab.simulation.nodes.host import SimulatedHost
+from raftlab.simulation.nodes.workloads import Writes
 
 pytestmark = pytest.mark.chart
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from raft_zmq.cli import backup_source
 from raft_zmq.cli.backup_files import download, save, save_to_folder
 from raft_zmq.cli.data_directory import read_backup
-from raftlab.node_simulator.run import run_seed
+from raftlab.simulation.nodes.run import run_seed
 from tests.unit.node_status import STATUS
 
 pytestmark = pytest.mark.backups

@@ -5,7 +5,7 @@ import itertools
 import pytest
 
 from raft_zmq import events
-from raftlab.node_simulator.workloads import Writes
+from raftlab.simulation.nodes.workloads import Writes
 
 FAST_S, SLOW_S = (0.001, 0.002), (0.2, 0.3)
 

@@ -9,7 +9,7 @@ from raft_zmq.client.steps import run
 from raft_zmq.client.store import Store
 from raft_zmq.node import kept_log
 from raft_zmq.state_machine.kv import KeyValueStore
-from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload, Writes
+from raftlab.simulation.nodes.workloads import CLIENT_ERRORS, Workload, Writes
 from tests.sampling import nightly
 
 KIB, MIB = 1 << 10, 1 << 20

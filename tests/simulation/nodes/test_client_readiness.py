@@ -12,8 +12,8 @@ from raft_zmq.client import DEFAULT_TIMEOUT_S
 from raft_zmq.client.config import Endpoint
 from raft_zmq.client.lock import DEFAULT_TTL_S
 from raft_zmq.transport import families, on_demand, sockets
-from raftlab.node_simulator.cluster import CLIENTS
-from raftlab.node_simulator.zeromq import Dealer
+from raftlab.simulation.nodes.cluster import CLIENTS
+from raftlab.simulation.nodes.zeromq import Dealer
 from tests.simulation.nodes.programs import Activity, Async, Blocking
 
 pytestmark = pytest.mark.client

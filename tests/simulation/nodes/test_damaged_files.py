@@ -9,7 +9,7 @@ from raft_zmq.errors import RejectedError
 from raft_zmq.node.damage_watch import SCRUB_INTERVAL_S
 from raft_zmq.storage.snapshot_file import verify
 from raft_zmq.wire.client_messages import ReadSnapshot, SnapshotPart
-from raftlab.node_simulator.disk import DAMAGE_KINDS, FileDamage
+from raftlab.simulation.nodes.disk import DAMAGE_KINDS, FileDamage
 
 KIB = 1 << 10
 VALUE = bytes(200 * KIB)

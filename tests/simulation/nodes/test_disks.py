@@ -7,7 +7,7 @@ import pytest
 from raft_zmq import events
 from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RejectedError
 from raft_zmq.wire.commands import Put
-from raftlab.node_simulator.disk import os_error
+from raftlab.simulation.nodes.disk import os_error
 
 SEGMENT_BYTES = 1 << 18
 VALUE = bytes(8 << 10)

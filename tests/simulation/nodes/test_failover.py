@@ -7,9 +7,9 @@ from raft_zmq import events
 from raft_zmq.errors import NotLeaderError
 from raft_zmq.wire.client_messages import PROCESS_FAULT_DELAY_S, Read, Write
 from raft_zmq.wire.commands import ClaimLock, Get, Outcome, Put
-from raftlab.node_simulator.cluster import CLIENTS
-from raftlab.node_simulator.host import SimulatedHost
-from raftlab.node_simulator.workloads import RandomOperations
+from raftlab.simulation.nodes.cluster import CLIENTS
+from raftlab.simulation.nodes.host import SimulatedHost
+from raftlab.simulation.nodes.workloads import RandomOperations
 from tests.simulation.nodes.programs import Blocking
 
 

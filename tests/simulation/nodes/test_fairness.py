@@ -7,9 +7,9 @@ import msgspec
 import pytest
 
 from raft_zmq.requests.waits import Watches
-from raftlab.node_simulator.promises.costly import CostlyCluster
-from raftlab.node_simulator.promises.fairness import PROMISED_CELLS, Cell, check_cell
-from raftlab.node_simulator.promises.loads import LOADS
+from raftlab.simulation.nodes.promises.costly import CostlyCluster
+from raftlab.simulation.nodes.promises.fairness import PROMISED_CELLS, Cell, check_cell
+from raftlab.simulation.nodes.promises.loads import LOADS
 
 RESPONSE_S = 50e-6
 COUNTED_S = 0.3

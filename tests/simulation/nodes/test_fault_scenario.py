@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 
 from examples.my_raft import MyRaft
-from raftlab import rules
-from raftlab.fault_scenario import run
-from raftlab.fault_scenario.phases import PHASES
+from raftlab.base import rules
+from raftlab.experiments.fault_scenario import run
+from raftlab.experiments.fault_scenario.phases import PHASES
 from raftlab.learning.runtime.load import load
-from raftlab.node_simulator.cluster import CLIENTS
+from raftlab.simulation.nodes.cluster import CLIENTS
 from tests.sampling import nightly, slow
 from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab

@@ -2,8 +2,8 @@
 
 import pytest
 
-from raftlab.node_simulator.cluster import CLIENTS
-from raftlab.node_simulator.zeromq import Dealer
+from raftlab.simulation.nodes.cluster import CLIENTS
+from raftlab.simulation.nodes.zeromq import Dealer
 from tests.simulation.nodes.programs import Async, Blocking
 
 pytestmark = pytest.mark.client

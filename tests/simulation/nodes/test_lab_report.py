@@ -8,18 +8,18 @@ import pytest
 from click.testing import CliRunner
 from msgspec.structs import replace
 
-from raftlab import rules
-from raftlab.checker import printed_verdict
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import Histories
-from raftlab.checker.safety_tests import SafetyTests
-from raftlab.checker.verdict import Violation, of
-from raftlab.checker.words import capitalized, utc
-from raftlab.events.command import log
-from raftlab.fault_scenario import situations
-from raftlab.fault_scenario.phases import SYNC_S
-from raftlab.report.page import render
-from raftlab.report.reported_logs import before_and_after
+from raftlab.base import rules
+from raftlab.clusters.log_command.command import log
+from raftlab.experiments.fault_scenario import situations
+from raftlab.experiments.fault_scenario.phases import SYNC_S
+from raftlab.verdict import printed_verdict
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import Histories
+from raftlab.verdict.report.page import render
+from raftlab.verdict.report.reported_logs import before_and_after
+from raftlab.verdict.safety_tests import SafetyTests
+from raftlab.verdict.verdict import Violation, of
+from raftlab.verdict.words import capitalized, utc
 from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 from tests.unit.report.pages import answers_of, by_index, count_sentences, stories_of, text_of

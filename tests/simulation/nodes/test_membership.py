@@ -4,7 +4,7 @@ import pytest
 
 from raft_zmq import events
 from raft_zmq.errors import NotDoneError
-from raftlab.node_simulator.workloads import RandomOperations
+from raftlab.simulation.nodes.workloads import RandomOperations
 
 pytestmark = pytest.mark.scaling
 

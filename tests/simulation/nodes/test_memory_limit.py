@@ -5,7 +5,7 @@ import pytest
 from raft_zmq import StructMachine, events
 from raft_zmq.errors import InvariantError, RejectedError
 from raft_zmq.observability.health import health
-from raftlab.node_simulator.memory import SimulatedMemory
+from raftlab.simulation.nodes.memory import SimulatedMemory
 
 KIB, MIB = 1 << 10, 1 << 20
 LIMIT_BYTES = 8 * MIB

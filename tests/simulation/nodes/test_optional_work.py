@@ -22,7 +22,7 @@ from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.storage.disk import storage_error
 from raft_zmq.wire import client_messages as wire
-from raftlab.node_simulator.disk import os_error
+from raftlab.simulation.nodes.disk import os_error
 
 SMALL_LOG = {"segment_bytes": 4096, "snapshot_log_bytes": 8192, "trailing_entries": 0}
 LARGEST = 2**64 - 1  # of MessagePack

@@ -1,11 +1,11 @@
-"""The cases of the node's promises that the random seeds do not check (raftlab/node_simulator/promises)."""
+"""The cases of the node's promises that the random seeds do not check (raftlab/simulation/nodes/promises)."""
 
 import pytest
 
 from raft_zmq import RejectedError, events
 from raft_zmq.node.damage_watch import PAUSE_RATIO, SCRUB_INTERVAL_S
-from raftlab.node_simulator.promises.loop_files import watch_loop_files
-from raftlab.node_simulator.workloads import Writes
+from raftlab.simulation.nodes.promises.loop_files import watch_loop_files
+from raftlab.simulation.nodes.workloads import Writes
 from tests.simulation.nodes.slow_apply import slow_down, start_import
 
 KIB = 1 << 10

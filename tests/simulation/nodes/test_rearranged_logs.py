@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.times import to_unix_s
-from raftlab.checker.words import utc
+from raftlab.verdict.check import check_run
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.times import to_unix_s
+from raftlab.verdict.words import utc
 from tests.sampling import sweep
 from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab

@@ -11,8 +11,8 @@ from raft_zmq.errors import RejectedError
 from raft_zmq.storage.snapshot_file import meta_in
 from raft_zmq.wire.client_messages import ReadSnapshot, SnapshotPart
 from raft_zmq.wire.commands import Increment
-from raftlab.node_simulator.cluster import CLIENTS
-from raftlab.node_simulator.workloads import RandomOperations
+from raftlab.simulation.nodes.cluster import CLIENTS
+from raftlab.simulation.nodes.workloads import RandomOperations
 
 pytestmark = pytest.mark.backups
 

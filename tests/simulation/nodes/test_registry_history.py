@@ -3,7 +3,7 @@
 import pytest
 
 from raft_zmq.errors import InvariantError
-from raftlab.node_simulator.registry_history import Operation, check_linearizable
+from raftlab.simulation.nodes.registry_history import Operation, check_linearizable
 
 A, B = (b"a", b"1"), (b"b", b"1")
 PUTS = [Operation("put", 0, *pair, token=7, return_s=1, output=True) for pair in (A, B)]

@@ -10,8 +10,8 @@ import pytest
 from raft_zmq import events
 from raft_zmq.errors import OutcomeUnknownError
 from raft_zmq.storage.errors import CorruptionError
-from raftlab.node_simulator.disk import File, FileDamage, os_error
-from raftlab.node_simulator.node import SimulatedNode
+from raftlab.simulation.nodes.disk import File, FileDamage, os_error
+from raftlab.simulation.nodes.node import SimulatedNode
 from tests.sampling import nightly
 from tests.simulation.nodes.slow_apply import slow_down, start_import
 

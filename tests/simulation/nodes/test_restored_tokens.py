@@ -7,7 +7,7 @@ import pytest
 
 from raft_zmq import CompactedError
 from raft_zmq.wire.commands import ClaimLock, ReleaseLock, Transact
-from raftlab.node_simulator.host import SimulatedHost
+from raftlab.simulation.nodes.host import SimulatedHost
 
 pytestmark = pytest.mark.backups
 

@@ -11,17 +11,17 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
-from raftlab.node_simulator import command
-from raftlab.node_simulator.node import SimulatedNode
-from raftlab.node_simulator.promises.fairness import Cell
-from raftlab.node_simulator.run import Plan, draw, run_plan, run_seed
-from raftlab.simulator.trace import as_text
+from raftlab.simulation import command
+from raftlab.simulation.core.trace import as_text
+from raftlab.simulation.nodes.node import SimulatedNode
+from raftlab.simulation.nodes.promises.fairness import Cell
+from raftlab.simulation.nodes.run import Plan, draw, run_plan, run_seed
 from tests.sampling import nightly, slow
 from tests.simulation.nodes.injected_bugs import BUGS
 
 REPLAY = """
-from raftlab.node_simulator.run import draw, run_plan
-from raftlab.simulator.trace import as_text
+from raftlab.simulation.nodes.run import draw, run_plan
+from raftlab.simulation.core.trace import as_text
 print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
 LIKELY_SEEDS = {

@@ -7,8 +7,8 @@ import pytest
 from raft_zmq import NotDoneError
 from raft_zmq.errors import SettingsError
 from raft_zmq.observability.probe import GRACE_S
-from raftlab.node_simulator.cluster import CLIENTS
-from raftlab.node_simulator.service import PERIOD_S
+from raftlab.simulation.nodes.cluster import CLIENTS
+from raftlab.simulation.nodes.service import PERIOD_S
 from tests.sampling import sweep
 from tests.simulation.nodes.programs import Async, Blocking
 

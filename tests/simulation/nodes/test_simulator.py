@@ -10,12 +10,12 @@ from raft_zmq.errors import InvariantError
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.memory_gauge import MemoryGauge
 from raft_zmq.storage.disk import Disk, read_file
-from raftlab.node_simulator.disk import Mount, SimulatedDisk
-from raftlab.node_simulator.host import SimulatedHost
-from raftlab.node_simulator.memory import SimulatedMemory
-from raftlab.node_simulator.network import Machine, Network, Stream
-from raftlab.node_simulator.processes import Process, Scheduler
-from raftlab.node_simulator.workloads import Writes
+from raftlab.simulation.nodes.disk import Mount, SimulatedDisk
+from raftlab.simulation.nodes.host import SimulatedHost
+from raftlab.simulation.nodes.memory import SimulatedMemory
+from raftlab.simulation.nodes.network import Machine, Network, Stream
+from raftlab.simulation.nodes.processes import Process, Scheduler
+from raftlab.simulation.nodes.workloads import Writes
 
 pytestmark = pytest.mark.quick
 

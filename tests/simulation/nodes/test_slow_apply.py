@@ -3,7 +3,7 @@
 import pytest
 
 from raft_zmq import events
-from raftlab.node_simulator.workloads import RandomOperations, Writes
+from raftlab.simulation.nodes.workloads import RandomOperations, Writes
 from tests.sampling import slow
 from tests.simulation.nodes.slow_apply import APPLY_S, slow_down, start_import
 

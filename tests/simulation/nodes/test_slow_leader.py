@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftlab.node_simulator.workloads import Writes
+from raftlab.simulation.nodes.workloads import Writes
 
 KIB = 1 << 10
 

@@ -6,7 +6,7 @@ import pytest
 
 from raft_zmq import events
 from raft_zmq.state_machine.kv import KeyValueStore
-from raftlab.node_simulator.workloads import Writes
+from raftlab.simulation.nodes.workloads import Writes
 
 SEGMENT_BYTES, SNAPSHOT_LOG_BYTES = 64 << 10, 128 << 10
 COMPACT = {"snapshot_log_bytes": SNAPSHOT_LOG_BYTES, "segment_bytes": SEGMENT_BYTES, "trailing_entries": 4}

@@ -3,9 +3,9 @@
 import pytest
 
 from examples.my_raft import MyRaft
-from raftlab import rules
-from raftlab.fault_scenario import driver, run
-from raftlab.fault_scenario.phases import PHASES, diverge_and_repair
+from raftlab.base import rules
+from raftlab.experiments.fault_scenario import driver, run
+from raftlab.experiments.fault_scenario.phases import PHASES, diverge_and_repair
 from tests.sampling import nightly
 from tests.simulation.mistakes import named
 from tests.simulation.nodes.simulated_lab import SimulatedLab

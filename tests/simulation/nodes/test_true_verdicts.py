@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.checker.verdict import missing_evidence
+from raftlab.verdict.verdict import missing_evidence
 from tests.sampling import nightly
 from tests.simulation.nodes.used_release import UsedRelease
 

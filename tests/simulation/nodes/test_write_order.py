@@ -7,7 +7,7 @@ import pytest
 from raft_zmq import OutcomeUnknownError
 from raft_zmq.client import writer
 from raft_zmq.requests.writes import MemoryShortage
-from raftlab.node_simulator.cluster import CLIENTS
+from raftlab.simulation.nodes.cluster import CLIENTS
 from tests.simulation.nodes.programs import Async
 
 pytestmark = pytest.mark.client

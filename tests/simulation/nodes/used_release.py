@@ -12,8 +12,8 @@ from raft_zmq.cli.backup_files import download
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.errors import InvariantError, RaftLabError
 from raft_zmq.settings import parse_members
-from raftlab.history import Operation
-from raftlab.node_simulator.invariants import Invariants
+from raftlab.base.history import Operation
+from raftlab.simulation.nodes.invariants import Invariants
 from tests.simulation.nodes.simulated_release import SimulatedRelease
 
 PAUSES_S = (0, 0.2, 2, 2, 4, 12)  # after each step

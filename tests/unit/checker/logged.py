@@ -2,9 +2,9 @@
 
 import json
 
-from raftlab.checker.facts import Run
-from raftlab.checker.reading.gather import read_node_log
-from raftlab.checker.words import utc
+from raftlab.verdict.facts import Run
+from raftlab.verdict.reading.gather import read_node_log
+from raftlab.verdict.words import utc
 
 
 def log(node, *events):

@@ -2,9 +2,9 @@
 
 import pytest
 
-from raftlab import rules
-from raftlab.checker.check import check_run
-from raftlab.checker.checks.deletions import truncates_only_a_conflict
+from raftlab.base import rules
+from raftlab.verdict.check import check_run
+from raftlab.verdict.checks.deletions import truncates_only_a_conflict
 from tests.unit.checker.logged import applies, leads, logs, places, truncates
 
 

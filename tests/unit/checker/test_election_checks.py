@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftlab.checker.checks.elections import election_safety, one_vote, terms_never_decrease
+from raftlab.verdict.checks.elections import election_safety, one_vote, terms_never_decrease
 from tests.unit.checker.logged import campaigns, event, follows, leads, logs, places, started, steps_down, votes
 
 # -- Election Safety (§5.2) --------------------------------------------------------------------------------------------

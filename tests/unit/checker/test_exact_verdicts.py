@@ -5,10 +5,10 @@ from collections import Counter
 
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import ANY_VALUE, Histories, Run
-from raftlab.checker.linearizability.decide import outcome_of
-from raftlab.checker.linearizability.search import SearchOutcome
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import ANY_VALUE, Histories, Run
+from raftlab.verdict.linearizability.decide import outcome_of
+from raftlab.verdict.linearizability.search import SearchOutcome
 from tests.unit import differential
 from tests.unit.histories import operation
 
@@ -74,7 +74,7 @@ def test_stale_last_read_of_a_probe_fails_linearizability():
 
 
 def test_loss_is_found_even_if_its_explanation_runs_out_of_steps(monkeypatch):
-    monkeypatch.setattr("raftlab.checker.linearizability.lost.STEPS_MAX", 1)
+    monkeypatch.setattr("raftlab.verdict.linearizability.lost.STEPS_MAX", 1)
     assert ids(check(appends(1600, kept=1440), allows_stale_reads=True)) == {"lost-write"}
 
 
@@ -98,7 +98,7 @@ def test_exhausted_search_is_inconclusive(monkeypatch, limit):
     steps = [write("incr", 1), write("incr", 1), read("1"), read("2")]
     assert check(steps, allows_stale_reads=True).result == "passed"
 
-    monkeypatch.setattr(f"raftlab.checker.{limit}", 1)
+    monkeypatch.setattr(f"raftlab.verdict.{limit}", 1)
     assert check(steps, allows_stale_reads=True).result == "inconclusive"
 
 

@@ -1,8 +1,8 @@
 """The faults that are listed as the evidence of a violation."""
 
-from raftlab.checker.explaining.fault_words import faults_before
-from raftlab.checker.facts import Fault, Run
-from raftlab.checker.words import utc
+from raftlab.verdict.explaining.fault_words import faults_before
+from raftlab.verdict.facts import Fault, Run
+from raftlab.verdict.words import utc
 
 
 def test_active_fault_does_not_hide_the_last_crash():

@@ -8,15 +8,15 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
-from raftlab.checker import findings
-from raftlab.checker.check import check_run
-from raftlab.checker.command import verify
-from raftlab.checker.explaining.finding_text import KINDS, headline
-from raftlab.checker.facts import Expectation, Histories, Primary, Run
-from raftlab.checker.formats.lines import write_lines
-from raftlab.checker.verdict import Verdict
-from raftlab.checker.words import utc
-from raftlab.report.command import report
+from raftlab.verdict import findings
+from raftlab.verdict.check import check_run
+from raftlab.verdict.command import verify
+from raftlab.verdict.explaining.finding_text import KINDS, headline
+from raftlab.verdict.facts import Expectation, Histories, Primary, Run
+from raftlab.verdict.parsers.lines import write_lines
+from raftlab.verdict.report.command import report
+from raftlab.verdict.verdict import Verdict
+from raftlab.verdict.words import utc
 from tests.unit.finding_samples import BEGIN_S, NODES, fault, get, operation, put
 from tests.unit.histories import recorded
 

@@ -5,8 +5,8 @@ import sys
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import Histories, Run
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import Histories, Run
 from tests.sampling import sweep
 from tests.unit.histories import operation, recorded
 

@@ -8,10 +8,10 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
-from raftlab.checker.command import verify
-from raftlab.checker.formats.edn import read_edn
-from raftlab.checker.reading.gather import gather
-from raftlab.report.command import report
+from raftlab.verdict.command import verify
+from raftlab.verdict.parsers.edn import read_edn
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.command import report
 
 
 def checked(path: Path, text: str, *options: str) -> dict[str, str]:

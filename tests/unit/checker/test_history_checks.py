@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.checker.checks.clients import acknowledged_writes, linearizability
-from raftlab.checker.explaining.finding_text import STALE_BY_DESIGN
-from raftlab.checker.facts import Histories, Primary, Run
-from raftlab.checker.node_logs.empty_disks import NO_VOLUME
+from raftlab.verdict.checks.clients import acknowledged_writes, linearizability
+from raftlab.verdict.explaining.finding_text import STALE_BY_DESIGN
+from raftlab.verdict.facts import Histories, Primary, Run
+from raftlab.verdict.inferences.empty_disks import NO_VOLUME
 from tests.unit.checker.logged import applies, leads, logs, started
 from tests.unit.experiments.operations import NODES, get, operation, put
 

@@ -2,15 +2,15 @@
 
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.checks.clients import scenario
-from raftlab.checker.checks.inputs import expectations, members, node_logs, simulator
-from raftlab.checker.facts import Expectation, FaultScenario, Histories, Run, Simulated
-from raftlab.checker.findings import NodeCrashed
-from raftlab.checker.formats.evidence_file import MANIFEST_FILE, Diagnosis, Manifest, Period
-from raftlab.checker.reading.gather import read_node_log
-from raftlab.checker.verdict import Violation
-from raftlab.checker.words import utc
+from raftlab.verdict.check import check_run
+from raftlab.verdict.checks.clients import scenario
+from raftlab.verdict.checks.inputs import expectations, members, node_logs, simulator
+from raftlab.verdict.facts import Expectation, FaultScenario, Histories, Run, Simulated
+from raftlab.verdict.findings import NodeCrashed
+from raftlab.verdict.parsers.evidence_file import MANIFEST_FILE, Diagnosis, Manifest, Period
+from raftlab.verdict.reading.gather import read_node_log
+from raftlab.verdict.verdict import Violation
+from raftlab.verdict.words import utc
 from tests.unit.checker.logged import applies, event, follows, leads, log, logs, started, votes
 from tests.unit.experiments.operations import put
 

@@ -3,8 +3,8 @@
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import FaultScenario, Restart
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import FaultScenario, Restart
 from tests.unit.checker.logged import applies, event, follows, started
 from tests.unit.checker.used_cluster import UsedCluster
 

@@ -3,11 +3,11 @@
 import pytest
 from msgspec import UNSET
 
-from raftlab.checker.explaining.client_words import describe
-from raftlab.checker.explaining.finding_text import not_linearizable
-from raftlab.checker.linearizability import Explanation, check_history
-from raftlab.checker.words import utc
-from raftlab.history import Operation
+from raftlab.base.history import Operation
+from raftlab.verdict.explaining.client_words import describe
+from raftlab.verdict.explaining.finding_text import not_linearizable
+from raftlab.verdict.linearizability import Explanation, check_history
+from raftlab.verdict.words import utc
 from tests.unit.histories import operation, recorded
 
 pytestmark = pytest.mark.verdicts
@@ -85,7 +85,7 @@ def test_counter_that_returns_a_number_twice_is_named() -> None:
 
 
 def test_value_that_needs_a_long_search_is_left_out(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("raftlab.checker.linearizability.explain.STEPS_MAX", 1)
+    monkeypatch.setattr("raftlab.verdict.linearizability.explain.STEPS_MAX", 1)
     writes = [
         operation("a", number, "append", 10 * number, 10 * number + 5, value="x", output=number) for number in (1, 2)
     ]

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from raftlab.checker.linearizability import HistoryError, read_history
+from raftlab.verdict.linearizability import HistoryError, read_history
 
 GOOD: dict[str, Any] = {
     "client": "c1",

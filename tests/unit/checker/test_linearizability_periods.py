@@ -7,10 +7,10 @@ import msgspec
 import pytest
 from msgspec import UNSET
 
-from raftlab.checker.linearizability import SearchOutcome, check_history
-from raftlab.checker.linearizability.periods import ContradictionError, Periods
-from raftlab.checker.linearizability.search import Search
-from raftlab.history import Operation
+from raftlab.base.history import Operation
+from raftlab.verdict.linearizability import SearchOutcome, check_history
+from raftlab.verdict.linearizability.periods import ContradictionError, Periods
+from raftlab.verdict.linearizability.search import Search
 from tests.unit.histories import recorded
 
 REGISTER, LIST, ALL = "put get get cas", "append append get get", "put get get cas append incr delete"

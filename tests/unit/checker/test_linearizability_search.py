@@ -4,8 +4,8 @@ import msgspec
 import pytest
 from hypothesis import given, settings
 
-from raftlab.checker.linearizability import SearchOutcome, check_history
-from raftlab.history import Operation
+from raftlab.base.history import Operation
+from raftlab.verdict.linearizability import SearchOutcome, check_history
 from tests.unit.histories import operation, recorded
 from tests.unit.small_histories import brute_force, small_histories, until
 

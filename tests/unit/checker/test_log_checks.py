@@ -2,8 +2,8 @@
 
 import pytest
 
-from raftlab import rules
-from raftlab.checker.checks.logs import (
+from raftlab.base import rules
+from raftlab.verdict.checks.logs import (
     committed_entries_stay,
     leader_append_only,
     leader_completeness,

@@ -2,9 +2,9 @@
 
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.checks import clients
-from raftlab.checker.reading.gather import gather
+from raftlab.verdict.check import check_run
+from raftlab.verdict.checks import clients
+from raftlab.verdict.reading.gather import gather
 from tests.unit.verify_samples import Sample
 
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from raftlab import rules
-from raftlab.checker.checks.check_playbook import judge_period
-from raftlab.checker.formats.evidence_file import MANIFEST_FILE, Observation, Period
-from raftlab.checker.verdict import Checked, Violation
+from raftlab.base import rules
+from raftlab.verdict.checks.check_playbook import judge_period
+from raftlab.verdict.parsers.evidence_file import MANIFEST_FILE, Observation, Period
+from raftlab.verdict.verdict import Checked, Violation
 
 LOGGED = Violation(what="The logs show it.")
 

@@ -2,10 +2,10 @@
 
 import json
 
-from raftlab.checker.check import check_run
-from raftlab.checker.checks.requested import as_requested
-from raftlab.checker.facts import Request, Run
-from raftlab.checker.reading.gather import gather
+from raftlab.verdict.check import check_run
+from raftlab.verdict.checks.requested import as_requested
+from raftlab.verdict.facts import Request, Run
+from raftlab.verdict.reading.gather import gather
 from tests.unit.checker.logged import event, logs, places, started
 
 BUILT_IN = started(implementation="built-in", members=["n1", "n2"])

@@ -2,12 +2,12 @@
 
 import msgspec
 
-from raftlab import rules
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import FaultScenario, Run
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.safety_tests import SAFETY_TESTS_FILE, SKIPPED, SafetyTests
-from raftlab.checker.verdict import Violation, of
+from raftlab.base import rules
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import FaultScenario, Run
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.safety_tests import SAFETY_TESTS_FILE, SKIPPED, SafetyTests
+from raftlab.verdict.verdict import Violation, of
 
 
 def simulated(rule):

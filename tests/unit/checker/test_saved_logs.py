@@ -6,16 +6,16 @@ import pytest
 from msgspec.structs import replace
 
 from raft_zmq.state_machine.replica import _checkpoint_from
-from raftlab import rules
-from raftlab.checker.check import check_run
-from raftlab.checker.checks.check_playbook import judge_period
-from raftlab.checker.facts import Run
-from raftlab.checker.formats.evidence_file import Observation, Period
-from raftlab.checker.node_logs.short_logs import _last_logged_index
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.times import to_unix_s
-from raftlab.checker.verdict import to_check
-from raftlab.events.sources import names_of, read_folder
+from raftlab.base import rules
+from raftlab.clusters.log_command.sources import names_of, read_folder
+from raftlab.verdict.check import check_run
+from raftlab.verdict.checks.check_playbook import judge_period
+from raftlab.verdict.facts import Run
+from raftlab.verdict.inferences.short_logs import _last_logged_index
+from raftlab.verdict.parsers.evidence_file import Observation, Period
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.times import to_unix_s
+from raftlab.verdict.verdict import to_check
 from tests.unit.verify_samples import MEMBERS, Sample
 
 APPLE_DOUBLE = b"\x00\x05\x16\x07\x00\x02\x00\x00Mac OS X        \x00\x02\xff"

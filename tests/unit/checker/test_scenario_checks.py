@@ -2,16 +2,12 @@
 
 import pytest
 
-from raftlab import rules
-from raftlab.checker.checks.fault_scenario import (
-    completed,
-    majority_commits,
-    writes_need_majority,
-)
-from raftlab.checker.checks.restarts import state_survives_restarts
-from raftlab.checker.facts import NO_EFFECT, Fault, FaultScenario, Reached, Restart, Run
-from raftlab.checker.verdict import Violation
-from raftlab.checker.words import utc
+from raftlab.base import rules
+from raftlab.verdict.checks.fault_scenario import completed, majority_commits, writes_need_majority
+from raftlab.verdict.checks.restarts import state_survives_restarts
+from raftlab.verdict.facts import NO_EFFECT, Fault, FaultScenario, Reached, Restart, Run
+from raftlab.verdict.verdict import Violation
+from raftlab.verdict.words import utc
 from tests.unit.checker.logged import applies, campaigns, follows, log, places, started, votes
 
 

@@ -3,10 +3,10 @@
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.facts import Histories
-from raftlab.checker.formats.evidence_file import LogFile, Manifest
-from raftlab.checker.formats.standing import FULL_DISK, Standing
-from raftlab.checker.node_logs.short_logs import why_short
+from raftlab.verdict.facts import Histories
+from raftlab.verdict.inferences.short_logs import why_short
+from raftlab.verdict.parsers.evidence_file import LogFile, Manifest
+from raftlab.verdict.parsers.standing import FULL_DISK, Standing
 from tests.unit.checker.logged import applies, event, logs, started
 from tests.unit.experiments.operations import put
 

@@ -9,14 +9,14 @@ import pytest
 from click.testing import CliRunner
 
 from client.scenario_log import ScenarioLog
-from raftlab.checker.command import verify
-from raftlab.checker.formats.client_log import summary_of_pass
-from raftlab.checker.printed_verdict import wrap_command
-from raftlab.checker.safety_tests import SafetyTests
-from raftlab.checker.verdict import Violation
 from raftlab.experiments.run_folder import link_to
-from raftlab.report.command import report
-from raftlab.safety import command as safety_command
+from raftlab.learning.safety import command as safety_command
+from raftlab.verdict.command import verify
+from raftlab.verdict.parsers.client_log import summary_of_pass
+from raftlab.verdict.printed_verdict import wrap_command
+from raftlab.verdict.report.command import report
+from raftlab.verdict.safety_tests import SafetyTests
+from raftlab.verdict.verdict import Violation
 from tests.unit.verify_samples import Sample
 
 

@@ -6,9 +6,9 @@ import msgspec
 import pytest
 
 from raft_zmq.events import BecameLeader
-from raftlab.checker.facts import Run
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.times import unix_s, utc_offset_s
+from raftlab.verdict.facts import Run
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.times import unix_s, utc_offset_s
 from tests.unit.verify_samples import Sample
 
 

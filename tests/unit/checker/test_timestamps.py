@@ -6,11 +6,11 @@ import re
 
 import pytest
 
-from raftlab.checker.formats.timestamps import in_utc
-from raftlab.checker.node_logs.coverage import cover
-from raftlab.checker.node_logs.late_elections import late_elections
-from raftlab.checker.reading.gather import FAULTS_FILE, gather, read_faults
-from raftlab.events.sources import read_folder
+from raftlab.clusters.log_command.sources import read_folder
+from raftlab.verdict.inferences.coverage import cover
+from raftlab.verdict.inferences.late_elections import late_elections
+from raftlab.verdict.parsers.timestamps import in_utc
+from raftlab.verdict.reading.gather import FAULTS_FILE, gather, read_faults
 from tests.unit.verify_samples import Sample
 
 NOON = "2031-05-04T12:00:00.000000Z"

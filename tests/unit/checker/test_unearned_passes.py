@@ -5,14 +5,14 @@ from pathlib import Path
 
 import pytest
 
-from raftlab import rules
-from raftlab.checker.check import check_run
-from raftlab.checker.formats.evidence_file import Manifest, write_manifest
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.times import to_unix_s
-from raftlab.checker.verdict import Check, Verdict
-from raftlab.history import Operation
-from raftlab.rules import Rule
+from raftlab.base import rules
+from raftlab.base.history import Operation
+from raftlab.base.rules import Rule
+from raftlab.verdict.check import check_run
+from raftlab.verdict.parsers.evidence_file import Manifest, write_manifest
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.times import to_unix_s
+from raftlab.verdict.verdict import Check, Verdict
 from tests.unit.verify_samples import MEMBERS, Sample, Writer
 
 ZERO_S = to_unix_s("2026-05-04T12:00:00Z")

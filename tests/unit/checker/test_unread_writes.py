@@ -2,9 +2,9 @@
 
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import Histories, Run
-from raftlab.history import Operation
+from raftlab.base.history import Operation
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import Histories, Run
 
 
 @pytest.mark.parametrize(

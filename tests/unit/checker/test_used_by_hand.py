@@ -3,14 +3,14 @@
 import pytest
 from msgspec.structs import replace
 
-from raftlab import rules
-from raftlab.checker import printed_verdict
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import Fault
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.verdict import missing_evidence
-from raftlab.checker.words import utc
-from raftlab.report.page import headline
+from raftlab.base import rules
+from raftlab.verdict import printed_verdict
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import Fault
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.page import headline
+from raftlab.verdict.verdict import missing_evidence
+from raftlab.verdict.words import utc
 from tests.unit.checker.used_cluster import UsedCluster
 from tests.unit.verify_samples import Sample
 

@@ -9,12 +9,12 @@ import msgspec
 import pytest
 from click.testing import CliRunner, Result
 
-from raftlab import rules
-from raftlab.checker import printed_verdict
-from raftlab.checker.check import CHECKS_OF_EVENTS
-from raftlab.checker.command import check_folder, verify
-from raftlab.checker.verdict import Violation, of
-from raftlab.rules import LEADER_COMMITS_ITS_OWN_TERM, RULES
+from raftlab.base import rules
+from raftlab.base.rules import LEADER_COMMITS_ITS_OWN_TERM, RULES
+from raftlab.verdict import printed_verdict
+from raftlab.verdict.check import CHECKS_OF_EVENTS
+from raftlab.verdict.command import check_folder, verify
+from raftlab.verdict.verdict import Violation, of
 from tests.released import extract
 from tests.unit.histories import operation
 from tests.unit.verify_samples import Sample

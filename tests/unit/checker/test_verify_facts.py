@@ -6,12 +6,12 @@ from pathlib import Path
 import pytest
 
 from raft_zmq.events import Event
-from raftlab.checker.checks.clients import scenario
-from raftlab.checker.checks.elections import terms_never_decrease
-from raftlab.checker.facts import Run
-from raftlab.checker.formats.lines import read_lines
-from raftlab.checker.formats.node_events import decode_line
-from raftlab.checker.reading.gather import gather, read_node_log
+from raftlab.verdict.checks.clients import scenario
+from raftlab.verdict.checks.elections import terms_never_decrease
+from raftlab.verdict.facts import Run
+from raftlab.verdict.parsers.lines import read_lines
+from raftlab.verdict.parsers.node_events import decode_line
+from raftlab.verdict.reading.gather import gather, read_node_log
 from tests.unit.verify_samples import Sample, node_logs
 
 HEAD = '{"ts":"2026-05-04T12:00:00.000000Z","level":"info","node":"raft-0"'

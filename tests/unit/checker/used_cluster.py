@@ -5,13 +5,13 @@ from collections import defaultdict
 
 from msgspec.structs import replace
 
-from raftlab.checker.facts import Histories, Run
-from raftlab.checker.formats.evidence_file import Manifest
-from raftlab.checker.words import utc
-from raftlab.evidence.container_log import Output, save_log
-from raftlab.evidence.containers import Container
-from raftlab.evidence.stretches import split_journal
-from raftlab.history import Operation
+from raftlab.base.history import Operation
+from raftlab.clusters.evidence.container_log import Output, save_log
+from raftlab.clusters.evidence.containers import Container
+from raftlab.clusters.evidence.stretches import split_journal
+from raftlab.verdict.facts import Histories, Run
+from raftlab.verdict.parsers.evidence_file import Manifest
+from raftlab.verdict.words import utc
 from tests.unit.checker.logged import applies, campaigns, event, leads, log, started, votes
 
 

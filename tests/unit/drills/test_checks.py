@@ -7,9 +7,9 @@ from unittest.mock import create_autospec
 import pytest
 
 from raft_zmq.errors import NotDoneError, RejectedError
-from raftlab.drills.command import PLACES
-from raftlab.drills.situation import DrillCluster
-from raftlab.drills.table import DRILLS
+from raftlab.experiments.drills.command import PLACES
+from raftlab.experiments.drills.situation import DrillCluster
+from raftlab.experiments.drills.table import DRILLS
 
 TIMEOUT = NotDoneError("No response from a leader within 2 s.")
 

@@ -11,10 +11,10 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.sentences import sentence
-from raftlab.events import sources
-from raftlab.events.columns import Columns
-from raftlab.events.command import log
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.kubernetes.release import Release
+from raftlab.clusters.log_command import sources
+from raftlab.clusters.log_command.columns import Columns
+from raftlab.clusters.log_command.command import log
 from tests.kubectl import Kubectl, Program, chart_nodes, node_pod
 from tests.unit.verify_samples import Sample
 

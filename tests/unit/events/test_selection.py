@@ -12,9 +12,9 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
-from raftlab.events import columns, command
-from raftlab.events.command import log
-from raftlab.events.selection import Selection
+from raftlab.clusters.log_command import columns, command
+from raftlab.clusters.log_command.command import log
+from raftlab.clusters.log_command.selection import Selection
 from tests.kubectl import FORBIDDEN, Exit, chart_nodes, node_pod
 
 FILTERS = Path(__file__).parents[3] / "roles/validate/filter_plugins/validate_filters.py"

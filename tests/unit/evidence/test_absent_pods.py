@@ -2,9 +2,9 @@
 
 import pytest
 
-from raftlab.checker import printed_verdict
-from raftlab.checker.explaining.remedy import CHECK, COLLECT
-from raftlab.checker.verdict import missing_evidence
+from raftlab.verdict import printed_verdict
+from raftlab.verdict.explaining.remedy import CHECK, COLLECT
+from raftlab.verdict.verdict import missing_evidence
 from tests.unit.fake_release import UNSCHEDULABLE, FakeRelease, text_of
 
 DOCKER = """#!/bin/sh

@@ -5,14 +5,14 @@ from unittest.mock import Mock
 import pytest
 
 from raft_zmq.errors import RaftLabError
-from raftlab.checker.formats.evidence_file import Observation, Period
-from raftlab.evidence import __main__ as evidence
-from raftlab.evidence import probe_pod
-from raftlab.evidence.probe import Probe
-from raftlab.remote.kubernetes.diagnosis.finding import CERTAIN, Finding
-from raftlab.remote.kubernetes.diagnosis.volumes import NO_VOLUME
-from raftlab.remote.kubernetes.diagnosis.watching import PodsError
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.evidence import __main__ as evidence
+from raftlab.clusters.evidence import probe_pod
+from raftlab.clusters.evidence.probe import Probe
+from raftlab.clusters.kubernetes.diagnosis.finding import CERTAIN, Finding
+from raftlab.clusters.kubernetes.diagnosis.volumes import NO_VOLUME
+from raftlab.clusters.kubernetes.diagnosis.watching import PodsError
+from raftlab.clusters.kubernetes.release import Release
+from raftlab.verdict.parsers.evidence_file import Observation, Period
 
 VOLUME = Finding(problem=NO_VOLUME, target="statefulset/raft", field="spec.volumeClaimTemplates", timeout_s=CERTAIN)
 UDP = Finding(problem="It forwards UDP.", target="service/service-raft", field="spec.ports[].protocol")

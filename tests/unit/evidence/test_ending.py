@@ -6,13 +6,13 @@ import json
 import pytest
 
 from raft_zmq.core.interface import Follower
-from raftlab.checker import printed_verdict
-from raftlab.checker.check import check_run
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.times import to_unix_s
-from raftlab.checker.verdict import missing_evidence
-from raftlab.remote.kubernetes.diagnosis.finding import CERTAIN, Finding
-from raftlab.report.page import render
+from raftlab.clusters.kubernetes.diagnosis.finding import CERTAIN, Finding
+from raftlab.verdict import printed_verdict
+from raftlab.verdict.check import check_run
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.page import render
+from raftlab.verdict.times import to_unix_s
+from raftlab.verdict.verdict import missing_evidence
 from tests.unit.fake_release import FakeRelease, use_clock
 from tests.unit.verify_samples import MEMBERS, Writer
 
@@ -125,7 +125,7 @@ def test_outage_comes_first_with_its_reasons_and_commands(release, capsys):
 )
 def test_nodes_share_their_reason_from_the_diagnosis(release, monkeypatch, targets, reason):
     findings = [Finding(problem="No image.", target=target, evidence="raft:typo") for target in targets]
-    monkeypatch.setattr("raftlab.evidence.collect.diagnose_nodes", lambda *_: findings)
+    monkeypatch.setattr("raftlab.clusters.evidence.collect.diagnose_nodes", lambda *_: findings)
     for node in MEMBERS[1:]:
         release.set_node(node, [], state={"waiting": {"reason": "ErrImagePull"}})
 
@@ -135,7 +135,7 @@ def test_nodes_share_their_reason_from_the_diagnosis(release, monkeypatch, targe
 @pytest.mark.parametrize(("target", "result"), [("pod/raft-2", "passed"), ("service/service-raft", "inconclusive")])
 def test_known_cause_of_a_minority_being_down_does_not_prevent_a_pass(release, monkeypatch, target, result):
     finding = Finding(problem="It is broken.", target=target, evidence="A typo", timeout_s=CERTAIN)
-    monkeypatch.setattr("raftlab.evidence.collect.diagnose_nodes", lambda *_: [finding])
+    monkeypatch.setattr("raftlab.clusters.evidence.collect.diagnose_nodes", lambda *_: [finding])
     release.set_node("raft-2", release.sample.logs["raft-2"], state=CRASH_LOOP)
 
     verdict = release.verdict()
@@ -182,7 +182,7 @@ def test_injected_fault_precedes_the_symptoms_and_no_event_is_quoted(release, mo
     release.statuses = dict.fromkeys(MEMBERS, SILENT)
     log = ('{"ts":"2026-05-04T12:00:01Z","event":"peer_connected"}',)
     findings = [Finding(problem="Not ready.", target=f"pod/{node}", log=log) for node in MEMBERS]
-    monkeypatch.setattr("raftlab.evidence.collect.diagnose_nodes", lambda *_: findings)
+    monkeypatch.setattr("raftlab.clusters.evidence.collect.diagnose_nodes", lambda *_: findings)
 
     assert release.verdict().ending.reasons == (
         "raft-1 could not reach the other nodes from 12:00:30 on.",

@@ -4,12 +4,12 @@ import msgspec
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.checker import printed_verdict
-from raftlab.checker.check import check_run
-from raftlab.checker.formats.evidence_file import Observation, Period, read_manifest
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.verdict import UNKNOWN_IN_GAPS
-from raftlab.evidence.probe import Probe
+from raftlab.clusters.evidence.probe import Probe
+from raftlab.verdict import printed_verdict
+from raftlab.verdict.check import check_run
+from raftlab.verdict.parsers.evidence_file import Observation, Period, read_manifest
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.verdict import UNKNOWN_IN_GAPS
 from tests.unit.fake_release import FakeRelease, restarted
 from tests.unit.verify_samples import MEMBERS, Sample, Writer
 

@@ -6,11 +6,11 @@ from itertools import chain, islice
 
 import pytest
 
-from raftlab.checker.formats.evidence_file import read_manifest
-from raftlab.checker.formats.lines import read_lines
-from raftlab.events import sources
-from raftlab.evidence.node_logs import NodeLogs
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.evidence.node_logs import NodeLogs
+from raftlab.clusters.kubernetes.release import Release
+from raftlab.clusters.log_command import sources
+from raftlab.verdict.parsers.evidence_file import read_manifest
+from raftlab.verdict.parsers.lines import read_lines
 from tests.unit.fake_release import FakeRelease, restarted, text_of
 from tests.unit.verify_samples import Sample, Writer
 

@@ -4,9 +4,9 @@ import pytest
 from msgspec.structs import replace
 
 from raft_zmq.local import folder
-from raftlab.checker.command import check_folder
-from raftlab.checker.formats.evidence_file import read_manifest, write_manifest
-from raftlab.evidence.local import collect_local
+from raftlab.clusters.evidence.local import collect_local
+from raftlab.verdict.command import check_folder
+from raftlab.verdict.parsers.evidence_file import read_manifest, write_manifest
 from tests.unit.fake_release import FakeRelease
 from tests.unit.verify_samples import MEMBERS
 

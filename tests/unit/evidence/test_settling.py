@@ -2,8 +2,8 @@
 
 import pytest
 
-from raftlab.evidence.settling import CONTROLLER_S, JOIN_S, ROLLOUT_S, Settling
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.evidence.settling import CONTROLLER_S, JOIN_S, ROLLOUT_S, Settling
+from raftlab.clusters.kubernetes.release import Release
 from tests.kubectl import chart_nodes
 from tests.unit.fake_release import UNSCHEDULABLE, use_clock
 

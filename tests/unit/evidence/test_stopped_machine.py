@@ -4,12 +4,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftlab.checker.formats.evidence_file import Period
-from raftlab.evidence import probe_pod
-from raftlab.evidence.pod_survey import ask_nodes
-from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
-from raftlab.remote.kubernetes.pods import find_nodes
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.evidence import probe_pod
+from raftlab.clusters.evidence.pod_survey import ask_nodes
+from raftlab.clusters.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.clusters.kubernetes.pods import find_nodes
+from raftlab.clusters.kubernetes.release import Release
+from raftlab.verdict.parsers.evidence_file import Period
 from tests.unit.fake_release import FakeRelease, text_of
 from tests.unit.verify_samples import MEMBERS
 
@@ -43,7 +43,7 @@ def advice(verdict):
 
 def wait_without_sleeping(monkeypatch):
     clock = SimpleNamespace(monotonic=lambda: 0, sleep=lambda _: pytest.fail("waited for a stopped machine"))
-    monkeypatch.setattr("raftlab.remote.kubernetes.diagnosis.watching.time", clock)
+    monkeypatch.setattr("raftlab.clusters.kubernetes.diagnosis.watching.time", clock)
 
     cluster = Release("prod", "shop")
     probe_pod._wait_for_rollout(cluster, find_nodes(cluster), print)

@@ -2,7 +2,7 @@
 
 from itertools import count
 
-from raftlab.history import Operation
+from raftlab.base.history import Operation
 
 NODES = ("n1", "n2", "n3")
 _numbers = count(1)

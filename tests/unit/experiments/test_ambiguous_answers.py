@@ -5,12 +5,12 @@ import itertools
 import msgspec
 import pytest
 
-from raftlab.checker.checks import clients
-from raftlab.checker.facts import Histories, Run
 from raftlab.experiments.judging import expectations, judge
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Step
 from raftlab.experiments.plan.targets import Fault
+from raftlab.verdict.checks import clients
+from raftlab.verdict.facts import Histories, Run
 from tests.unit.finding_samples import BEGIN_S, NODES, get, put
 
 DONE = 'status 200: {"Ok": {"index": %d}}'

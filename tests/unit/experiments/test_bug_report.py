@@ -9,14 +9,14 @@ import msgspec
 import pytest
 
 from raft_zmq.errors import RaftLabError
-from raftlab.checker.findings import LostWrite, StaleRead
-from raftlab.checker.verdict import Violation
-from raftlab.experiments.commands.bug_report import how_often, most_telling
 from raftlab.experiments.minimize import PAUSE_S, Repetition, fewest_steps, without_pauses
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.catalog import random_experiment
 from raftlab.experiments.plan.experiment_format import length_s, seconds
-from raftlab.foreign import server_copy
+from raftlab.servers import server_copy
+from raftlab.servers.bug_report import how_often, most_telling
+from raftlab.verdict.findings import LostWrite, StaleRead
+from raftlab.verdict.verdict import Violation
 
 SERVER = """
 node: {python} {home}/kv.py --key={home}/keys/tls.pem --rules {outside}/rules.json {{i}} {{peers}}

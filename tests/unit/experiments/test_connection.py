@@ -6,8 +6,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from raft_zmq.errors import RaftLabError
+from raftlab.clusters.connection import merge, open_calls
 from raftlab.experiments.our_nodes.raft_nodes import connect
-from raftlab.remote.connection import merge, open_calls
 
 RETURNS_ALL_RESULTS_AT_ONCE = """
 import os, time

@@ -3,13 +3,13 @@
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.facts import Histories, Primary
-from raftlab.checker.findings import WritesUnavailable
 from raftlab.experiments.judging.expectations import Evidence, Observed
 from raftlab.experiments.judging.judge import as_observed, check, verdict, without_effect
 from raftlab.experiments.judging.situations import Election, Limits, Seen
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment, Step
 from raftlab.experiments.plan.targets import Effect, Fault
+from raftlab.verdict.facts import Histories, Primary
+from raftlab.verdict.findings import WritesUnavailable
 from tests.unit.experiments.operations import get, put
 
 WORKS = {"recovery": ("passed", "")}  # a server under test; this project's nodes have no such result

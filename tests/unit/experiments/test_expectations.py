@@ -2,13 +2,13 @@
 
 import pytest
 
-from raftlab.checker.facts import Expectation, Histories, Primary
-from raftlab.checker.findings import NodeCrashed
-from raftlab.checker.verdict import Violation
 from raftlab.experiments.judging.expectations import Evidence, Observed, Result, compare
 from raftlab.experiments.judging.situations import Election
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment, Step
 from raftlab.experiments.plan.targets import Fault
+from raftlab.verdict.facts import Expectation, Histories, Primary
+from raftlab.verdict.findings import NodeCrashed
+from raftlab.verdict.verdict import Violation
 from tests.unit.experiments.operations import NODES, get, put
 
 

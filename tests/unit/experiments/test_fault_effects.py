@@ -8,9 +8,10 @@ from types import SimpleNamespace
 import pytest
 
 from raft_zmq.errors import RaftLabError
-from raftlab.checker.facts import Histories
-from raftlab.checker.findings import WritesUnavailable
-from raftlab.checker.linearizability import Operation
+from raftlab.base.texts import Text
+from raftlab.clusters.kubernetes.diagnosis.watching import PodsError
+from raftlab.clusters.linux.own_stalls import Lateness
+from raftlab.clusters.linux.sockets import Connection
 from raftlab.experiments.fault_injectors import NetworkFaults
 from raftlab.experiments.judging.expectations import Evidence, Observed
 from raftlab.experiments.judging.judge import check, verdict
@@ -22,12 +23,11 @@ from raftlab.experiments.plan.targets import Effect, Fault, find_leader, links
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.runner import Runner
 from raftlab.experiments.show import NOT_RUN, Row, exit_code, json_output, show_table
-from raftlab.foreign.description.addresses import NodeProgram
-from raftlab.foreign.network.bypasses import Shortcut, find_shortcuts
-from raftlab.remote.kubernetes.diagnosis.watching import PodsError
-from raftlab.remote.linux.own_stalls import Lateness
-from raftlab.remote.linux.sockets import Connection
-from raftlab.texts import Text
+from raftlab.servers.network.bypasses import Shortcut, find_shortcuts
+from raftlab.servers.server_yaml.addresses import NodeProgram
+from raftlab.verdict.facts import Histories
+from raftlab.verdict.findings import WritesUnavailable
+from raftlab.verdict.linearizability import Operation
 
 NODES = ("n1", "n2", "n3")
 STEP = Step(action="partition", target="leader")

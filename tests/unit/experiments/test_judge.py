@@ -4,12 +4,12 @@ from itertools import permutations
 
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import Expectation, Run
-from raftlab.checker.findings import NodeCrashed
 from raftlab.experiments.judging.expectations import Result
 from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.minimize import kind
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import Expectation, Run
+from raftlab.verdict.findings import NodeCrashed
 
 
 @pytest.mark.parametrize(

@@ -6,11 +6,11 @@ from types import SimpleNamespace
 import pytest
 
 from raft_zmq.errors import RaftLabError
+from raftlab.clusters.backups import online
+from raftlab.clusters.backups.online import back_up
 from raftlab.experiments.our_nodes import kubernetes, release_nodes
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
 from raftlab.experiments.plan import catalog
-from raftlab.last_backup import online
-from raftlab.last_backup.online import back_up
 from tests.kubectl import FORBIDDEN, chart_nodes, made
 
 NO_QUOTA = {"type": "Warning", "involvedObject": {"uid": "raft"}, "reason": "FailedCreate", "message": "exceeded quota"}

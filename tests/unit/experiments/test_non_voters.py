@@ -2,17 +2,17 @@
 
 import pytest
 
-from raftlab.checker.facts import Histories
-from raftlab.experiments.commands.selection import select
+from raftlab.cli.experiment_selection import select
 from raftlab.experiments.judging.expectations import Evidence
 from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.judging.majority import check_majority
 from raftlab.experiments.judging.situations import Limits, Seen
-from raftlab.experiments.other_servers.server_platform import ForeignServer
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment, Step
 from raftlab.experiments.plan.targets import Effect, Fault, links
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
+from raftlab.servers.platforms.server_platform import ForeignServer
+from raftlab.verdict.facts import Histories
 from tests.unit.experiments.operations import NODES, get, put
 
 STEP = Step(action="partition")

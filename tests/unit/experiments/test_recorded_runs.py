@@ -9,10 +9,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from raftlab.checker.histories.anomalies import Anomalies
-from raftlab.checker.reading.gather import gather
 from raftlab.experiments.judging.judge import check, verdict
 from raftlab.experiments.run_folder import RECORD_FILE, Record
+from raftlab.verdict.histories.anomalies import Anomalies
+from raftlab.verdict.reading.gather import gather
 
 ARCHIVE = Path(__file__).parents[2] / "servers" / "recorded-runs.tar.xz"
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from raftlab.checker.findings import NodeCrashed, NodeUnresponsive, SplitBrain, WritesUnavailable
 from raftlab.experiments.judging.recovery import Recovery, Responses, damage, of_pods, of_processes, with_primaries
+from raftlab.verdict.findings import NodeCrashed, NodeUnresponsive, SplitBrain, WritesUnavailable
 
 NOW_NS = 30 * 10**9
 

@@ -5,14 +5,14 @@ import random
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.facts import Histories
-from raftlab.checker.findings import NodeCrashed
 from raftlab.experiments.judging.expectations import Evidence, Observed
 from raftlab.experiments.judging.judge import check
 from raftlab.experiments.judging.situations import SITUATIONS, Election, Install, Limits, Seen, find_installs, proof
 from raftlab.experiments.plan.experiment_format import SITUATION_NAMES, Expectations, Experiment, Step
 from raftlab.experiments.plan.targets import Effect, Fault
 from raftlab.experiments.steps import LINGER_S, play
+from raftlab.verdict.facts import Histories
+from raftlab.verdict.findings import NodeCrashed
 from tests.unit.experiments.operations import NODES, get, operation, put
 
 

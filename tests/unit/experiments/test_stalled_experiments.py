@@ -6,9 +6,9 @@ from contextlib import nullcontext
 
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.reading.gather import gather
 from raftlab.experiments.judging.expectations import LAB, Result
+from raftlab.verdict.check import check_run
+from raftlab.verdict.reading.gather import gather
 from tests import verdicts
 from tests.servers.foreign import run_experiment
 from tests.unit.verify_samples import Sample

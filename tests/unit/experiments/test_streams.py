@@ -7,9 +7,8 @@ import pytest
 from msgspec.structs import replace
 
 from raft_zmq.errors import SettingsError
-from raftlab.experiments.commands.selection import select
+from raftlab.cli.experiment_selection import select
 from raftlab.experiments.judging.judge import without_effect
-from raftlab.experiments.other_servers.server_platform import ForeignServer
 from raftlab.experiments.our_nodes.raft_nodes import NodeFaults
 from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan import catalog
@@ -17,6 +16,7 @@ from raftlab.experiments.plan.experiment_format import Step, seconds
 from raftlab.experiments.plan.random_steps import drawn
 from raftlab.experiments.plan.targets import Effect, Fault
 from raftlab.experiments.run import run
+from raftlab.servers.platforms.server_platform import ForeignServer
 
 pytestmark = pytest.mark.experiments
 

@@ -5,18 +5,18 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftlab import rules
-from raftlab.checker.check import CHECKS, check_run
-from raftlab.checker.facts import Fault, FaultScenario, Reached, Restart, Run
-from raftlab.checker.reading.gather import read_node_log
-from raftlab.checker.words import utc
+from raftlab.base import rules
+from raftlab.experiments.fault_scenario import phases, proofs, situations
+from raftlab.experiments.fault_scenario.driver import Driver, MissedError
+from raftlab.experiments.fault_scenario.run import SLOWDOWNS, plan, run_phases
+from raftlab.experiments.fault_scenario.watch import last_error
 from raftlab.experiments.our_nodes.raft_nodes import NodeFaults
 from raftlab.experiments.plan import targets
 from raftlab.experiments.plan.experiment_format import Step
-from raftlab.fault_scenario import phases, proofs, situations
-from raftlab.fault_scenario.driver import Driver, MissedError
-from raftlab.fault_scenario.run import SLOWDOWNS, plan, run_phases
-from raftlab.fault_scenario.watch import last_error
+from raftlab.verdict.check import CHECKS, check_run
+from raftlab.verdict.facts import Fault, FaultScenario, Reached, Restart, Run
+from raftlab.verdict.reading.gather import read_node_log
+from raftlab.verdict.words import utc
 from tests.ansible.conftest import ROOT
 
 

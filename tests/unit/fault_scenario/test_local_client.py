@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftlab.fault_scenario import local_client
+from raftlab.experiments.fault_scenario import local_client
 
 EVENT = '{"ts":"2031-05-04T12:00:00.000000Z","node":"n1","term":1,"event":"became_follower","leader_id":""}\n'
 

@@ -7,11 +7,11 @@ from unittest.mock import MagicMock
 import msgspec
 import pytest
 
-from raftlab import rules
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import SITUATIONS_FILE, FaultScenario, Run
-from raftlab.fault_scenario import run
-from raftlab.fault_scenario.watch import BrokenError, Watch
+from raftlab.base import rules
+from raftlab.experiments.fault_scenario import run
+from raftlab.experiments.fault_scenario.watch import BrokenError, Watch
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import SITUATIONS_FILE, FaultScenario, Run
 from tests.unit.checker.logged import applies, event, follows, leads, log, started
 
 COMMITS = [started(), leads(1), applies(1, 8)]

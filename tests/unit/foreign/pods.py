@@ -1,6 +1,6 @@
 """Pods as Kubernetes lists them."""
 
-from raftlab.foreign.description.server_format import RunningServer
+from raftlab.servers.server_yaml.server_format import RunningServer
 
 SERVER = RunningServer(pods="app=kv", client="client", port=80, manifests=("kv.yaml",))
 

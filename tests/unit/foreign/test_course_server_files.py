@@ -9,10 +9,10 @@ import click
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.experiments.commands.server import TEMPLATES
-from raftlab.foreign.description import wrapped_code
-from raftlab.foreign.description.reading import read_server
-from raftlab.foreign.pods import image
+from raftlab.servers.command import TEMPLATES
+from raftlab.servers.pods import image
+from raftlab.servers.server_yaml import wrapped_code
+from raftlab.servers.server_yaml.reading import read_server
 from tests.simulation import mit
 from tests.unit.foreign.commands import NODE, run
 

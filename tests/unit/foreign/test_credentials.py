@@ -8,10 +8,10 @@ from urllib.parse import quote
 
 import pytest
 
-from raftlab.described_file import to_yaml
-from raftlab.experiments.commands.bug_report import mask_credentials
-from raftlab.foreign.credentials import Credentials
-from raftlab.foreign.description.reading import read_server
+from raftlab.base.described_file import to_yaml
+from raftlab.servers.bug_report import mask_credentials
+from raftlab.servers.credentials import Credentials
+from raftlab.servers.server_yaml.reading import read_server
 
 SECRET = "sw0rd/fish"
 BASIC = base64.b64encode(f"ana:{SECRET}".encode()).decode()

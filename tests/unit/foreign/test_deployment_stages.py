@@ -10,25 +10,25 @@ import yaml
 from click.testing import CliRunner
 
 from raft_zmq.errors import RaftLabError
-from raftlab.checker.facts import Promises
-from raftlab.checker.findings import LostWrite, NotLinearizable, StaleRead
-from raftlab.checker.times import to_unix_s
-from raftlab.experiments.commands.experiment import run_named
+from raftlab.cli.experiment import run_named
+from raftlab.clusters.kubernetes.diagnosis.finding import Finding
+from raftlab.clusters.kubernetes.diagnosis.watching import DeploymentError, PodsError
+from raftlab.clusters.kubernetes.release import Release
 from raftlab.experiments.judging.recovery import Recovery, of_processes
 from raftlab.experiments.judging.situations import Limits, Seen
-from raftlab.experiments.other_servers.server_platform import ServerPlatform
 from raftlab.experiments.our_nodes.simulator import Simulator
-from raftlab.experiments.own_deployment import run, starting, their_client
-from raftlab.experiments.own_deployment.pods import DeployedPods, about_volumes
-from raftlab.experiments.own_deployment.stages import ALL_DELETED, THROUGH_SERVICE, stages
-from raftlab.experiments.own_deployment.summary import write_summary
 from raftlab.experiments.plan.experiment_format import schedule
 from raftlab.experiments.run import run as run_experiment
 from raftlab.experiments.show import NOT_RUN, Row
-from raftlab.foreign.smoke_test.first_operations import ServerFailedError
-from raftlab.remote.kubernetes.diagnosis.finding import Finding
-from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError, PodsError
-from raftlab.remote.kubernetes.release import Release
+from raftlab.servers.own_deployment import run, starting, their_client
+from raftlab.servers.own_deployment.pods import DeployedPods, about_volumes
+from raftlab.servers.own_deployment.stages import ALL_DELETED, THROUGH_SERVICE, stages
+from raftlab.servers.own_deployment.summary import write_summary
+from raftlab.servers.platforms.server_platform import ServerPlatform
+from raftlab.servers.smoke_test.first_operations import ServerFailedError
+from raftlab.verdict.facts import Promises
+from raftlab.verdict.findings import LostWrite, NotLinearizable, StaleRead
+from raftlab.verdict.times import to_unix_s
 from tests.unit.foreign.pods import SERVER as DESCRIPTION
 from tests.unit.foreign.pods import pod
 from tests.unit.histories import operation
@@ -262,8 +262,8 @@ def test_image_is_called_built_only_if_it_was(staged, monkeypatch, image, said):
 
 
 def test_stale_read_does_not_hide_a_split_brain(tmp_path, monkeypatch):
-    monkeypatch.setattr("raftlab.experiments.other_servers.server_platform.gather", MagicMock())
-    monkeypatch.setattr("raftlab.experiments.own_deployment.pods.pods_by_node", lambda *_: {})
+    monkeypatch.setattr("raftlab.servers.platforms.server_platform.gather", MagicMock())
+    monkeypatch.setattr("raftlab.servers.own_deployment.pods.pods_by_node", lambda *_: {})
     platform = MagicMock(
         folder=tmp_path, faults=[], _recovery=Recovery("passed", ""), _primaries=["a", "b"], _asked_s=1
     )
@@ -283,7 +283,7 @@ def test_stale_read_does_not_hide_a_split_brain(tmp_path, monkeypatch):
     ("why", "causes"), [("lab: too slow", ["Besides: no write for 83 s."]), ("works_again: no write for 83 s", [])]
 )
 def test_doubt_about_the_lab_does_not_hide_that_the_cluster_stopped_working(monkeypatch, why, causes):
-    monkeypatch.setattr("raftlab.experiments.own_deployment.pods.pods_by_node", lambda *_: {})
+    monkeypatch.setattr("raftlab.servers.own_deployment.pods.pods_by_node", lambda *_: {})
     platform = platform_with([])
     platform._recovery = Recovery("failed", "no write for 83 s")
 
@@ -347,7 +347,7 @@ def test_service_is_blamed_only_if_the_pods_work_without_it(monkeypatch, through
     platform = platform_with([pod("kv-0")])
     platform.experiment, platform.limits = THROUGH_SERVICE, Limits(warm_up_writes=30)
     platform.seen, platform._recovery = lambda: Seen(operations, None), Recovery("passed", "")
-    monkeypatch.setattr("raftlab.experiments.own_deployment.pods.SERVICE_S", 0)
+    monkeypatch.setattr("raftlab.servers.own_deployment.pods.SERVICE_S", 0)
     monkeypatch.setattr(ServerPlatform, "stop_clients", lambda _: None)
 
     platform.stop_clients()

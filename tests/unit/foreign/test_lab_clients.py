@@ -10,17 +10,17 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from raftlab import foreign
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import Histories, Run
-from raftlab.checker.findings import NodeCrashed
-from raftlab.checker.reading.gather import gather
-from raftlab.foreign.clients import client, drivers, final_reads
-from raftlab.foreign.clients.client import Client, History, Setup
-from raftlab.foreign.clients.responses import Answer
-from raftlab.foreign.description import go_client_names
-from raftlab.foreign.description.server_format import HttpClient, Read, Write
-from raftlab.foreign.smoke_test.first_operations import ServerFailedError, some_lines
+from raftlab import servers
+from raftlab.servers.clients import client, drivers, final_reads
+from raftlab.servers.clients.client import Client, History, Setup
+from raftlab.servers.clients.responses import Answer
+from raftlab.servers.server_yaml import go_client_names
+from raftlab.servers.server_yaml.server_format import HttpClient, Read, Write
+from raftlab.servers.smoke_test.first_operations import ServerFailedError, some_lines
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import Histories, Run
+from raftlab.verdict.findings import NodeCrashed
+from raftlab.verdict.reading.gather import gather
 from tests.unit.histories import operation
 
 URL = "http://{node}/{key}"
@@ -185,13 +185,13 @@ def test_panic_leads_the_finding_of_a_talkative_node(tmp_path):
 
 
 def test_name_of_the_go_client_that_the_server_lacks_is_reported():
-    template = (Path(foreign.__file__).parent / "templates/go-rpc/lab-client.go").read_text()
+    template = (Path(servers.__file__).parent / "templates/go-rpc/lab-client.go").read_text()
     assert go_client_names.warning([template]) == ""
     assert "it uses EsLider, which" in go_client_names.warning([template.replace("EsLider", "IsLeader")])
 
 
 def test_names_that_the_user_has_adapted_are_not_reported(tmp_path):
-    template = (Path(foreign.__file__).parent / "templates/go-rpc/lab-client.go").read_text()
+    template = (Path(servers.__file__).parent / "templates/go-rpc/lab-client.go").read_text()
     (tmp_path / "lab-client.go").write_text(template.replace('"leer"', '"lectura"'))
     assert go_client_names.unknown_in(tmp_path) == [], "the server's code is elsewhere"
 

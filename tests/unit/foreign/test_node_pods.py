@@ -5,10 +5,10 @@ from unittest.mock import MagicMock
 import pytest
 from msgspec.structs import replace
 
-from raftlab.experiments.other_servers.running_pods import find_impossible
-from raftlab.foreign.pods import running_server
-from raftlab.foreign.pods.node_pods import current_pods
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.kubernetes.release import Release
+from raftlab.servers.platforms.running_pods import find_impossible
+from raftlab.servers.pods import running_server
+from raftlab.servers.pods.node_pods import current_pods
 from tests.unit.foreign.pods import SERVER, pod, pod_of_deployment
 
 EVICTED = {**pod_of_deployment("kv-1-abc-old"), "status": {"phase": "Failed"}}

@@ -10,21 +10,21 @@ import yaml
 from click.testing import CliRunner
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.experiments.commands.experiment import run_named
-from raftlab.experiments.own_deployment import their_client
-from raftlab.experiments.own_deployment.applying import RECORD, Applied, RejectedManifestError
-from raftlab.experiments.own_deployment.folder_checks import read_deployment
+from raftlab.cli.experiment import run_named
+from raftlab.clusters.kubernetes.diagnosis.finding import Finding
+from raftlab.clusters.kubernetes.diagnosis.objects import Event
+from raftlab.clusters.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.clusters.kubernetes.release import Release
 from raftlab.experiments.show import Row
-from raftlab.foreign.description.server_format import Image
-from raftlab.foreign.manifests.inspection import matches
-from raftlab.foreign.manifests.rendering import Manifest
-from raftlab.foreign.pods import kind_cluster
-from raftlab.foreign.pods.image import run_tool
-from raftlab.foreign.pods.kind_cluster import parse_reference, provide_image
-from raftlab.remote.kubernetes.diagnosis.finding import Finding
-from raftlab.remote.kubernetes.diagnosis.objects import Event
-from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
-from raftlab.remote.kubernetes.release import Release
+from raftlab.servers.manifests.inspection import matches
+from raftlab.servers.manifests.rendering import Manifest
+from raftlab.servers.own_deployment import their_client
+from raftlab.servers.own_deployment.applying import RECORD, Applied, RejectedManifestError
+from raftlab.servers.own_deployment.folder_checks import read_deployment
+from raftlab.servers.pods import kind_cluster
+from raftlab.servers.pods.image import run_tool
+from raftlab.servers.pods.kind_cluster import parse_reference, provide_image
+from raftlab.servers.server_yaml.server_format import Image
 from tests.kubectl import Exit, made
 from tests.unit.remote.test_tool_errors import NO_KIND
 
@@ -166,7 +166,7 @@ def test_diagnosis_has_only_allowed_fields(monkeypatch):
     applied = deploy(nodes())
     warning = Event("Unhealthy", "Readiness probe failed: kv --password correct-horse")
     finding = Finding(problem="", target="pod/kv-0", message="correct-horse", warning=warning, timeout_s=0)
-    monkeypatch.setattr("raftlab.remote.kubernetes.diagnosis.RULES", [lambda _: [finding]])
+    monkeypatch.setattr("raftlab.clusters.kubernetes.diagnosis.RULES", [lambda _: [finding]])
 
     with pytest.raises(DeploymentError) as raised:
         applied.wait_for_nodes("app=raft", 0, 1)
@@ -302,7 +302,7 @@ def test_name_of_an_unknown_field_is_no_sign_of_overload(helm):
 
 
 def test_other_warning_is_shown_once(helm, capsys, monkeypatch):
-    monkeypatch.setattr("raftlab.experiments.own_deployment.charts.POLL_S", 0.05)
+    monkeypatch.setattr("raftlab.servers.own_deployment.charts.POLL_S", 0.05)
     helm(as_recorded("duplicate variable", 3, then="sleep 0.1"), nodes())
     assert capsys.readouterr().out.count("hides previous definition") == 1
 
@@ -315,8 +315,8 @@ def test_duplicate_that_only_helm_4_rejects_is_no_failure(helm):
 
 def test_pods_are_diagnosed_while_helm_waits_for_a_hook(helm, monkeypatch):
     finding = Finding(problem="An image cannot be pulled.", target="pod/raft-0", timeout_s=0)
-    monkeypatch.setattr("raftlab.remote.kubernetes.diagnosis.RULES", [lambda _: [finding]])
-    monkeypatch.setattr("raftlab.remote.kubernetes.diagnosis.watching.INTERVAL_S", 0)
+    monkeypatch.setattr("raftlab.clusters.kubernetes.diagnosis.RULES", [lambda _: [finding]])
+    monkeypatch.setattr("raftlab.clusters.kubernetes.diagnosis.watching.INTERVAL_S", 0)
 
     with pytest.raises(DeploymentError, match="An image cannot be pulled"):
         helm("exec sleep 1000", nodes())
@@ -376,10 +376,10 @@ def docker(tmp_path, monkeypatch):
 
     programs = MagicMock(return_value="")
     monkeypatch.setattr(kind_cluster, "run_tool", programs)
-    monkeypatch.setattr("raftlab.foreign.pods.image.run_tool", programs)
+    monkeypatch.setattr("raftlab.servers.pods.image.run_tool", programs)
     monkeypatch.setattr(kind_cluster, "lab_context", lambda: LAB)
     monkeypatch.setattr(kind_cluster, "find_registry", lambda *_: MagicMock(address="localhost:5001"))
-    monkeypatch.setattr("raftlab.experiments.own_deployment.folder_checks.require_linux", lambda: None)
+    monkeypatch.setattr("raftlab.servers.own_deployment.folder_checks.require_linux", lambda: None)
     return programs
 
 

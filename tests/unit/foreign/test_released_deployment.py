@@ -1,6 +1,6 @@
 """The server.yaml that 0.5.0 drafted for a folder with manifests still describes the same deployment."""
 
-from raftlab.experiments.own_deployment.folder_checks import read_deployment
+from raftlab.servers.own_deployment.folder_checks import read_deployment
 from tests.released import extract
 
 

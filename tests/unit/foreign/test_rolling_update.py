@@ -5,13 +5,13 @@ from unittest.mock import MagicMock
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import Histories, Run
-from raftlab.experiments.own_deployment import rolling_update
-from raftlab.experiments.own_deployment.rolling_update import RollingUpdate, Span, obstacle, without_quorum
-from raftlab.experiments.own_deployment.stages import ROLLING_UPDATE
+from raftlab.clusters.kubernetes.release import Release
 from raftlab.experiments.plan.targets import Fault
-from raftlab.remote.kubernetes.release import Release
+from raftlab.servers.own_deployment import rolling_update
+from raftlab.servers.own_deployment.rolling_update import RollingUpdate, Span, obstacle, without_quorum
+from raftlab.servers.own_deployment.stages import ROLLING_UPDATE
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import Histories, Run
 from tests.kubectl import made
 from tests.unit.foreign.pods import SERVER, pod, pod_of_deployment
 from tests.unit.histories import operation

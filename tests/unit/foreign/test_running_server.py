@@ -10,23 +10,23 @@ from unittest.mock import Mock
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.checker.check import check_run
-from raftlab.checker.checks.clients import acknowledged_writes
-from raftlab.checker.facts import Fault, Histories, Primary, Run
-from raftlab.checker.reading.gather import gather
-from raftlab.experiments.commands.selection import select
+from raftlab.cli.experiment_selection import select
+from raftlab.cli.platforms import choose
+from raftlab.clusters.kubernetes.pod_logs import stream_command
+from raftlab.clusters.kubernetes.release import Release
 from raftlab.experiments.judging.recovery import Responses, of_pods
-from raftlab.experiments.other_servers import running_pods
-from raftlab.experiments.other_servers.running_pods import RunningDatabase, find_impossible, renaming
-from raftlab.experiments.other_servers.server_platform import RunningPods, ServerPlatform
 from raftlab.experiments.plan import targets
 from raftlab.experiments.plan.experiment_format import Step
-from raftlab.experiments.platforms import choose
-from raftlab.foreign.description.reading import describes_pods, read_running
-from raftlab.foreign.pods.running_server import containers_of, database_of, owners_of
-from raftlab.remote.kubernetes.pod_logs import stream_command
-from raftlab.remote.kubernetes.release import Release
-from raftlab.report.foreign import moments_of, output_of, states_of
+from raftlab.servers.platforms import running_pods
+from raftlab.servers.platforms.running_pods import RunningDatabase, find_impossible, renaming
+from raftlab.servers.platforms.server_platform import RunningPods, ServerPlatform
+from raftlab.servers.pods.running_server import containers_of, database_of, owners_of
+from raftlab.servers.server_yaml.reading import describes_pods, read_running
+from raftlab.verdict.check import check_run
+from raftlab.verdict.checks.clients import acknowledged_writes
+from raftlab.verdict.facts import Fault, Histories, Primary, Run
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.foreign import moments_of, output_of, states_of
 from tests.kubectl import Exit, made
 from tests.unit.finding_samples import BEGIN_S, fault, put
 from tests.unit.histories import operation

@@ -6,10 +6,10 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from raftlab.experiments.commands.server import TEMPLATES
-from raftlab.foreign.clients.drivers import REFUSED, Http, Program
-from raftlab.foreign.clients.responses import Answer, Response, understand, value_at
-from raftlab.foreign.description.server_format import HttpClient, Read, Request
+from raftlab.servers.clients.drivers import REFUSED, Http, Program
+from raftlab.servers.clients.responses import Answer, Response, understand, value_at
+from raftlab.servers.command import TEMPLATES
+from raftlab.servers.server_yaml.server_format import HttpClient, Read, Request
 from tests.ports import free_port
 
 # Answers each line as its value says; "die" ends the program, "hang" never answers.

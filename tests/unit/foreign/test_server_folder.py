@@ -9,17 +9,17 @@ import pytest
 import yaml
 
 from raft_zmq.errors import SettingsError
-from raftlab import foreign
-from raftlab.experiments.commands.server import TEMPLATES
-from raftlab.experiments.other_servers.described_server import not_tested
-from raftlab.foreign.description.reading import read_running
-from raftlab.foreign.description.server_format import Chart
-from raftlab.foreign.draft.ways_to_deploy import NoManifestsError
-from raftlab.foreign.draft.writing import describe_folder
-from raftlab.foreign.manifests import capabilities, rendering
-from raftlab.foreign.manifests.inspection import find_nodes
-from raftlab.foreign.manifests.rendering import objects_of, render_all
-from raftlab.foreign.smoke_test.first_operations import some_lines
+from raftlab import servers
+from raftlab.servers.command import TEMPLATES
+from raftlab.servers.draft.ways_to_deploy import NoManifestsError
+from raftlab.servers.draft.writing import describe_folder
+from raftlab.servers.manifests import capabilities, rendering
+from raftlab.servers.manifests.inspection import find_nodes
+from raftlab.servers.manifests.rendering import objects_of, render_all
+from raftlab.servers.platforms.described_server import not_tested
+from raftlab.servers.server_yaml.reading import read_running
+from raftlab.servers.server_yaml.server_format import Chart
+from raftlab.servers.smoke_test.first_operations import some_lines
 from tests.kubectl import Exit
 from tests.unit.foreign.commands import run
 
@@ -274,7 +274,7 @@ def test_unreadable_manifest_is_an_error_only_if_it_may_have_the_nodes():
 def test_home_and_this_repository_are_not_deployments(tmp_path, monkeypatch):
     write(PROJECT)
     monkeypatch.setenv("HOME", str(tmp_path))
-    for folder in (tmp_path, Path(foreign.__file__).parents[2]):
+    for folder in (tmp_path, Path(servers.__file__).parents[2]):
         with pytest.raises(NoManifestsError, match="not searched"):
             describe_folder(folder)
 

@@ -8,8 +8,8 @@ from types import SimpleNamespace
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.foreign.description.server_format import ServerDescription
-from raftlab.foreign.pods import image
+from raftlab.servers.pods import image
+from raftlab.servers.server_yaml.server_format import ServerDescription
 
 
 @pytest.fixture

@@ -3,12 +3,12 @@
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.foreign.description.node_commands import plan_pods
-from raftlab.foreign.description.server_format import ServerDescription
-from raftlab.foreign.manifests.inspection import read_settings
-from raftlab.foreign.pods import generated_objects
-from raftlab.foreign.pods.node_process import PodNode
-from raftlab.foreign.pods.started_server import in_utc, pod_links
+from raftlab.servers.manifests.inspection import read_settings
+from raftlab.servers.pods import generated_objects
+from raftlab.servers.pods.node_process import PodNode
+from raftlab.servers.pods.started_server import in_utc, pod_links
+from raftlab.servers.server_yaml.node_commands import plan_pods
+from raftlab.servers.server_yaml.server_format import ServerDescription
 from tests.chart.pod_security import violations
 
 OWN = """
@@ -102,7 +102,7 @@ def test_logs_have_one_time_zone():
 def test_any_output_of_a_node_reaches_the_lab(tmp_path, monkeypatch):
     """Kubernetes writes a time before each line that ends with a line feed."""
     log = tmp_path / "log"
-    monkeypatch.setattr("raftlab.foreign.pods.node_process.LOG", log)
+    monkeypatch.setattr("raftlab.servers.pods.node_process.LOG", log)
     for line in (b"loading 50%\rpanic: no log", "líder".encode("latin-1")):
         PodNode("server-0").store("server-0", line)
     assert log.read_bytes().decode() == "loading 50%\npanic: no log\nl\ufffdder\n"

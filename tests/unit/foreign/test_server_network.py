@@ -5,15 +5,15 @@ from unittest.mock import Mock
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.checker.findings import NodeCrashed
-from raftlab.experiments.other_servers.described_server import ServerProcesses
+from raftlab.clusters.linux import namespaces
 from raftlab.experiments.plan.experiment_format import Step
-from raftlab.foreign.cluster import LocalCluster
-from raftlab.foreign.description import node_commands
-from raftlab.foreign.description.reading import read_server
-from raftlab.foreign.network.choice import NetworkChoice
-from raftlab.foreign.smoke_test import first_operations
-from raftlab.remote.linux import namespaces
+from raftlab.servers.cluster import LocalCluster
+from raftlab.servers.network.choice import NetworkChoice
+from raftlab.servers.platforms.described_server import ServerProcesses
+from raftlab.servers.server_yaml import node_commands
+from raftlab.servers.server_yaml.reading import read_server
+from raftlab.servers.smoke_test import first_operations
+from raftlab.verdict.findings import NodeCrashed
 
 FIXED = 'cat {host} {client} {others}\npeer: "{host}:2380"\nport: 2379'
 

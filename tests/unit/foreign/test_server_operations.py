@@ -8,15 +8,15 @@ import pytest
 from msgspec import UNSET
 
 from raft_zmq.errors import SettingsError
-from raftlab.checker.linearizability import SearchOutcome, check_history
-from raftlab.foreign.clients.client import Client, History, Setup
-from raftlab.foreign.clients.drivers import Http, run_check
-from raftlab.foreign.clients.final_reads import read_everything
-from raftlab.foreign.clients.responses import Answer, Response, understand
-from raftlab.foreign.description.reading import read_server
-from raftlab.foreign.description.server_format import Compare, HttpClient, Increment, Read, Request, Write
-from raftlab.foreign.smoke_test.other_operations import try_operations
-from raftlab.history import decode
+from raftlab.base.history import decode
+from raftlab.servers.clients.client import Client, History, Setup
+from raftlab.servers.clients.drivers import Http, run_check
+from raftlab.servers.clients.final_reads import read_everything
+from raftlab.servers.clients.responses import Answer, Response, understand
+from raftlab.servers.server_yaml.reading import read_server
+from raftlab.servers.server_yaml.server_format import Compare, HttpClient, Increment, Read, Request, Write
+from raftlab.servers.smoke_test.other_operations import try_operations
+from raftlab.verdict.linearizability import SearchOutcome, check_history
 
 URL = "http://{node}/{key}"
 # A client program with its own store. It applies the operation that its argument names twice.

@@ -2,13 +2,13 @@
 
 from rich.console import Console
 
-from raftlab.checker.explaining.finding_text import render as render_finding
-from raftlab.checker.facts import Run
-from raftlab.checker.findings import NodeCrashed, SplitBrain
-from raftlab.checker.verdict import Checked, Coverage, Verdict, of, to_check
+from raftlab.base.rules import ACKNOWLEDGED_WRITES
 from raftlab.experiments.show import explain
-from raftlab.report.page import render
-from raftlab.rules import ACKNOWLEDGED_WRITES
+from raftlab.verdict.explaining.finding_text import render as render_finding
+from raftlab.verdict.facts import Run
+from raftlab.verdict.findings import NodeCrashed, SplitBrain
+from raftlab.verdict.report.page import render
+from raftlab.verdict.verdict import Checked, Coverage, Verdict, of, to_check
 
 
 def test_output_is_from_the_moment_of_the_explained_violation(tmp_path, capsys):

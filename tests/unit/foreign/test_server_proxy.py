@@ -9,9 +9,9 @@ from socketserver import StreamRequestHandler, ThreadingTCPServer
 
 import pytest
 
-from raftlab.foreign.description.addresses import Link
-from raftlab.foreign.network import proxy as proxy_module
-from raftlab.remote.connection import start_process
+from raftlab.clusters.connection import start_process
+from raftlab.servers.network import proxy as proxy_module
+from raftlab.servers.server_yaml.addresses import Link
 from tests.ports import free_port
 from tests.waiting import TIMEOUT_S, wait_until
 

@@ -11,13 +11,13 @@ import pytest
 from raft_zmq import waiting
 from raft_zmq.errors import RaftLabError
 from raftlab.experiments.judging.recovery import Recovery, with_primaries
-from raftlab.experiments.other_servers import server_platform
-from raftlab.experiments.other_servers.server_platform import ForeignServer
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Step
 from raftlab.experiments.plan.targets import Effect, Fault, choose
-from raftlab.foreign.clients.workload import Clients, Setup
-from raftlab.foreign.network.bypasses import Shortcut
+from raftlab.servers.clients.workload import Clients, Setup
+from raftlab.servers.network.bypasses import Shortcut
+from raftlab.servers.platforms import server_platform
+from raftlab.servers.platforms.server_platform import ForeignServer
 
 NODES = ["n1", "n2", "n3"]
 HANGS = "n1 kept running, but gave no valid response for 10 s"

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from raftlab.foreign.description.server_format import ServerDescription
-from raftlab.foreign.pods import started_server
-from raftlab.foreign.pods.generated_objects import Pod
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.kubernetes.release import Release
+from raftlab.servers.pods import started_server
+from raftlab.servers.pods.generated_objects import Pod
+from raftlab.servers.server_yaml.server_format import ServerDescription
 from tests.kubectl import FORBIDDEN, made
 
 

@@ -6,10 +6,10 @@ from contextlib import suppress
 
 import pytest
 
-from raftlab.foreign.network import senders
-from raftlab.foreign.network.senders import Senders
-from raftlab.remote.linux import sockets
-from raftlab.remote.linux.sockets import Connection, connections_of, is_possible
+from raftlab.clusters.linux import sockets
+from raftlab.clusters.linux.sockets import Connection, connections_of, is_possible
+from raftlab.servers.network import senders
+from raftlab.servers.network.senders import Senders
 
 pytestmark = pytest.mark.skipif(not is_possible(), reason="only Linux tells who owns a connection")
 

@@ -10,7 +10,7 @@ import yaml
 
 from raft_zmq.errors import RaftLabError
 from raftlab.experiments.show import NOT_RUN, Row, json_output
-from raftlab.foreign.description.github_workflow import TEMPLATE
+from raftlab.servers.server_yaml.github_workflow import TEMPLATE
 from tests.infra.named_tests import ROOT
 
 WARNING = "::warning title=Not checked::"

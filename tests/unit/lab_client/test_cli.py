@@ -90,7 +90,7 @@ def test_run_that_finds_no_leader_ends_with_1(run, config, node):
 
 
 def test_follow_without_a_writer_exits_1(run, tmp_path, monkeypatch):
-    monkeypatch.setattr("raftlab.workload.history.FOLLOW_START_S_MAX", 0.0)
+    monkeypatch.setattr("raftlab.clusters.workload.history.FOLLOW_START_S_MAX", 0.0)
     assert run("follow", str(tmp_path / "h")) == (1, "", "")
 
 

@@ -16,7 +16,7 @@ from raft_zmq.host import REAL_HOST
 from raft_zmq.wire.client_messages import Done, Read, Status
 from raft_zmq.wire.commands import Outcome
 from raft_zmq.wire.invocations import Invocation
-from raftlab.workload.history import HistoryWriter
+from raftlab.clusters.workload.history import HistoryWriter
 from tests.unit.client_fakes import FakeNode, Follower, Leader, config
 from tests.unit.node_status import STATUS
 

@@ -6,8 +6,8 @@ from msgspec.msgpack import decode, encode
 from raft_zmq.cli.data_directory import read_backup
 from raft_zmq.errors import SettingsError
 from raft_zmq.wire.commands import Get, Outcome
-from raftlab.last_backup.conversion import convert
-from raftlab.last_backup.volumes import new_archive
+from raftlab.clusters.backups.conversion import convert
+from raftlab.clusters.backups.volumes import new_archive
 from tests.unit.last_backup.node_data import write_node
 
 

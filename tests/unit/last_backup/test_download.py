@@ -5,9 +5,9 @@ import json
 import pytest
 
 from raft_zmq.errors import RaftLabError
-from raftlab.last_backup.conversion import convert
-from raftlab.last_backup.online import Nodes, back_up
-from raftlab.last_backup.volumes import new_archive
+from raftlab.clusters.backups.conversion import convert
+from raftlab.clusters.backups.online import Nodes, back_up
+from raftlab.clusters.backups.volumes import new_archive
 from tests.unit.last_backup.node_data import write_node
 
 RAFTCTL = 'cd "$0"; echo "$*" >>calls; cat "$2"'  # prints the file that is named after the command

@@ -6,8 +6,8 @@ import os
 import pytest
 
 from raft_zmq.local import cluster
-from raftlab.last_backup.__main__ import Saver
-from raftlab.remote import programs
+from raftlab.clusters import programs
+from raftlab.clusters.backups.__main__ import Saver
 
 
 def test_failed_copy_says_that_it_stopped_the_nodes(tmp_path, monkeypatch, capsys):

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from raft_zmq.errors import RaftLabError
-from raftlab.last_backup.online import are_empty, back_up_any_node
+from raftlab.clusters.backups.online import are_empty, back_up_any_node
 
 FILE = Path("last.backup")
 
@@ -41,7 +41,7 @@ def test_cluster_with_a_leader_provides_a_whole_backup():
 
 
 def test_election_is_awaited(monkeypatch):
-    monkeypatch.setattr("raftlab.last_backup.online.PAUSE_S", 0)
+    monkeypatch.setattr("raftlab.clusters.backups.online.PAUSE_S", 0)
     nodes = FakeNodes()
     nodes.timeout_s = 60
     roles = iter(["candidate", "leader"])

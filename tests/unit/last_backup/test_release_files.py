@@ -10,10 +10,10 @@ import pytest
 import yaml
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.last_backup import release_files
-from raftlab.last_backup.release_files import save
-from raftlab.last_backup.restored_keys import UnclearKeysError
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.backups import release_files
+from raftlab.clusters.backups.release_files import save
+from raftlab.clusters.backups.restored_keys import UnclearKeysError
+from raftlab.clusters.kubernetes.release import Release
 from tests.kubectl import FORBIDDEN, Exit, chart_nodes, made
 
 RELEASE = Release("prod", "shop", "raft")

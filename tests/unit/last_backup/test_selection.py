@@ -10,10 +10,10 @@ from click.testing import CliRunner
 from raft_zmq.cli.ctl import raftctl
 from raft_zmq.errors import RaftLabError
 from raft_zmq.local import cluster
-from raftlab.last_backup import online
-from raftlab.last_backup.__main__ import Saver
-from raftlab.remote.kubernetes.objects import is_chart_statefulset
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.backups import online
+from raftlab.clusters.backups.__main__ import Saver
+from raftlab.clusters.kubernetes.objects import is_chart_statefulset
+from raftlab.clusters.kubernetes.release import Release
 from tests.kubectl import Exit, chart_nodes
 
 DOCKER = """#!/bin/sh

@@ -3,8 +3,8 @@
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.classroom.submissions import find_raft
-from raftlab.mit.solution import require_solution
+from raftlab.classroom.submissions import find_raft
+from raftlab.learning.mit.solution import require_solution
 
 FOLDERS = ["src/raft", *(f"work/labs/copy{number}/src/raft" for number in range(8))]
 

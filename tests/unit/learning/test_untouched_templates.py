@@ -2,8 +2,8 @@
 
 import pytest
 
-from raftlab.learning.classroom.submissions import find_raft, find_service, gather
-from raftlab.learning.classroom.untouched import digest, is_untouched
+from raftlab.classroom.submissions import find_raft, find_service, gather
+from raftlab.classroom.untouched import digest, is_untouched
 from raftlab.learning.new import SERVICE_TEMPLATE, TEMPLATE
 from raftlab.learning.runtime.languages import LANGUAGES, TEMPLATES
 

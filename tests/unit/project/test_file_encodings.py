@@ -14,11 +14,11 @@ from raft_zmq import settings
 from raft_zmq.client import config
 from raft_zmq.errors import SettingsError
 from raft_zmq.yaml_file import parse_manifests, parse_yaml
-from raftlab.checker.reading.gather import gather
+from raftlab.base.texts import said, translate
+from raftlab.classroom.spreadsheet import read_sheet
 from raftlab.experiments.plan import catalog
-from raftlab.learning.classroom.spreadsheet import read_sheet
 from raftlab.learning.runtime.load import load
-from raftlab.texts import said, translate
+from raftlab.verdict.reading.gather import gather
 from tests.unit.histories import operation
 from tests.unit.verify_samples import history_lines, node_logs
 

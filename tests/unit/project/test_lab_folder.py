@@ -3,7 +3,7 @@
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.lab_folder import init
+from raftlab.cli.lab_folder import init
 
 
 def test_lab_is_written_beside_a_virtual_environment(tmp_path):

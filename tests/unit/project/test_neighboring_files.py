@@ -5,7 +5,7 @@ import pytest
 from raft_zmq.keys import key_folder
 from raft_zmq.keys.pairs import Role
 from raft_zmq.local import folder
-from raftlab.learning.classroom import spreadsheet
+from raftlab.classroom import spreadsheet
 
 
 @pytest.mark.parametrize(

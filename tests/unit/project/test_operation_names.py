@@ -6,10 +6,10 @@ import pytest
 
 from raft_zmq.wire import commands
 from raft_zmq.wire.invocations import OperationName
-from raftlab.checker.explaining import client_words
-from raftlab.checker.linearizability import history
-from raftlab.simulator import clients as simulated
-from raftlab.workload import clients
+from raftlab.clusters.workload import clients
+from raftlab.simulation.core import clients as simulated
+from raftlab.verdict.explaining import client_words
+from raftlab.verdict.linearizability import history
 
 STORED = get_args(commands.Operation)
 NAMES = get_args(OperationName)
@@ -24,9 +24,9 @@ NAMES = get_args(OperationName)
             {*STORED, *get_args(commands.Command)} - {commands.SessionCommand, commands.TransactOnPrefixes},  # wrappers
         ),
         ("workload/clients.py", {*clients.TEXT_WEIGHTS, *clients.NUMBER_WEIGHTS}, NAMES),
-        ("simulator/clients.py", simulated.OPERATIONS, NAMES),
-        ("checker/explaining/client_words.py", client_words.DONE, NAMES),
-        ("checker/linearizability/history.py", {*history.OUTPUTS, "put"}, NAMES),
+        ("simulation/core/clients.py", simulated.OPERATIONS, NAMES),
+        ("verdict/explaining/client_words.py", client_words.DONE, NAMES),
+        ("verdict/linearizability/history.py", {*history.OUTPUTS, "put"}, NAMES),
     ],
 )
 def test_operation_is_known(place, known, expected):

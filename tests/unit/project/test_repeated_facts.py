@@ -9,7 +9,7 @@ from pathlib import Path
 import yaml
 
 from raft_zmq.measures import Counters
-from raftlab.drills.table import DRILLS, MEMORY_SHARE_MAX
+from raftlab.experiments.drills.table import DRILLS, MEMORY_SHARE_MAX
 
 ROOT = Path(__file__).parents[3]
 
@@ -50,5 +50,7 @@ def test_drills_show_the_alerts_of_the_chart():
     assert shown
     for name, text in shown:
         parts = re.split("{{.*?}}", rules[name]["annotations"]["summary"])
-        assert re.match(".+".join(map(re.escape, parts)), text), "correct the text in raftlab/drills/table.py"
+        assert re.match(".+".join(map(re.escape, parts)), text), (
+            "correct the text in raftlab/experiments/drills/table.py"
+        )
     assert rules["RaftMemoryNearlyFull"]["expr"].endswith(f"> {MEMORY_SHARE_MAX}")

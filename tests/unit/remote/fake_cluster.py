@@ -1,6 +1,6 @@
 """A student's StatefulSet as kubectl shows it, on a simulated clock. The messages are those of Kubernetes 1.34."""
 
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.kubernetes.release import Release
 from tests.kubectl import Exit, made
 
 LABELS = {"app": "rep"}

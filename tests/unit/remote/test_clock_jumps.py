@@ -7,11 +7,11 @@ import time
 
 import pytest
 
-from raftlab import steady_clock
-from raftlab.checker.times import to_unix_s
-from raftlab.checker.words import utc
-from raftlab.remote.processes import Nodes
-from raftlab.workload.history import now_ns
+from raftlab.base import steady_clock
+from raftlab.clusters.processes import Nodes
+from raftlab.clusters.workload.history import now_ns
+from raftlab.verdict.times import to_unix_s
+from raftlab.verdict.words import utc
 
 HOUR_NS = 3600 * 10**9
 
@@ -40,7 +40,7 @@ def test_logged_event_gets_the_time_of_the_history(before_jump_ns, tmp_path):
 
 
 def test_helper_that_starts_after_a_jump_shares_the_clock():
-    program = "import time; time.time_ns = lambda: 0; from raftlab.steady_clock import now_ns; print(now_ns())"
+    program = "import time; time.time_ns = lambda: 0; from raftlab.base.steady_clock import now_ns; print(now_ns())"
     before_ns = now_ns()
 
     printed = subprocess.check_output([sys.executable, "-c", program], env=steady_clock.environment())

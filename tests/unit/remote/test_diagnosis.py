@@ -6,12 +6,12 @@ from types import SimpleNamespace
 import pytest
 
 from raft_zmq.waiting import wait
-from raftlab.evidence.allowed import allowed_finding
-from raftlab.remote.kubernetes import pod_states, release_diagnosis
-from raftlab.remote.kubernetes.diagnosis import diagnose
-from raftlab.remote.kubernetes.diagnosis.reading import read_objects
-from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError, watch
-from raftlab.remote.kubernetes.objects import is_rolled_out
+from raftlab.clusters.evidence.allowed import allowed_finding
+from raftlab.clusters.kubernetes import pod_states, release_diagnosis
+from raftlab.clusters.kubernetes.diagnosis import diagnose
+from raftlab.clusters.kubernetes.diagnosis.reading import read_objects
+from raftlab.clusters.kubernetes.diagnosis.watching import DeploymentError, watch
+from raftlab.clusters.kubernetes.objects import is_rolled_out
 from tests.kubectl import made
 from tests.unit.remote.fake_cluster import FakeCluster
 
@@ -38,7 +38,7 @@ def cluster(kubectl, monkeypatch):
     clock = SimpleNamespace(monotonic=lambda: cluster.now_s, sleep=cluster.sleep)
     for module in (
         "raft_zmq.waiting",
-        "raftlab.remote.kubernetes.diagnosis.watching",
+        "raftlab.clusters.kubernetes.diagnosis.watching",
     ):  # threads of other tests may still sleep
         monkeypatch.setattr(f"{module}.time", clock)
     return cluster

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.remote.linux import synced_file, system_calls
-from raftlab.remote.linux.disk_faults import Disk, Loss
+from raftlab.clusters.linux import synced_file, system_calls
+from raftlab.clusters.linux.disk_faults import Disk, Loss
 from tests.waiting import wait_until
 
 pytestmark = pytest.mark.skipif(not system_calls.is_possible(), reason="needs Linux on x86-64 or ARM64")
@@ -181,7 +181,7 @@ def test_io_uring_is_refused_and_remembered(tmp_path):
 def test_lab_below_another_listener_names_the_remedy_before_a_run(tmp_path):
     """As on WSL 2 with mirrored networking."""
     with start(
-        Disk(tmp_path), tmp_path, "from raftlab.remote.linux.system_calls import problem; print(problem())"
+        Disk(tmp_path), tmp_path, "from raftlab.clusters.linux.system_calls import problem; print(problem())"
     ) as lab:
         assert "networkingMode=nat" in lab.communicate()[0]
 

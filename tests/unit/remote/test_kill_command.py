@@ -4,8 +4,8 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import RaftLabError
-from raftlab.remote.kubernetes import release
-from raftlab.remote.kubernetes.release import kill
+from raftlab.clusters.kubernetes import release
+from raftlab.clusters.kubernetes.release import kill
 from tests.kubectl import Exit
 
 

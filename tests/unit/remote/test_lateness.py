@@ -2,7 +2,7 @@
 
 import threading
 
-from raftlab.remote.linux.own_stalls import PAUSE_S, Lateness
+from raftlab.clusters.linux.own_stalls import PAUSE_S, Lateness
 
 
 def test_thread_ends_with_its_owner():

@@ -6,18 +6,18 @@ import os
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.evidence.collect import collect
-from raftlab.evidence.node_logs import NodeLogs
+from raftlab.clusters.evidence.collect import collect
+from raftlab.clusters.evidence.node_logs import NodeLogs
+from raftlab.clusters.kubernetes.diagnosis import diagnose
+from raftlab.clusters.kubernetes.diagnosis.finding import Finding
+from raftlab.clusters.kubernetes.diagnosis.objects import Event
+from raftlab.clusters.kubernetes.diagnosis.reading import read_objects
+from raftlab.clusters.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.clusters.kubernetes.pods import find_nodes
+from raftlab.clusters.kubernetes.release import Release
 from raftlab.experiments.our_nodes.pod_deletion import PodDeletion
 from raftlab.experiments.plan.experiment_format import Step
 from raftlab.experiments.plan.targets import Fault
-from raftlab.remote.kubernetes.diagnosis import diagnose
-from raftlab.remote.kubernetes.diagnosis.finding import Finding
-from raftlab.remote.kubernetes.diagnosis.objects import Event
-from raftlab.remote.kubernetes.diagnosis.reading import read_objects
-from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
-from raftlab.remote.kubernetes.pods import find_nodes
-from raftlab.remote.kubernetes.release import Release
 from tests.unit.remote.fake_cluster import FakeCluster
 
 CONTAINER = {

@@ -8,9 +8,9 @@ import pytest
 
 import raftlab
 from raft_zmq.errors import RaftLabError
-from raftlab.remote.kubernetes import pod_logs
-from raftlab.remote.kubernetes.pod_logs import Log, log_text, read_runs
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.kubernetes import pod_logs
+from raftlab.clusters.kubernetes.pod_logs import Log, log_text, read_runs
+from raftlab.clusters.kubernetes.release import Release
 from tests.kubectl import Exit
 
 GONE = "unable to retrieve container logs for containerd://5d1f0c"  # on standard output, with exit code 0

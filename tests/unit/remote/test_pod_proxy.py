@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.remote.kubernetes.pod_logs import Log, read_log
-from raftlab.remote.kubernetes.pod_states import get_pods, named
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.kubernetes.pod_logs import Log, read_log
+from raftlab.clusters.kubernetes.pod_states import get_pods, named
+from raftlab.clusters.kubernetes.release import Release
 from tests.kubectl import Program
 from tests.waiting import wait_until
 

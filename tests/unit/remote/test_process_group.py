@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.remote.linux.process_group import run, send_signal
+from raftlab.clusters.linux.process_group import run, send_signal
 from tests.waiting import TIMEOUT_S, wait_until
 
 LEAVES_CHILD = "sleep 600 >/dev/null 2>&1 & echo $!; exit 3"

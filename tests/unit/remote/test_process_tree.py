@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.remote import processes
-from raftlab.remote.connection import start_process
+from raftlab.clusters import processes
+from raftlab.clusters.connection import start_process
 from tests.waiting import wait_until
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="reads the states of processes from /proc")

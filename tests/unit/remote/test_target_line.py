@@ -6,7 +6,7 @@ import re
 import pytest
 
 from raftlab.cli import raftlab
-from raftlab.remote.kubernetes import release
+from raftlab.clusters.kubernetes import release
 from tests.kubectl import FORBIDDEN, chart_nodes
 from tests.unit.foreign.pods import pod
 

@@ -3,10 +3,10 @@
 import pytest
 
 from raft_zmq.errors import RaftLabError
-from raftlab.evidence.probe_pod import read_report
-from raftlab.foreign.pods import portable_python
-from raftlab.foreign.pods.image import run_tool
-from raftlab.remote.kubernetes.release import Release
+from raftlab.clusters.evidence.probe_pod import read_report
+from raftlab.clusters.kubernetes.release import Release
+from raftlab.servers.pods import portable_python
+from raftlab.servers.pods.image import run_tool
 from tests.kubectl import Exit
 
 NO_KIND = """\

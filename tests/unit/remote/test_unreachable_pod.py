@@ -2,10 +2,10 @@
 
 import json
 
-from raftlab.drills.kubernetes import KubernetesDrillCluster
-from raftlab.drills.situation import DrillState
+from raftlab.clusters.backups.online import Nodes
+from raftlab.experiments.drills.kubernetes import KubernetesDrillCluster
+from raftlab.experiments.drills.situation import DrillState
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
-from raftlab.last_backup.online import Nodes
 from tests.kubectl import Exit, made
 
 NO_ROUTE = Exit("error dialing backend: no route to host")

@@ -2,9 +2,9 @@
 
 import msgspec
 
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.times import to_unix_s
-from raftlab.history import Operation
+from raftlab.base.history import Operation
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.times import to_unix_s
 
 
 def ts(seconds: float) -> str:

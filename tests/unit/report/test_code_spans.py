@@ -3,11 +3,11 @@
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.check import check_run
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.verdict import Remedy, Violation, of
-from raftlab.report.page import render
-from raftlab.rules import ELECTION_SAFETY
+from raftlab.base.rules import ELECTION_SAFETY
+from raftlab.verdict.check import check_run
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.page import render
+from raftlab.verdict.verdict import Remedy, Violation, of
 from tests.unit.verify_samples import Sample
 
 

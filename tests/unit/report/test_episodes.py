@@ -5,13 +5,13 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import FaultScenario, Reached
-from raftlab.checker.words import utc
-from raftlab.report.experiment import Tried
-from raftlab.report.page import render
-from raftlab.report.situations import stories_of
-from raftlab.report.timeline import build_timeline
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import FaultScenario, Reached
+from raftlab.verdict.report.experiment import Tried
+from raftlab.verdict.report.page import render
+from raftlab.verdict.report.situations import stories_of
+from raftlab.verdict.report.timeline import build_timeline
+from raftlab.verdict.words import utc
 from tests.unit.checker.logged import event, follows, logs, started, truncates
 from tests.unit.checker.used_cluster import UsedCluster
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from raftlab.checker.facts import Fault
-from raftlab.report.failovers import failovers_of
+from raftlab.verdict.facts import Fault
+from raftlab.verdict.report.failovers import failovers_of
 from tests.unit.report.faulty_samples import read, ts
 from tests.unit.verify_samples import Sample
 

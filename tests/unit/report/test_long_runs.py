@@ -2,12 +2,12 @@
 
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.formats.lines import write_lines
-from raftlab.checker.reading.gather import MESSAGES_FILE, gather
-from raftlab.report import selection
-from raftlab.report.page import render
-from raftlab.report.states import NodeState
+from raftlab.verdict.check import check_run
+from raftlab.verdict.parsers.lines import write_lines
+from raftlab.verdict.reading.gather import MESSAGES_FILE, gather
+from raftlab.verdict.report import selection
+from raftlab.verdict.report.page import render
+from raftlab.verdict.report.states import NodeState
 from tests.unit.verify_samples import Sample
 
 

@@ -6,8 +6,8 @@ from itertools import combinations
 
 import pytest
 
-from raftlab.report.page import SOURCES
-from raftlab.site.build import HERE
+from raftlab.browser.build import HERE
+from raftlab.verdict.report.page import SOURCES
 
 PALETTE = SOURCES / "palette.css"
 COLORS = re.findall(r"--(\w+): light-dark\(#(\w{6}), #(\w{6})\)", PALETTE.read_text())

@@ -3,11 +3,11 @@
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.check import check_run
-from raftlab.report.picture import draw
-from raftlab.report.requests import notable_requests
-from raftlab.report.states import NodeState, with_stale_leaders
-from raftlab.report.timeline import begin_s, build_timeline
+from raftlab.verdict.check import check_run
+from raftlab.verdict.report.picture import draw
+from raftlab.verdict.report.requests import notable_requests
+from raftlab.verdict.report.states import NodeState, with_stale_leaders
+from raftlab.verdict.report.timeline import begin_s, build_timeline
 from tests.unit.report.faulty_samples import put, read
 from tests.unit.verify_samples import Sample
 
@@ -31,7 +31,7 @@ def test_leader_is_stale_once_a_later_term_has_a_leader(other, roles):
 
 
 def test_requests_without_success_are_counted_even_if_the_timeline_has_a_sample(tmp_path, monkeypatch):
-    monkeypatch.setattr("raftlab.report.selection.DRAWN_MAX", 2)
+    monkeypatch.setattr("raftlab.verdict.report.selection.DRAWN_MAX", 2)
     sample = Sample()
     rejected = replace(put("b", 2.5, 2.6), result="fail", node="raft-1")
     in_flight_at_the_end = put("c", 20, None)

@@ -11,15 +11,15 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
-from raftlab import rules
-from raftlab.checker.check import CHECKS, check_run
-from raftlab.checker.facts import RaftLog, Run, Simulated
-from raftlab.checker.times import seconds, with_run_times
-from raftlab.checker.verdict import Violation
-from raftlab.report.command import report
-from raftlab.report.latency import duration, percentile
-from raftlab.report.logs import Cell, side_by_side
-from raftlab.rules import ACKNOWLEDGED_BY_A_MAJORITY, EXPECTATION, FAULT_SCENARIO, SIMULATOR
+from raftlab.base import rules
+from raftlab.base.rules import ACKNOWLEDGED_BY_A_MAJORITY, EXPECTATION, FAULT_SCENARIO, SIMULATOR
+from raftlab.verdict.check import CHECKS, check_run
+from raftlab.verdict.facts import RaftLog, Run, Simulated
+from raftlab.verdict.report.command import report
+from raftlab.verdict.report.latency import duration, percentile
+from raftlab.verdict.report.logs import Cell, side_by_side
+from raftlab.verdict.times import seconds, with_run_times
+from raftlab.verdict.verdict import Violation
 from tests.unit.report.pages import text_of
 from tests.unit.verify_samples import Sample
 
@@ -64,8 +64,8 @@ def test_page_of_a_complete_run(tmp_path: Path) -> None:
 
 def test_page_draws_a_part_of_a_long_history(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The operations that explain a violation are always among them."""
-    monkeypatch.setattr("raftlab.report.selection.DRAWN_MAX", 100)
-    monkeypatch.setattr("raftlab.report.selection.NEAR", 2)
+    monkeypatch.setattr("raftlab.verdict.report.selection.DRAWN_MAX", 100)
+    monkeypatch.setattr("raftlab.verdict.report.selection.NEAR", 2)
     sample = Sample()
     old, late = sample.operations[sample.read(5)], sample.read(-40)
     sample.operations[late] = msgspec.structs.replace(sample.operations[late], key=old.key, output=old.output)

@@ -5,14 +5,14 @@ import re
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import FaultScenario, Reached
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.verdict import Gap
-from raftlab.report.logs import UNKNOWN, Cell
-from raftlab.report.page import render
-from raftlab.report.reported_logs import at_violation, before_and_after
-from raftlab.rules import LOG_MATCHING
+from raftlab.base.rules import LOG_MATCHING
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import FaultScenario, Reached
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.logs import UNKNOWN, Cell
+from raftlab.verdict.report.page import render
+from raftlab.verdict.report.reported_logs import at_violation, before_and_after
+from raftlab.verdict.verdict import Gap
 from tests.unit.report.faulty_samples import ts
 from tests.unit.report.pages import by_index
 from tests.unit.verify_samples import Sample, digest

@@ -3,12 +3,12 @@
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import Fault
-from raftlab.checker.reading.gather import gather
-from raftlab.report.foreign import LINES_MAX, election_topic
-from raftlab.report.server_story import tell
-from raftlab.report.timeline import build_timeline
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import Fault
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.foreign import LINES_MAX, election_topic
+from raftlab.verdict.report.server_story import tell
+from raftlab.verdict.report.timeline import build_timeline
 from tests.unit.report.faulty_samples import put, ts
 from tests.unit.verify_samples import Sample
 

@@ -7,19 +7,19 @@ import pytest
 from click.testing import CliRunner
 from msgspec.structs import replace
 
-from raftlab.checker.check import check_run
-from raftlab.checker.explaining.outcomes import QUESTIONS
-from raftlab.checker.explaining.situations import CLIENT_SCENARIO, WITHOUT_FAULTS, situations_of
-from raftlab.checker.facts import Fault, FaultScenario, Reached, Run
-from raftlab.checker.reading.gather import gather
-from raftlab.checker.verdict import Gap, NodeCoverage
-from raftlab.events.command import log
-from raftlab.experiments.own_deployment.summary import write_summary
+from raftlab.clusters.log_command.command import log
+from raftlab.experiments.fault_scenario.phases import PHASES
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.show import Row
-from raftlab.fault_scenario.phases import PHASES
-from raftlab.report.page import render
-from raftlab.report.situations import ABOUT_LOGS
+from raftlab.servers.own_deployment.summary import write_summary
+from raftlab.verdict.check import check_run
+from raftlab.verdict.explaining.outcomes import QUESTIONS
+from raftlab.verdict.explaining.situations import CLIENT_SCENARIO, WITHOUT_FAULTS, situations_of
+from raftlab.verdict.facts import Fault, FaultScenario, Reached, Run
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.page import render
+from raftlab.verdict.report.situations import ABOUT_LOGS
+from raftlab.verdict.verdict import Gap, NodeCoverage
 from tests.released import extract
 from tests.sampling import sweep
 from tests.unit.report.faulty_samples import add, put, ts
@@ -128,7 +128,7 @@ def test_stage_without_a_fault_has_no_times_and_does_not_open_the_report(tmp_pat
     for name in runs:
         (tmp_path / name).mkdir()
         (tmp_path / name / "verdict.json").write_bytes(msgspec.json.encode(check_run(runs[name])))
-    monkeypatch.setattr("raftlab.experiments.own_deployment.summary.gather", lambda folder: runs[folder.name])
+    monkeypatch.setattr("raftlab.servers.own_deployment.summary.gather", lambda folder: runs[folder.name])
 
     write_summary(tmp_path, [Row(name, "passed", folder=str(tmp_path / name)) for name in runs], [], "make lab")
 

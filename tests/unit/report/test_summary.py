@@ -3,13 +3,13 @@
 import pytest
 from msgspec.structs import replace
 
-from raftlab.checker.check import check_run
-from raftlab.checker.explaining.fault_words import describe, faults_of
-from raftlab.checker.facts import Fault
-from raftlab.report.deployment import describe_deployment
-from raftlab.report.failovers import failovers_of
-from raftlab.report.page import render
-from raftlab.report.timeline import build_timeline
+from raftlab.verdict.check import check_run
+from raftlab.verdict.explaining.fault_words import describe, faults_of
+from raftlab.verdict.facts import Fault
+from raftlab.verdict.report.deployment import describe_deployment
+from raftlab.verdict.report.failovers import failovers_of
+from raftlab.verdict.report.page import render
+from raftlab.verdict.report.timeline import build_timeline
 from tests.unit.report.faulty_samples import add, inject, read, ts
 from tests.unit.report.pages import text_of
 from tests.unit.verify_samples import MEMBERS, Sample, digest

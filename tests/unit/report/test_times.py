@@ -2,11 +2,11 @@
 
 import pytest
 
-from raftlab.checker.check import check_run
-from raftlab.checker.facts import Fault
-from raftlab.checker.reading.gather import gather
-from raftlab.report.failovers import rows_of
-from raftlab.report.page import render
+from raftlab.verdict.check import check_run
+from raftlab.verdict.facts import Fault
+from raftlab.verdict.reading.gather import gather
+from raftlab.verdict.report.failovers import rows_of
+from raftlab.verdict.report.page import render
 from tests.released import extract
 from tests.unit.report.faulty_samples import add, inject, read, ts
 from tests.unit.report.pages import text_of

@@ -3,7 +3,7 @@
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.site.folder import replace, write_list
+from raftlab.browser.folder import replace, write_list
 
 
 def site(folder, **files):

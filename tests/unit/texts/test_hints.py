@@ -4,7 +4,7 @@ import re
 
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.grade import LESSONS
-from raftlab.simulator.invariants import RULES
+from raftlab.simulation.core.invariants import RULES
 
 ONLY_IN_PYTHON = re.compile(r'__init__|\bNone\b|\bself\.|\bb""')
 

@@ -15,20 +15,20 @@ import raftlab
 from raft_zmq.events import EVENTS
 from raft_zmq.sentences import DELETION_WORDS, REASONS
 from raft_zmq.text_file import NOT_TEXT
-from raftlab import rules, texts
-from raftlab.actions import ACTIONS
-from raftlab.checker.explaining.client_words import CREATION, DONE, FOUND_NOTHING, GAVE
+from raftlab.base import rules, texts
+from raftlab.base.actions import ACTIONS
+from raftlab.base.rules import LINEARIZABILITY
+from raftlab.base.texts import LANGUAGES, Text, language_of_terminal, translate
+from raftlab.browser.choices import choices
+from raftlab.browser.playground.code_line import QUESTIONS as CODE_QUESTIONS
+from raftlab.browser.playground.recording import EVENTS as SHOWN
+from raftlab.browser.playground.situations import COURSE, SHEET
 from raftlab.learning.lessons.checks.every_call import LESSON_OF
 from raftlab.learning.lessons.checks.reads import EARLY_READ
 from raftlab.learning.lessons.grade import LESSONS, SERVICE_LESSON
-from raftlab.playground.code_line import QUESTIONS as CODE_QUESTIONS
-from raftlab.playground.recording import EVENTS as SHOWN
-from raftlab.playground.situations import COURSE, SHEET
-from raftlab.rules import LINEARIZABILITY
-from raftlab.simulator import invariants
-from raftlab.simulator.failure import CHANGES, ELECTIONS
-from raftlab.site.choices import choices
-from raftlab.texts import LANGUAGES, Text, language_of_terminal, translate
+from raftlab.simulation.core import invariants
+from raftlab.simulation.core.failure import CHANGES, ELECTIONS
+from raftlab.verdict.explaining.client_words import CREATION, DONE, FOUND_NOTHING, GAVE
 
 ROOT = Path(raftlab.__file__).parent
 PAGE_TEXT = re.compile(r'^  \w+:\s*\n?\s*("(?:[^"\\]|\\.)*"),$', re.MULTILINE)
@@ -68,7 +68,7 @@ def of_python() -> Iterator[str]:
 
 
 def of_page() -> Iterator[str]:
-    source = (ROOT / "site/page/english.js").read_text(encoding="utf-8")
+    source = (ROOT / "browser/page/english.js").read_text(encoding="utf-8")
     yield from map(json.loads, PAGE_TEXT.findall(source))
 
 
@@ -141,7 +141,7 @@ def test_each_text_has_a_translation_with_the_same_parts(language):
     translations = TRANSLATIONS[language]
     missing = english() - translations.keys()
     entries = "\n".join(str(polib.POEntry(msgid=text)) for text in sorted(missing))
-    assert not missing, f"add to raftlab/texts/{language}.po:\n{entries}"
+    assert not missing, f"add to raftlab/base/texts/{language}.po:\n{entries}"
     assert not translations.keys() - english(), "no code uses these texts: remove them"
     assert [text for text, other in translations.items() if parts(text) != parts(other)] == []
 

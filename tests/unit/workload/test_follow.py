@@ -4,7 +4,7 @@ import io
 import threading
 
 from raft_zmq.wire.invocations import Invocation
-from raftlab.workload.history import HistoryWriter, follow
+from raftlab.clusters.workload.history import HistoryWriter, follow
 from tests.waiting import TIMEOUT_S
 
 
@@ -32,7 +32,7 @@ def test_follow_waits_until_the_writer_ends(tmp_path):
 
 def test_follow_waits_for_a_writer_that_has_no_operation_yet(tmp_path, monkeypatch):
     """The client may wait minutes for a leader."""
-    monkeypatch.setattr("raftlab.workload.history.FOLLOW_START_S_MAX", 0.0)
+    monkeypatch.setattr("raftlab.clusters.workload.history.FOLLOW_START_S_MAX", 0.0)
     path = tmp_path / "history.jsonl"
     printed = io.BytesIO()
     follower = threading.Thread(target=follow, args=(path, printed))
@@ -48,5 +48,5 @@ def test_follow_waits_for_a_writer_that_has_no_operation_yet(tmp_path, monkeypat
 
 
 def test_follow_ends_without_a_writer(tmp_path, monkeypatch):
-    monkeypatch.setattr("raftlab.workload.history.FOLLOW_START_S_MAX", 0.0)
+    monkeypatch.setattr("raftlab.clusters.workload.history.FOLLOW_START_S_MAX", 0.0)
     assert not follow(tmp_path / "history.jsonl", io.BytesIO())

@@ -10,9 +10,9 @@ from raft_zmq.client.engine import Engine
 from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RejectedError
 from raft_zmq.wire.client_messages import Rejected, Request, Write
 from raft_zmq.wire.invocations import Invocation
-from raftlab.checker.linearizability import SearchOutcome, check_history, read_history
-from raftlab.workload.clients import Keys, Workload, run
-from raftlab.workload.history import HistoryWriter, result_of
+from raftlab.clusters.workload.clients import Keys, Workload, run
+from raftlab.clusters.workload.history import HistoryWriter, result_of
+from raftlab.verdict.linearizability import SearchOutcome, check_history, read_history
 from tests.unit.client_fakes import FakeNode, Leader, config
 from tests.waiting import TIMEOUT_S
 

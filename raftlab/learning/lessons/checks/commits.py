@@ -4,10 +4,10 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from raftlab import rules
+from raftlab.base import rules
+from raftlab.base.texts import Text
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks.state import Broken, Knowledge, State, is_majority, latest_members, names
-from raftlab.texts import Text
 
 ANNOUNCES_COMMIT = replace(rules.COMMITTED_IS_DURABLE, decided="sent", hint=advice.ANNOUNCES_COMMIT[1])
 COUNTS_REPLICAS = replace(rules.COMMITTED_IS_DURABLE, hint=advice.MORE_THAN_HALF)

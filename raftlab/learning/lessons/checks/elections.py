@@ -4,11 +4,11 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from raftlab import rules
+from raftlab.base import rules
+from raftlab.base.texts import Text
 from raftlab.learning import RequestVote
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks.state import Broken, Knowledge, State, latest_members, names
-from raftlab.texts import Text
 
 KEEPS_VOTE = replace(
     rules.VOTE_NEVER_CHANGES,

@@ -5,18 +5,18 @@ from typing import Any, ClassVar
 
 from msgspec.structs import replace
 
-from raftlab import rules
-from raftlab.checker.explaining.usual_causes import STORES_WHAT_WAS_SENT
+from raftlab.base import rules
+from raftlab.base.rules import Rule
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks import commits, elections, logs, members
 from raftlab.learning.lessons.checks.reads import CheckedReads
 from raftlab.learning.lessons.checks.state import Broken, Knowledge, State
 from raftlab.learning.runtime.program import Save, Send
-from raftlab.rules import Rule
-from raftlab.simulator.checker import ViolationError
-from raftlab.simulator.violated import violated
-from raftlab.texts import Text
+from raftlab.simulation.core.checker import ViolationError
+from raftlab.simulation.core.violated import violated
+from raftlab.verdict.explaining.usual_causes import STORES_WHAT_WAS_SENT
 
 KEEPS_STORED_STATE = replace(
     rules.STATE_SURVIVES_RESTARTS, hint="The node provides current_term, voted_for and log at startup."

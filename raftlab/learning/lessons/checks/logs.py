@@ -5,13 +5,13 @@ from itertools import pairwise
 
 from msgspec.structs import replace
 
-from raftlab import rules
-from raftlab.checker.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES, STORES_WHAT_WAS_SENT
+from raftlab.base import rules
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, Entry
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks.state import Broken, Knowledge, State
 from raftlab.learning.runtime.log import common_length
-from raftlab.texts import Text
+from raftlab.verdict.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES, STORES_WHAT_WAS_SENT
 
 ACKNOWLEDGES_VERIFIED = replace(
     rules.LOG_MATCHING,

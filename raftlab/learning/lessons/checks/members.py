@@ -4,10 +4,10 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from raftlab import rules
+from raftlab.base import rules
+from raftlab.base.texts import Text
 from raftlab.learning import Configuration, Entry
 from raftlab.learning.lessons.checks.state import Broken, Knowledge, State, latest_members, names
-from raftlab.texts import Text
 
 COMPACTS_CONFIGURATION = replace(
     rules.LATEST_MEMBERSHIP_COUNTS,

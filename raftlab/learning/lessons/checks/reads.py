@@ -4,12 +4,12 @@ from typing import Any, ClassVar
 
 from msgspec.structs import replace
 
-from raftlab import rules
+from raftlab.base import rules
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, AppendReply, Message
 from raftlab.learning.lessons.checks.state import latest_members
 from raftlab.learning.runtime.program import Program, RespondToRead, Send, SendSnapshot
-from raftlab.simulator.violated import violated
-from raftlab.texts import Text
+from raftlab.simulation.core.violated import violated
 
 UNCONFIRMED_READ = replace(rules.READ_IS_FRESH, failure="a read can return a stale value")
 EARLY_READ = replace(

@@ -5,8 +5,8 @@ from collections.abc import Iterable
 
 from msgspec import Struct
 
+from raftlab.base.rules import Rule
 from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, Message, RequestVote, VoteReply
-from raftlab.rules import Rule
 
 Broken = tuple[Rule, str]  # a rule, and how the server has broken it
 

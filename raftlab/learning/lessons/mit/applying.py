@@ -1,9 +1,9 @@
 """Check the course's requirements for the apply channel."""
 
+from raftlab.base.rules import EQUAL_STATES, STATE_MACHINE_SAFETY, Rule
+from raftlab.base.texts import Text
 from raftlab.learning.lessons.mit.simulation import Applied, Restored
 from raftlab.learning.runtime.failure import RuleBrokenError
-from raftlab.rules import EQUAL_STATES, STATE_MACHINE_SAFETY, Rule
-from raftlab.texts import Text
 
 
 class InvariantBrokenError(RuleBrokenError):

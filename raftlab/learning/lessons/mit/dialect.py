@@ -8,10 +8,10 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, Entry, RequestVote
 from raftlab.learning.lessons.mit.simulation import Applied, Body, Called, Replied, Simulation, StateChanged
 from raftlab.learning.runtime.failure import NoLogError, UnreadableError
-from raftlab.texts import Text
 
 OBSERVE_S = 10.0  # for an election and one command
 SETTLE_S = 1.0  # after the command, until the followers know that it is committed

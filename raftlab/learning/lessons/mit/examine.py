@@ -9,14 +9,9 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, cast
 
-from raftlab.learning.lessons.explain import (
-    CALLERS_MAX,
-    HIDDEN,
-    Failure,
-    Result,
-    is_inconclusive,
-    record_inconclusive,
-)
+from raftlab.base.rules import PROMISE_IS_DURABLE
+from raftlab.base.texts import Text, said
+from raftlab.learning.lessons.explain import CALLERS_MAX, HIDDEN, Failure, Result, is_inconclusive, record_inconclusive
 from raftlab.learning.lessons.grade import NOT_ATTEMPTED, Examine, Lesson
 from raftlab.learning.lessons.lab import SAVE_LESSON, SNAPSHOT_LESSON, Lab, Scenario
 from raftlab.learning.lessons.mit import wording
@@ -30,6 +25,8 @@ from raftlab.learning.lessons.mit.simulation import ClockStoppedError, CrashErro
 from raftlab.learning.lessons.mit.solo import MitSolo
 from raftlab.learning.lessons.scenarios.replication import late_replies
 from raftlab.learning.lessons.solo import SAVES
+from raftlab.learning.mit.build import build
+from raftlab.learning.mit.solution import Solution
 from raftlab.learning.runtime.failure import (
     ImpossibleCaseError,
     NoLogError,
@@ -40,10 +37,6 @@ from raftlab.learning.runtime.failure import (
     expect,
 )
 from raftlab.learning.runtime.limits import FAILURES_MAX, environment
-from raftlab.mit.build import build
-from raftlab.mit.solution import Solution
-from raftlab.rules import PROMISE_IS_DURABLE
-from raftlab.texts import Text, said
 
 EXTRA_CASES: dict[str, Callable[[Any], None]] = {  # only for MIT solutions, by scenario
     "MajorityCommits": late_replies,

@@ -11,6 +11,8 @@ from typing import assert_never
 
 import msgspec
 
+from raftlab.base.rules import ELECTION_SAFETY, STATE_MACHINE_SAFETY, TERM_NEVER_GOES_BACK
+from raftlab.base.texts import Text
 from raftlab.learning.lessons.cluster import ELECTION_S, LEADER_S, RETRY_S, BaseCluster
 from raftlab.learning.lessons.mit.applying import InvariantBrokenError, check_order
 from raftlab.learning.lessons.mit.simulation import (
@@ -28,9 +30,7 @@ from raftlab.learning.lessons.mit.simulation import (
 )
 from raftlab.learning.lessons.mit.wording import deadlock
 from raftlab.learning.runtime.failure import RuleBrokenError, expect
-from raftlab.rules import ELECTION_SAFETY, STATE_MACHINE_SAFETY, TERM_NEVER_GOES_BACK
-from raftlab.simulator.network import NORMAL, Conditions
-from raftlab.texts import Text
+from raftlab.simulation.core.network import NORMAL, Conditions
 
 # Figure 2 lets a leader backtrack by one entry per heartbeat, and that progress is invisible here.
 AGREE_S = 60.0

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons.mit.dialect import Dialect
 from raftlab.learning.lessons.mit.peers import Answer
@@ -24,7 +25,6 @@ from raftlab.learning.lessons.mit.simulation import (
 )
 from raftlab.learning.lessons.solo import ELECTION_S
 from raftlab.learning.runtime.failure import NotRunError
-from raftlab.texts import Text
 
 FAR = 1_000_000  # an index beyond every log
 

@@ -1,4 +1,4 @@
-"""Drive the Go process (raftlab/mit/go/lessons) that runs instances of a solution."""
+"""Drive the Go process (raftlab/learning/mit/go/lessons) that runs instances of a solution."""
 
 import contextlib
 import itertools
@@ -13,6 +13,8 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import RaftLabError
+from raftlab.base.texts import Text
+from raftlab.clusters.linux.process_group import send_signal
 from raftlab.learning.runtime.failure import UnreadableError
 from raftlab.learning.runtime.limits import (
     PRINTED_CHARACTERS_MAX,
@@ -22,8 +24,6 @@ from raftlab.learning.runtime.limits import (
     environment_in,
     limited_command,
 )
-from raftlab.remote.linux.process_group import send_signal
-from raftlab.texts import Text
 
 # One thread and a seed make runs as deterministic as Go allows. synctest needs the timers of Go 1.23.
 GO_ENVIRONMENT = {"GOMAXPROCS": "1", "GODEBUG": "asynctimerchan=0,randseednop=0", "GOTRACEBACK": "single"}

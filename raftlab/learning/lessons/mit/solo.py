@@ -8,6 +8,7 @@ from collections.abc import Callable, Set
 from functools import partial
 from typing import Any, assert_never
 
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, Message, RequestVote, VoteReply
 from raftlab.learning.lessons.mit.applying import check_order
 from raftlab.learning.lessons.mit.dialect import Dialect, command_of, index_of, readdressed
@@ -44,7 +45,6 @@ from raftlab.learning.lessons.solo import (
     show,
 )
 from raftlab.learning.runtime.failure import ExcusedError, ImpossibleCaseError, expect
-from raftlab.texts import Text
 
 SETTLE_S = 0.4  # until a committed entry is on the apply channel, even if the solution polls
 

@@ -2,8 +2,8 @@
 
 import re
 
+from raftlab.base.texts import Text
 from raftlab.learning.lessons import advice
-from raftlab.texts import Text
 
 OUR_INTERFACE = re.compile(r"\bnode\b|\bon_[a-z]+\b|__init__|[Yy]our class")
 

@@ -5,6 +5,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons import cluster as clusters
@@ -23,7 +24,6 @@ from raftlab.learning.runtime.failure import (
     only_safety,
 )
 from raftlab.learning.runtime.program import ProgramError
-from raftlab.texts import Text
 
 ISOLATED_S = 3.0  # several election timeouts
 

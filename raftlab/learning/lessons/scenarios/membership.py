@@ -3,6 +3,7 @@
 from itertools import product
 
 from raft_zmq.core.interface import Role
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, Configuration, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import Cluster
@@ -10,7 +11,6 @@ from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.scenarios.reads import QUERY
 from raftlab.learning.lessons.solo import HEARTBEAT_S, ME, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import expect, expect_progress
-from raftlab.texts import Text
 
 REPLICATION_S = 0.2  # time for a few round trips, but not for an election
 

@@ -1,10 +1,10 @@
 """Lesson 4: partitions, unreliable networks, and committing entries from earlier terms (§5.4.2, Figure 8)."""
 
+from raftlab.base.texts import Text
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
 from raftlab.learning.lessons.lab import Lab
-from raftlab.simulator.network import Conditions
-from raftlab.texts import Text
+from raftlab.simulation.core.network import Conditions
 
 LONG_REORDERING = Conditions(loss=0.1, delay_s_max=0.027, straggler=2 / 3, straggler_s=2.2)
 TURNS = 100

@@ -9,12 +9,12 @@ import msgspec
 
 from raft_zmq.wire.client_messages import Done, Response
 from raft_zmq.wire.commands import Get
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, AppendReply, RequestVote
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import expect, expect_progress
-from raftlab.texts import Text
 
 QUERY = msgspec.msgpack.encode(Get(b"k"))
 EARLIER_READS = 12  # so that the rounds of one term exceed the first rounds of the next

@@ -2,13 +2,13 @@
 
 from collections.abc import Iterable
 
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.figure_2 import NEWER, TERM, Case, cases, check_all
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import expect, expect_progress
-from raftlab.texts import Text
 
 FIRST_TIMEOUT = (
     "§5.2: a server starts as a follower and waits for a leader.",

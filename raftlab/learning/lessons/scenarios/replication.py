@@ -2,6 +2,7 @@
 
 from msgspec.structs import replace
 
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, AppendReply, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
@@ -15,7 +16,6 @@ from raftlab.learning.runtime.failure import (
     expect_progress,
     only_safety,
 )
-from raftlab.texts import Text
 
 AGREEMENT_CALLS_MAX = 200  # for ten entries
 IDLE_CALLS_MAX = 200  # in one second

@@ -6,20 +6,14 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from raftlab.base.texts import Text, said
 from raftlab.learning import AppendEntries, AppendReply, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks import elections
 from raftlab.learning.lessons.figure_2 import NEWER, OLDER, TERM, UP_TO_DATE, Case, cases, check_all
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ME, Solo, append
-from raftlab.learning.runtime.failure import (
-    NotApplicableError,
-    RuleBrokenError,
-    SlowServerError,
-    expect,
-    only_safety,
-)
-from raftlab.texts import Text, said
+from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError, SlowServerError, expect, only_safety
 
 KEEPS_VOTE = (
     "RequestVote, step 2 (§5.2): a server votes for at most one candidate per term.",

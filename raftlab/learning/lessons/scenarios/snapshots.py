@@ -4,6 +4,7 @@ import contextlib
 from collections.abc import Callable
 from itertools import combinations_with_replacement
 
+from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, AppendReply, Entry
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import Cluster
@@ -12,7 +13,6 @@ from raftlab.learning.lessons.solo import COPY_S, REACTION_S, Solo, append
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.failure import RuleBrokenError, expect, expect_progress
 from raftlab.learning.runtime.program import ProgramError
-from raftlab.texts import Text
 
 INTERVAL = 10  # number of applied entries between two snapshots
 LOG_ENTRIES_MAX = 3 * INTERVAL

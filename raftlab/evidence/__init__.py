@@ -1,1 +1,0 @@
-"""Collect the evidence about a Helm release or local nodes, for the role `logs`. raftlab.checker judges it."""

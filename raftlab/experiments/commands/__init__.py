@@ -1,4 +1,0 @@
-"""The commands `raftlab experiment` and `raftlab server`.
-
-Start with `experiment.py` or `server.py`.
-"""

@@ -1,0 +1,101 @@
+"""Copy all disks at different times during the faults, and start a new cluster from the copies (rule 41)."""
+
+from collections import Counter
+from copy import deepcopy
+from functools import partial
+from pathlib import Path
+
+from raft_zmq import events
+from raft_zmq.errors import InvariantError
+from raft_zmq.storage.storage import Storage
+from raftlab.simulation.core import copies
+from raftlab.simulation.core.copies import ABSENCE_S, BACKUPS, LEADER_LIVES_S, Copy, Expected
+from raftlab.simulation.nodes import situations
+from raftlab.simulation.nodes.cluster import SimulatedCluster
+from raftlab.simulation.nodes.disk import File, offline
+from raftlab.simulation.nodes.minority import CATCH_UP_S
+from raftlab.simulation.nodes.node import SimulatedNode
+
+Files = dict[Path, File]
+Backup = dict[str, Files]  # by node
+
+
+class VolumeSnapshots:
+    """Takes several backups that start within `within_s`. It does not affect the cluster that it copies."""
+
+    def __init__(self, cluster: SimulatedCluster, within_s: float) -> None:
+        self.reached: Counter[str] = Counter()
+        self._rng = cluster.random("volume snapshots")
+        self._backups: list[Backup] = [{} for _ in range(BACKUPS)]
+        for backup in self._backups:
+            for at_s, name in copies.schedule(self._rng, list(cluster.nodes), within_s):
+                cluster.scheduler.at(at_s, self._copy, backup, cluster[name])
+
+    def _copy(self, backup: Backup, node: SimulatedNode) -> None:
+        """Keep what a power failure would leave."""
+        if not node.disk.damage:
+            backup[node.name] = files = deepcopy(self._rng.choice(node.disk.journal))
+            for file in files.values():
+                file.lose_power(self._rng)
+
+    def restore(self, cluster: SimulatedCluster) -> None:
+        """Start this new cluster from a backup that promises something, and check that. The newest copy starts last."""
+        choices = [(backup, expected) for backup in self._backups if (expected := _expect(cluster, backup))]
+        if not choices:
+            return
+        backup, expected = copies.most_telling(choices)
+        cluster.scheduler.note("", f"a new cluster starts from copies of all disks; newest: {expected.newest.node_id}")
+        self.reached[situations.ALL_COPIES] += 1
+        self.reached[situations.UNANIMOUS] += expected.needs_stale_votes
+        for name, files in backup.items():
+            cluster[name].disk.has_directory = True
+            cluster[name].disk.replace_files(files)
+        for node in cluster:
+            node.observers.append(partial(_check_event, expected))
+
+        members, newest = expected.newest.membership.node_ids(), expected.newest.node_id
+        cluster.start(*(name for name in members if name != newest))
+        _start_late(cluster, newest)
+        if not expected.elects:
+            cluster.run_for(ABSENCE_S)
+            return
+
+        leader = cluster.leader()
+        cluster.run_for(self._rng.choice(LEADER_LIVES_S))
+        cluster[leader].cut_power()
+        _start_late(cluster, leader)
+        _wait_for_voters(cluster)
+
+
+def _expect(cluster: SimulatedCluster, backup: Backup) -> Expected | None:
+    return copies.expect([_read(cluster[name], files) for name, files in backup.items()])
+
+
+def _read(node: SimulatedNode, files: Files) -> Copy:
+    directory, disk = node.settings["data_dir"], offline(deepcopy(files))
+    with Storage(directory, cluster_id="raft", node_id=node.name, disk=disk) as storage:
+        return Copy.of(node.name, storage.identity.incarnation, storage.stored)
+
+
+def _check_event(expected: Expected, node: SimulatedNode, event: events.Event) -> None:
+    if isinstance(event, events.BecameLeader):
+        expected.check_leader(node.name, (event.last_log_term, event.last_log_index))
+    elif isinstance(event, events.CommittedEntryConflict):
+        raise InvariantError(f"the leader lacks an entry that the copy of {node.name} has committed: {event}")
+
+
+def _start_late(cluster: SimulatedCluster, name: str) -> None:
+    cluster.run_for(ABSENCE_S)
+    cluster.start(name)
+
+
+def _wait_for_voters(cluster: SimulatedCluster) -> None:
+    """Wait until every member has the same state, and a vote unless it is meant to stay a learner."""
+
+    def settled_members() -> tuple[str, ...]:
+        members = cluster.committed_members()
+        if members is None or any(learner.auto_promote for learner in members.learners):
+            return ()
+        return members.node_ids() if cluster.are_voters(*(voter.node_id for voter in members.voters)) else ()
+
+    cluster.check(*cluster.run_until(settled_members, "all members to catch up and to vote", CATCH_UP_S))

@@ -1,0 +1,60 @@
+"""The nodes' Raft logs, aligned by index as in Figure 7."""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from raftlab.verdict.facts import RaftLog
+
+COLUMNS = 12
+
+
+class Cell(NamedTuple):
+    """One node's entry. For a real node, `command` is the digest up to this entry, if it logged one."""
+
+    term: int | None
+    command: str
+    is_committed: bool
+    is_deleted: bool = False  # by the time of the next table
+
+
+UNKNOWN = Cell(None, "", is_committed=False)
+
+
+class Row(NamedTuple):
+    """A node's log. A cell is None where the node is known to have no entry."""
+
+    node: str
+    state: str
+    cells: list[Cell | None]
+    ts: str = ""  # the moment that it shows, if it is derived from events
+
+
+class Table(NamedTuple):
+    """Each column is a range of indexes whose cells are alike. Indexes between two columns are left out."""
+
+    title: str
+    columns: Sequence[range]
+    rows: list[Row]
+
+
+def describe_state(role: str, term: int) -> str:
+    return f"{role.replace('_', '-')}, term {term}" if term else role
+
+
+def side_by_side(logs: Sequence[RaftLog]) -> Table | None:
+    """Return the entries around the first conflict, or else around the commit index. None if all logs are empty."""
+    entries = [{index: (term, command) for index, term, command in log.entries} for log in logs]
+    known = sorted(set().union(*entries))
+    if not known:
+        return None
+    conflicts = (index for index in known if len({own[index] for own in entries if index in own}) > 1)
+    middle = next(conflicts, max(log.commit_index for log in logs))
+    first = max(known[0], min(middle - COLUMNS // 2, known[-1] - COLUMNS + 1))
+    indexes = range(first, min(first + COLUMNS, known[-1] + 1))
+
+    rows = []
+    for log, own in zip(logs, entries, strict=True):
+        cells = [Cell(*own[index], index <= log.commit_index) if index in own else None for index in indexes]
+        ends = f", log ends at {max(own)}" if own and max(own) < first else ""
+        rows.append(Row(log.node, describe_state(log.role, log.term) + ends, cells))
+    return Table("Logs at the violation", [range(index, index + 1) for index in indexes], rows)
