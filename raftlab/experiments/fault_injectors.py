@@ -1,4 +1,4 @@
-"""Black-box faults that work on any server: process, disk and network faults."""
+"""Black-box faults that work on any server: process and disk faults."""
 
 import signal
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -9,23 +9,14 @@ import msgspec
 from raftlab.clusters.linux.disk_faults import Loss
 from raftlab.clusters.processes import ProcessControl
 from raftlab.experiments.plan.experiment_format import Experiment, seconds
-from raftlab.experiments.plan.targets import Effect, Fault, Link, power_lost
-from raftlab.servers.network.bypasses import Shortcut
-from raftlab.servers.network.faults import Carrier
+from raftlab.experiments.plan.targets import Effect, Fault, power_lost
 from raftlab.verdict.words import counted, listed
 
-_DID = {
-    "partition": "blocked",
-    "delay": "delayed",
-    "drop": "dropped packets from",
-    "slow_disk": "delayed",
-    "failing_disk": "rejected",
-}
+_DID = {"slow_disk": "delayed", "failing_disk": "rejected"}
 
 # A platform passes an injector only the actions that it declares, so the casts to these types are safe.
 ProcessAction = Literal["kill", "pause", "restart", "lose_disk"]
 DiskAction = Literal["power_failure", "slow_disk", "failing_disk"]
-NetworkAction = Literal["partition", "delay", "drop"]
 Restart = Callable[[Sequence[str]], object]  # restarts nodes that have exited
 
 
@@ -146,58 +137,3 @@ def _in_words(lost: Mapping[str, int]) -> str:
     file, count = max(lost.items(), key=lambda item: item[1])
     others = f" and data in {counted(len(lost) - 1, 'other file')}" if len(lost) > 1 else ""
     return f"{counted(count, 'unsynced byte')} of `{file}`{others}"
-
-
-class NetworkFaults:
-    """Blocks, delays and drops the messages that pass through the switch or the proxy."""
-
-    actions: ClassVar[frozenset[str]] = frozenset(get_args(NetworkAction))
-
-    def __init__(self, proxy: Carrier, find_shortcuts: Callable[[], Sequence[Shortcut]]) -> None:
-        self._proxy = proxy
-        self._find_shortcuts = find_shortcuts
-        self._active: list[Fault] = []
-        self._before: dict[int, dict[str, int]] = {}  # affected message counts at the start of each fault
-
-    def begin(self, fault: Fault) -> str:
-        self._before[id(fault)] = self._proxy.broken()
-        self._active.append(fault)
-        self._change()
-        return ""
-
-    def end(self, fault: Fault) -> Effect:
-        """Clear the fault, leaving other active faults in place, and count the messages that it affected."""
-        shortcuts = self._find_shortcuts()
-        self._active.remove(fault)
-        self._change()
-        before = self._before.pop(id(fault))
-        after = self._proxy.broken()
-        count = sum(after[pair] - before.get(pair, 0) for pair in after if _concerns(fault, *pair.split(">")))
-        if past := next((link for link in shortcuts if _concerns(fault, link.sender, link.to)), None):
-            return Effect("skipped", str(past))
-        if not count:
-            return Effect("skipped", f"{listed(fault.nodes)} exchanged no messages with other nodes")
-        return Effect(
-            "installed", f"{_DID[fault.step.action]} {counted(count, 'message')} involving {listed(fault.nodes)}"
-        )
-
-    def _change(self) -> None:
-        links: list[Link] = []
-        delays_s: dict[str, float] = {}
-        losses: dict[str, float] = {}
-        for fault in self._active:
-            match action := cast(NetworkAction, fault.step.action):
-                case "partition":
-                    links += fault.links
-                case "delay":
-                    delays_s |= dict.fromkeys(fault.nodes, seconds(fault.step.latency))
-                case "drop":
-                    losses |= dict.fromkeys(fault.nodes, fault.step.share)
-                case _:
-                    assert_never(action)
-        self._proxy.change(links, delays_s, losses)
-
-
-def _concerns(fault: Fault, sender: str, to: str) -> bool:
-    """Whether the fault affects messages between these nodes."""
-    return bool(fault.links & {(sender, to), (to, sender)}) if fault.links else sender in fault.nodes

@@ -13,6 +13,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, ClassVar, Protocol, Self
 
+from raft_zmq.errors import RaftLabError
 from raftlab.base.history import Operation, decode
 from raftlab.clusters.linux.own_stalls import Lateness
 from raftlab.experiments import run_folder
@@ -21,10 +22,24 @@ from raftlab.experiments.judging.situations import Limits
 from raftlab.experiments.plan.experiment_format import Experiment, Step
 from raftlab.experiments.plan.targets import Effect, Fault
 from raftlab.experiments.steps import Cluster
+from raftlab.verdict.explaining.finding_text import render
 from raftlab.verdict.facts import Histories
+from raftlab.verdict.findings import Finding
+from raftlab.verdict.words import utc
 
 CONTROL = "control"  # the part of the lab that starts nodes and injects faults
 RECENT_S = 5.0  # operations that started this long before a fault can still be part of its situation
+
+
+class ServerFailedError(RaftLabError):
+    """The server failed before any experiment started. `note` is printed after the usual causes."""
+
+    def __init__(self, finding: Finding, note: str = "") -> None:
+        self.finding = finding
+        found = render(finding, lambda at_ns: utc(at_ns / 1e9))
+        causes = ["Usual causes:", *(f"  {cause}" for cause in found.usual_causes)]
+        lines = [*found.why, *causes, *filter(None, [note])]
+        super().__init__("\n  ".join([f"FAILED  {finding.id}: {found.what}", *lines]))
 
 
 class Injector(Protocol):

@@ -20,10 +20,9 @@ from raftlab.experiments import run_folder
 from raftlab.experiments.judging.expectations import LAB, REACH, RULES, Result, expected_values
 from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.plan.experiment_format import Experiment, length_s
-from raftlab.experiments.platform import Platform
+from raftlab.experiments.platform import Platform, ServerFailedError
 from raftlab.experiments.run import run
 from raftlab.experiments.show import NOT_RUN, Row, code, evidence, explain, fill, show_results, wrapped
-from raftlab.servers.smoke_test.first_operations import ServerFailedError
 from raftlab.verdict.check import check_run
 from raftlab.verdict.command import write_verdict
 from raftlab.verdict.explaining.finding_text import headline

@@ -17,6 +17,7 @@ from raftlab.clusters.kubernetes.pod_logs import log_text
 from raftlab.experiments.judging.recovery import Recovery
 from raftlab.experiments.plan.experiment_format import Experiment, Step
 from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.platform import ServerFailedError
 from raftlab.experiments.show import Row
 from raftlab.servers.own_deployment.applying import Applied, only_allowed_fields
 from raftlab.servers.own_deployment.rolling_update import RollingUpdate, obstacle, read_workloads
@@ -25,7 +26,7 @@ from raftlab.servers.platforms.server_platform import RunningPods
 from raftlab.servers.pods.node_pods import current_pods, deployment_of, pods_by_node
 from raftlab.servers.pods.running_server import RunningCluster, volumes_of
 from raftlab.servers.server_yaml.server_format import RunningServer
-from raftlab.servers.smoke_test.first_operations import ServerFailedError, excerpt
+from raftlab.servers.smoke_test.first_operations import excerpt
 from raftlab.verdict.explaining.finding_text import STALE_BY_DESIGN
 from raftlab.verdict.facts import Promises
 from raftlab.verdict.findings import LostWrite, NodeCrashed, NotLinearizable, StaleRead

@@ -11,13 +11,14 @@ import click
 from raftlab.base.actions import action_named
 from raftlab.clusters.kubernetes.release import Release, announce_target
 from raftlab.clusters.linux import sockets, system_calls
-from raftlab.experiments.fault_injectors import DiskFaults, NetworkFaults, ProcessFaults
+from raftlab.experiments.fault_injectors import DiskFaults, ProcessFaults
 from raftlab.experiments.judging import recovery
 from raftlab.experiments.plan.experiment_format import Experiment, Step
 from raftlab.experiments.platform import Injector
 from raftlab.servers.cluster import Cluster, local_cluster
 from raftlab.servers.manifests.inspection import read_settings
 from raftlab.servers.network.choice import NetworkChoice
+from raftlab.servers.network.injector import NetworkFaults
 from raftlab.servers.platforms.deployment import DATA, Deployment, Pace
 from raftlab.servers.pods import generated_objects
 from raftlab.servers.pods.generated_objects import Pod

@@ -13,7 +13,7 @@ import msgspec
 from raft_zmq.waiting import wait
 from raftlab.clusters.kubernetes.release import NAMESPACE, Release
 from raftlab.experiments import run_folder
-from raftlab.experiments.fault_injectors import NetworkFaults, breaks_disks
+from raftlab.experiments.fault_injectors import breaks_disks
 from raftlab.experiments.judging.expectations import Evidence, Result
 from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.judging.recovery import Responses, with_primaries
@@ -24,6 +24,7 @@ from raftlab.experiments.platform import CONTROL, LivePlatform
 from raftlab.experiments.steps import POLL_S
 from raftlab.servers.cluster import Cluster
 from raftlab.servers.network.faults import Carrier
+from raftlab.servers.network.injector import NetworkFaults
 from raftlab.servers.platforms.deployment import Deployment
 from raftlab.servers.platforms.described_server import ServerPods, ServerProcesses
 from raftlab.servers.platforms.running_pods import RunningDatabase

@@ -21,6 +21,7 @@ from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
 from raft_zmq.wire.invocations import Invocation, OperationName
 from raftlab.base import history, steady_clock
+from raftlab.experiments.platform import ServerFailedError
 from raftlab.servers.clients.client import finish
 from raftlab.servers.clients.drivers import ERRORS
 from raftlab.servers.clients.responses import Answer
@@ -28,7 +29,7 @@ from raftlab.servers.cluster import Cluster, LocalCluster
 from raftlab.servers.smoke_test.first_responses import COPY_S, SLOW_START, FirstAnswers, Problem
 from raftlab.servers.smoke_test.other_operations import try_operations
 from raftlab.verdict.explaining.finding_text import render
-from raftlab.verdict.findings import Finding, LostWrite, NodeCrashed
+from raftlab.verdict.findings import LostWrite, NodeCrashed
 from raftlab.verdict.reading.gather import OUTPUT
 from raftlab.verdict.words import shortened, utc
 
@@ -52,17 +53,6 @@ NO_PROXY = (
     "them, configure the nodes to use the addresses in {peers}, or to advertise {advertise}. On Linux, they can "
     "instead listen on {host}, with `network: namespaces` in server.yaml."
 )
-
-
-class ServerFailedError(RaftLabError):
-    """The server failed before any experiment started. `note` is printed after the usual causes."""
-
-    def __init__(self, finding: Finding, note: str = "") -> None:
-        self.finding = finding
-        found = render(finding, lambda at_ns: utc(at_ns / 1e9))
-        causes = ["Usual causes:", *(f"  {cause}" for cause in found.usual_causes)]
-        lines = [*found.why, *causes, *filter(None, [note])]
-        super().__init__("\n  ".join([f"FAILED  {finding.id}: {found.what}", *lines]))
 
 
 class WrongNamesError(RaftLabError):

@@ -12,7 +12,6 @@ from raftlab.base.texts import Text
 from raftlab.clusters.kubernetes.diagnosis.watching import PodsError
 from raftlab.clusters.linux.own_stalls import Lateness
 from raftlab.clusters.linux.sockets import Connection
-from raftlab.experiments.fault_injectors import NetworkFaults
 from raftlab.experiments.judging.expectations import Evidence, Observed
 from raftlab.experiments.judging.judge import check, verdict
 from raftlab.experiments.judging.majority import check_majority
@@ -24,6 +23,7 @@ from raftlab.experiments.platform import Platform
 from raftlab.experiments.runner import Runner
 from raftlab.experiments.show import NOT_RUN, Row, exit_code, json_output, show_table
 from raftlab.servers.network.bypasses import Shortcut, find_shortcuts
+from raftlab.servers.network.injector import NetworkFaults
 from raftlab.servers.server_yaml.addresses import NodeProgram
 from raftlab.verdict.facts import Histories
 from raftlab.verdict.findings import WritesUnavailable

@@ -9,9 +9,9 @@ import pytest
 
 from raftlab.experiments import runner
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment
+from raftlab.experiments.platform import ServerFailedError
 from raftlab.experiments.runner import Runner, possible_jobs, run_apart
 from raftlab.experiments.show import NOT_RUN, Row, coverage, overall, show_coverage
-from raftlab.servers.smoke_test.first_operations import ServerFailedError
 from raftlab.verdict.findings import NodeCrashed
 
 pytestmark = pytest.mark.experiments

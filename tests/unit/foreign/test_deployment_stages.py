@@ -18,6 +18,7 @@ from raftlab.experiments.judging.recovery import Recovery, of_processes
 from raftlab.experiments.judging.situations import Limits, Seen
 from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan.experiment_format import schedule
+from raftlab.experiments.platform import ServerFailedError
 from raftlab.experiments.run import run as run_experiment
 from raftlab.experiments.show import NOT_RUN, Row
 from raftlab.servers.own_deployment import run, starting, their_client
@@ -25,7 +26,6 @@ from raftlab.servers.own_deployment.pods import DeployedPods, about_volumes
 from raftlab.servers.own_deployment.stages import ALL_DELETED, THROUGH_SERVICE, stages
 from raftlab.servers.own_deployment.summary import write_summary
 from raftlab.servers.platforms.server_platform import ServerPlatform
-from raftlab.servers.smoke_test.first_operations import ServerFailedError
 from raftlab.verdict.facts import Promises
 from raftlab.verdict.findings import LostWrite, NotLinearizable, StaleRead
 from raftlab.verdict.times import to_unix_s

@@ -11,12 +11,13 @@ from unittest.mock import MagicMock
 import pytest
 
 from raftlab import servers
+from raftlab.experiments.platform import ServerFailedError
 from raftlab.servers.clients import client, drivers, final_reads
 from raftlab.servers.clients.client import Client, History, Setup
 from raftlab.servers.clients.responses import Answer
 from raftlab.servers.server_yaml import go_client_names
 from raftlab.servers.server_yaml.server_format import HttpClient, Read, Write
-from raftlab.servers.smoke_test.first_operations import ServerFailedError, some_lines
+from raftlab.servers.smoke_test.first_operations import some_lines
 from raftlab.verdict.check import check_run
 from raftlab.verdict.facts import Histories, Run
 from raftlab.verdict.findings import NodeCrashed

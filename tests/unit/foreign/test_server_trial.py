@@ -5,12 +5,13 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 
+from raftlab.experiments.platform import ServerFailedError
 from raftlab.servers.clients.drivers import REFUSED
 from raftlab.servers.clients.responses import Answer, Response, understand
 from raftlab.servers.server_yaml.addresses import NodeProgram
 from raftlab.servers.server_yaml.server_format import Behavior, HttpClient, Read, Request
 from raftlab.servers.smoke_test import first_operations
-from raftlab.servers.smoke_test.first_operations import ServerFailedError, Trial, WrongNamesError
+from raftlab.servers.smoke_test.first_operations import Trial, WrongNamesError
 
 URL = "http://{node}/{key}"
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from raft_zmq.core import inputs
 from raft_zmq.core.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply, TimeoutNow
 from raftlab.base import actions
-from raftlab.experiments.fault_injectors import DiskFaults, NetworkFaults, ProcessFaults
+from raftlab.experiments.fault_injectors import DiskFaults, ProcessFaults
 from raftlab.experiments.our_nodes.raft_nodes import NodeFaults
 from raftlab.experiments.our_nodes.simulated_faults import SimulatedFaults
 from raftlab.experiments.our_nodes.simulator import Simulator
@@ -17,6 +17,7 @@ from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Step
 from raftlab.experiments.plan.targets import Fault
 from raftlab.experiments.run import run
+from raftlab.servers.network.injector import NetworkFaults
 from raftlab.servers.platforms.running_pods import PodFaults
 from tests.unit.raft_server import Server
 
