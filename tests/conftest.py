@@ -17,7 +17,9 @@ from hypothesis import HealthCheck, settings
 
 from raftlab.clusters import programs
 from raftlab.clusters.kubernetes.release import lab_context
-from tests.kubectl import Kubectl, serving
+from tests.support.kubectl import Kubectl, serving
+
+pytest_plugins = ["tests.support.fixtures", "tests.support.running_cluster", "tests.support.simulated_cluster"]
 
 # pytest-xdist sets a terminal width of 80 columns for its workers, but tests check tables without a limit.
 os.environ.pop("COLUMNS", None)

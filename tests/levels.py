@@ -1,7 +1,7 @@
-"""The pytest plugin that sorts the tests into levels and features, and prints the summary of `make test`.
+"""The pytest plugin that sorts the tests into levels, and prints the summary of `make test`.
 
-1. `make test` runs the `fast` tests: those in SIMULATED_FOLDERS or with the marker `smoke`, unless they have a marker
-   in NOT_FAST. So does pytest without a path and without `-m`.
+1. `make test` runs the `fast` tests, and so does pytest without a path and without `-m`. A test is fast unless it has a
+   marker in NOT_FAST, or has `processes` without `smoke`.
 2. `.ci/run` adds those that are not `nightly`.
 3. `make test-all` adds the rest.
 """
@@ -14,25 +14,10 @@ from pathlib import Path
 
 import pytest
 
-SIMULATED_FOLDERS = ("tests/unit/", "tests/simulation/", "tests/chart/")
+PROCESS_FOLDERS = ("tests/ansible/", "tests/kind/", "tests/machines/", "tests/raftlab/browser/page/")
 LANGUAGES = {"go", "java", "node", "rust", "typescript"}
 OTHER_PROGRAMS = {"actionlint", "browser", "databases", "etcd", "firefox", "kind", "prometheus", *LANGUAGES}
 NOT_FAST = {"slow", "nightly", *OTHER_PROGRAMS}
-
-MARKER_OF_FOLDER = {
-    **dict.fromkeys(SIMULATED_FOLDERS, "simulated"),
-    **dict.fromkeys(("tests/unit/core/", "tests/unit/requests/"), "quick"),
-    "tests/kind/": "kind",
-}
-FEATURE_OF_FOLDER = {  # a test elsewhere names its feature itself
-    "tests/ansible/": "playbooks",
-    "tests/chart/": "chart",
-    "tests/drills/": "drills",
-    "tests/machines/": "packaging",
-    "tests/servers/": "servers",
-    "tests/simulation/nodes/": "engine",
-    "tests/site/": "site",
-}
 
 ADDED_BY_TEST_ALL = (
     "more seeds, scenarios and injected bugs, more tests on real nodes, the grader in every language, the drills, the "
@@ -42,8 +27,8 @@ COLUMNS = 80
 ALLOCATIONS_PER_COLLECTION = 20_000  # the simulators allocate many short-lived objects
 
 
-def is_fast(test_id: str, markers: set[str]) -> bool:
-    return (test_id.startswith(SIMULATED_FOLDERS) or "smoke" in markers) and not markers & NOT_FAST
+def is_fast(markers: set[str]) -> bool:
+    return ("processes" not in markers or "smoke" in markers) and not markers & NOT_FAST
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -57,8 +42,10 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     if config.option.markexpr != "fast" or not collection_path.match("test_*.py"):
         return None
 
-    is_in_fast_folder = any(collection_path.is_relative_to(config.rootpath / folder) for folder in SIMULATED_FOLDERS)
-    return None if is_in_fast_folder or b"mark.smoke" in collection_path.read_bytes() else True
+    source = collection_path.read_bytes()
+    is_in_process_folder = any(collection_path.is_relative_to(config.rootpath / folder) for folder in PROCESS_FOLDERS)
+    starts_processes = is_in_process_folder or b"mark.processes" in source
+    return True if starts_processes and b"mark.smoke" not in source else None
 
 
 @pytest.hookimpl(wrapper=True)
@@ -76,26 +63,15 @@ def pytest_collection() -> Generator[None, object, object]:
 @pytest.hookimpl(tryfirst=True)  # before pytest applies `-m`
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
-        for folder, marker in (*MARKER_OF_FOLDER.items(), *FEATURE_OF_FOLDER.items()):
-            if item.nodeid.startswith(folder):
-                item.add_marker(marker)
-
-        if is_fast(item.nodeid, {marker.name for marker in item.iter_markers()}):
+        if item.nodeid.startswith(PROCESS_FOLDERS):
+            item.add_marker("processes")
+        if item.nodeid.startswith("tests/kind/"):
+            item.add_marker("kind")
+        if is_fast({marker.name for marker in item.iter_markers()}):
             item.add_marker("fast")
 
     # These are the longest tests. At the end of a parallel run, the last of them would run alone.
     items.sort(key=lambda item: not item.nodeid.startswith("tests/machines/"))
-
-
-def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Fail a slow test that `pytest -m FEATURE` would never run."""
-    markers = {marker.name for marker in item.iter_markers()}
-    if markers & {"fast", "creates_lab"}:
-        return
-
-    features = [line.partition(":")[0] for line in item.config.getini("markers") if "(feature)" in line]
-    if markers.isdisjoint(features):
-        pytest.fail(f"A slow test needs the marker of its feature. Add one of {', '.join(features)}.", pytrace=False)
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)  # so that the summary follows pytest's own

@@ -17,13 +17,13 @@ from mutmut.stats import status_by_exit_code
 
 _ROOT: Final = Path(__file__).resolve().parent.parent
 _TESTS: Final = {
-    "raft_zmq/core": "tests/unit/core",
-    "raft_zmq/state_machine": "tests/unit/state_machine",
-    "raft_zmq/requests": "tests/unit/requests",
-    "raftlab/verdict/checks": "tests/unit/checker",
-    "raftlab/experiments/judging": "tests/unit/experiments",
-    "raftlab/clusters/evidence": "tests/unit/evidence tests/unit/remote/test_one_release.py tests/chart/test_probe_pod.py",
-    "raftlab/clusters/backups": "tests/unit/last_backup",
+    "raft_zmq/core": "tests/raft_zmq/core",
+    "raft_zmq/state_machine": "tests/raft_zmq/state_machine",
+    "raft_zmq/requests": "tests/raft_zmq/requests",
+    "raftlab/verdict/checks": "tests/raftlab/verdict",
+    "raftlab/experiments/judging": "tests/raftlab/experiments",
+    "raftlab/clusters/evidence": "tests/raftlab/clusters tests/chart/test_probe_pod.py",
+    "raftlab/clusters/backups": "tests/raftlab/clusters/backups",
 }
 _NOTICED: Final = ("killed", "timeout")  # a mutant that loops forever fails its test too
 

@@ -10,7 +10,7 @@ on:
       system:
         type: string
         # Every runner has a version, because GitHub moves `-latest` to a new system without a commit here.
-        # tests/servers copies the runner's PostgreSQL and Redis into python:3.14-slim, so the runner's glibc must not
+        # A test on kind copies the runner's PostgreSQL and Redis into python:3.14-slim, so the runner's glibc must not
         # be newer than the image's 2.41. Ubuntu 24.04 has 2.39, and 26.04 has 2.43.
         default: ubuntu-24.04
 

@@ -34,9 +34,9 @@ jobs:
           - name: new seeds for the core
             command: .venv/bin/raftlab simulate --core --seeds 5000 --first-seed "${GITHUB_RUN_NUMBER}00000"
           - name: new seeds for the verdict
-            command: .venv/bin/python -m tests.simulation.nodes.test_true_verdicts "${GITHUB_RUN_NUMBER}00000" 1000
+            command: .venv/bin/python -m tests.raftlab.verdict.test_true_verdicts "${GITHUB_RUN_NUMBER}00000" 1000
           - name: new generated examples
-            command: RAFT_POWER_CUTS=5000 .venv/bin/pytest -n 4 --hypothesis-profile random tests/unit
+            command: RAFT_POWER_CUTS=5000 .venv/bin/pytest -n 4 --hypothesis-profile random -m fast
           - name: fuzzing
             command: make fuzz FUZZ_SECONDS=600
           - name: mutants of the core

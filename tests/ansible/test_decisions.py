@@ -338,7 +338,6 @@ def test_last_result_is_removed_only_by_a_run_that_will_replace_it(decide, tmp_p
     assert bool(decide.attempt(tags[0], tags=tags, **settings)["outdated_files"]) == is_outdated
 
 
-@pytest.mark.chart
 def test_users_values_override_the_labs_but_not_its_client(decide):
     given = {"replicas": 5, "image": {"pullPolicy": "Never"}, "client": {"enabled": True, "port": 8082}}
 
@@ -349,7 +348,6 @@ def test_users_values_override_the_labs_but_not_its_client(decide):
     assert values["client"].items() >= {"enabled": False, "name": "client", "port": 8082}.items()
 
 
-@pytest.mark.chart
 def test_copy_of_the_charts_values_changes_nothing(decide):
     with_copy = decide("deploy", lab_chart_values="chart/values.yaml", lab_nodes="5")
 

@@ -7,7 +7,7 @@ import pytest
 from tests.ansible.conftest import ROOT, fake_docker
 from tests.ansible.deciding import FITTING
 from tests.chart.conftest import helm  # noqa: F401  (a fixture)
-from tests.sampling import sweep
+from tests.support.sampling import sweep
 
 # A machine with a stopped lab on kind. The test's own cases come first.
 MACHINE = """#!/bin/sh
@@ -51,7 +51,6 @@ def refusal(play, tmp_path, helm):  # noqa: F811
     return refusal
 
 
-@pytest.mark.chart
 def test_chart_must_accept_the_values(refusal):
     said, _ = refusal("site.yml", "--check", lab_chart_values='{"replicaCount":5}')
 
@@ -85,7 +84,6 @@ def test_images_must_build(refusal, tags):
 
 
 @pytest.mark.nightly
-@pytest.mark.servers
 def test_images_of_a_server_must_build(refusal, tmp_path):
     (tmp_path / "mine").mkdir()
     (tmp_path / "mine" / "Dockerfile").touch()
@@ -97,7 +95,6 @@ def test_images_of_a_server_must_build(refusal, tmp_path):
     assert "unknown instruction" in said
 
 
-@pytest.mark.backups
 @pytest.mark.parametrize("playbook", ["cluster", "destroy"])
 def test_volumes_of_a_stopped_cluster_must_be_copied(refusal, playbook):
     cases = '"docker cp"*local-path*) echo input/output error >&2; exit 1 ;;'
@@ -108,7 +105,6 @@ def test_volumes_of_a_stopped_cluster_must_be_copied(refusal, playbook):
     assert "docker start" not in calls
 
 
-@pytest.mark.backups
 @pytest.mark.smoke
 def test_saving_only_a_part_ends_the_run(refusal, tmp_path):
     (tmp_path / "build" / "local").mkdir(parents=True)

@@ -9,8 +9,6 @@ from packaging.requirements import Requirement
 from roles.decide.decisions import images
 from tests.ansible.conftest import ROOT, fake_docker
 
-pytestmark = pytest.mark.packaging
-
 
 @pytest.fixture
 def build(play, tmp_path):

@@ -36,7 +36,6 @@ def restore(play: Run, lab: dict[str, str]) -> None:
     assert done.returncode == 0, done.output
 
 
-@pytest.mark.verdicts
 @pytest.mark.nightly
 def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     started = play("playbooks/deploy.yml", lab_nodes="3", **lab)
@@ -67,7 +66,6 @@ def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[s
     assert list((tmp_path / "build").iterdir()) == []
 
 
-@pytest.mark.backups
 @pytest.mark.slow
 def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     """The nodes are running, and have lost their majority."""
@@ -97,7 +95,6 @@ def test_data_stays_until_it_has_a_backup(play: Run, lab: dict[str, str], tmp_pa
         raftctl(folder, "local", "down", f"--dir={folder}")
 
 
-@pytest.mark.backups
 @pytest.mark.slow
 @pytest.mark.parametrize("can_save", [True, False])
 def test_lab_is_removed_only_with_a_backup_or_on_request(
@@ -121,7 +118,6 @@ def test_lab_is_removed_only_with_a_backup_or_on_request(
             raftctl(folder, "local", "down", f"--dir={folder}")
 
 
-@pytest.mark.backups
 @pytest.mark.slow
 def test_restore_does_not_delete_its_own_backup(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     folder = tmp_path / "build" / "local"
@@ -149,7 +145,6 @@ def test_scenario_without_nodes_is_rejected(play: Run, lab: dict[str, str], tmp_
 
 
 @pytest.mark.nightly
-@pytest.mark.verdicts
 def test_log_collection_without_a_run_is_rejected(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     done = play("playbooks/collect_logs.yml", **lab)
     assert done.returncode == 2
@@ -157,7 +152,6 @@ def test_log_collection_without_a_run_is_rejected(play: Run, lab: dict[str, str]
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.verdicts
 def test_failed_check_records_no_pass(play: Run, tmp_path: Path) -> None:
     decided = {"logs_dir": str(tmp_path / "no-logs"), "users_dir": str(tmp_path), "earlier_failure": ""}
     task = {"import_role": {"name": "validate"}, "vars": {"lab": decided | {"records": {f"{tmp_path}/.passed": "a"}}}}
@@ -168,7 +162,6 @@ def test_failed_check_records_no_pass(play: Run, tmp_path: Path) -> None:
     assert not (tmp_path / ".passed").exists()
 
 
-@pytest.mark.verdicts
 def test_failed_client_fails_a_run_whose_logs_pass(play: Run, tmp_path: Path) -> None:
     subprocess.run([sys.executable, "-m", "raftlab", "experiment", "run", "three-writes"], cwd=tmp_path, check=True)
     (logs,) = {history.parent.resolve() for history in tmp_path.rglob("history.jsonl")}
@@ -204,7 +197,6 @@ def test_users_own_ansible_settings_do_not_matter(play: Run, lab: dict[str, str]
         assert "expected running nodes in" in done.error()
 
 
-@pytest.mark.backups
 @pytest.mark.nightly
 @pytest.mark.timeout(900)
 def test_converging_run_keeps_the_data(play: Run, lab: dict[str, str], tmp_path: Path) -> None:

@@ -14,7 +14,7 @@ import pytest
 from roles.decide.decisions import commands
 from tests.ansible.conftest import ROOT
 from tests.ansible.deciding import FITTING
-from tests.sampling import nightly, sweep
+from tests.support.sampling import nightly, sweep
 
 WITHOUT_CLUSTER = {"simulate", "publish", "tools"}
 PLAYBOOKS = {"site": "site.yml"} | {file.stem: f"playbooks/{file.name}" for file in ROOT.glob("playbooks/*.yml")}

@@ -7,9 +7,9 @@ import pytest
 
 from roles.upgrade.filter_plugins.upgrade_filters import compare_images
 from tests.ansible.conftest import ROOT, fake_docker, write_playbook
-from tests.integration.conftest import RunningCluster
-from tests.kubectl import Program, chart_nodes, node_pod
-from tests.sampling import nightly
+from tests.support.kubectl import Program, chart_nodes, node_pod
+from tests.support.running_cluster import RunningCluster
+from tests.support.sampling import nightly
 
 ELSEWHERE = {"kube_context": "none"}
 COPY = "a.volumes.tar.gz"  # unlike a backup, it is not read before the step begins
@@ -64,17 +64,13 @@ def install_empty(play, tmp_path):
             "scale",
             {"lab_platform": "local", "lab_nodes": "5"},
             "Expected a release on Kubernetes, found a lab with local processes.",
-            marks=pytest.mark.scaling,
             id="scale",
         ),
-        pytest.param(
-            "backup", ELSEWHERE, "Choose the file with -e backup=FILE", marks=pytest.mark.backups, id="backup"
-        ),
+        pytest.param("backup", ELSEWHERE, "Choose the file with -e backup=FILE", id="backup"),
         pytest.param(
             "restore",
             {**ELSEWHERE, "backup": "missing.backup"},
             "missing.backup does not exist. Check the path.",
-            marks=pytest.mark.backups,
             id="restore",
         ),
     ],
@@ -85,7 +81,6 @@ def test_unusable_request_is_rejected(play, playbook, variables, problem):
     assert problem in done.output
 
 
-@pytest.mark.upgrades
 @pytest.mark.parametrize(
     ("version", "options"),
     [
@@ -105,7 +100,6 @@ def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, opti
     assert "the nodes run server:2, instead of server:1" in done.output
 
 
-@pytest.mark.upgrades
 def test_upgrade_without_a_change_adds_no_revision(play, tmp_path):
     install_helm(tmp_path, changed_values="null")
 
@@ -117,7 +111,6 @@ def test_upgrade_without_a_change_adds_no_revision(play, tmp_path):
 
 
 @pytest.mark.nightly
-@pytest.mark.upgrades
 def test_check_mode_shows_the_differences(play, tmp_path):
     install_helm(tmp_path)
 
@@ -145,7 +138,6 @@ def test_upgrade_says_whether_the_images_changed(before, after, said):
 
 
 @pytest.mark.nightly
-@pytest.mark.upgrades
 def test_upgrade_does_not_log_the_installed_values(play, tmp_path):
     install_helm(tmp_path, own_values={"extraEnv": [{"name": "TOKEN", "value": "confidential"}]})
     verbose = {"ANSIBLE_VERBOSITY": "1"}
@@ -157,7 +149,6 @@ def test_upgrade_does_not_log_the_installed_values(play, tmp_path):
 
 
 @pytest.mark.nightly
-@pytest.mark.upgrades
 def test_upgrade_says_why_helm_cannot_read_the_values(play, tmp_path):
     install_helm(tmp_path)
     (tmp_path / "helm").write_text("#!/bin/sh\necho 'Error: release: not found' >&2; exit 1")
@@ -169,7 +160,6 @@ def test_upgrade_says_why_helm_cannot_read_the_values(play, tmp_path):
 
 
 @pytest.mark.nightly
-@pytest.mark.backups
 @pytest.mark.parametrize(
     ("settings", "image"),
     [
@@ -188,7 +178,6 @@ def test_restored_release_uses_the_registry_of_the_lab(install_empty, tmp_path, 
     assert ("the chart's default images" in done.output) == (image is None)
 
 
-@pytest.mark.backups
 @pytest.mark.parametrize(
     ("settings", "expected"),
     [
@@ -211,7 +200,6 @@ def test_recreated_release_gets_its_saved_values_and_waits_for_the_backup(instal
     assert json.loads((tmp_path / "values").read_text()) == {**expected, "startCluster": False}
 
 
-@pytest.mark.backups
 def test_restore_that_could_revive_keys_prints_both_commands(install_empty, tmp_path):
     secret = {"metadata": {"name": "raft-secret"}, "data": {"cluster.secret": "eA=="}}
     (tmp_path / f"{COPY}.secret.yaml").write_text(f"# From the release raft in namespace raft\n{json.dumps(secret)}")
@@ -224,7 +212,6 @@ def test_restore_that_could_revive_keys_prints_both_commands(install_empty, tmp_
     assert not (tmp_path / "options").exists(), "Helm has not run"
 
 
-@pytest.mark.backups
 def test_failed_backup_keeps_the_previous_one(play, kubectl, tmp_path):
     connect(kubectl, tmp_path / "missing.yaml")
     backup = tmp_path / "backup"
@@ -238,7 +225,6 @@ def test_failed_backup_keeps_the_previous_one(play, kubectl, tmp_path):
     assert [file.read_text() for file in tmp_path.glob("backup*")] == ["previous"]
 
 
-@pytest.mark.backups
 @pytest.mark.slow
 def test_backup_is_restored(play, kubectl, tmp_path):
     """A backup may have any name, even that of an archive."""

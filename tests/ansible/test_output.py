@@ -11,7 +11,7 @@ import pytest
 
 from playbooks.output.screen import wrap
 from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT, fake_docker, write_playbook
-from tests.waiting import wait_until
+from tests.support.waiting import wait_until
 
 LIVE = "build/output.log"  # the callback plugin `lab` shows it
 SITE = str(ROOT / "site.yml")
@@ -238,7 +238,6 @@ def next_steps(*settings: str, after: tuple[str, ...] = ()) -> str:
 
 
 @pytest.mark.nightly
-@pytest.mark.verdicts
 def test_checking_only_the_logs_advises_nothing_about_the_nodes() -> None:
     """The logs may come from any platform."""
     shown = next_steps()
@@ -254,7 +253,6 @@ def test_next_step_stays_on_one_line() -> None:
 
 
 @pytest.mark.nightly
-@pytest.mark.verdicts
 def test_default_output_of_ansible_has_one_line_for_each_of_the_verdict(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("ANSIBLE_STDOUT_CALLBACK", "default")
     monkeypatch.setenv("ANSIBLE_CALLBACK_RESULT_FORMAT", "json")
@@ -262,7 +260,6 @@ def test_default_output_of_ansible_has_one_line_for_each_of_the_verdict(monkeypa
     assert re.search(r'(?m)^ +"VERDICT: passed', next_steps())
 
 
-@pytest.mark.verdicts
 @pytest.mark.nightly
 def test_next_steps_work_in_another_project() -> None:
     """These tests run outside the checkout."""
@@ -280,7 +277,6 @@ def test_next_steps_work_in_another_project() -> None:
     assert steps["Start the nodes"][-1] == "my lab/local"
 
 
-@pytest.mark.verdicts
 @pytest.mark.nightly
 def test_next_steps_name_the_release_on_another_cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """tests/machines/test_readme.py runs the commands on kind."""

@@ -11,7 +11,7 @@ import uv
 
 from tests.ansible.conftest import ROOT
 from tests.ansible.deciding import FITTING, RELEASE
-from tests.sampling import nightly
+from tests.support.sampling import nightly
 
 HIDE = "import sys; sys.modules.update(dict.fromkeys('raftlab raft_zmq rich click msgspec zmq'.split()))"
 FIX = "`make .venv && source .venv/bin/activate`"

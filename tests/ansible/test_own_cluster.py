@@ -8,7 +8,7 @@ import pytest
 
 from roles.validate.filter_plugins.validate_filters import next_steps
 from tests.ansible.conftest import ROOT, fake_docker
-from tests.kubectl import Exit
+from tests.support.kubectl import Exit
 
 MINIKUBE = {"name": "minikube", "context": {"cluster": "minikube", "user": "minikube"}}
 

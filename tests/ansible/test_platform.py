@@ -41,7 +41,6 @@ def test_error_of_docker_is_quoted(play: Run, tmp_path: Path, platform: str, exi
 
 
 @pytest.mark.nightly
-@pytest.mark.servers
 def test_manifests_need_docker(play: Run) -> None:
     done = play(PREFLIGHT, lab_platform="local", lab_server=str(ROOT / "examples" / "assignment" / "server.yaml"))
     assert done.returncode == 2
@@ -94,14 +93,12 @@ def test_check_mode_on_kind_names_the_releases_that_a_run_deletes(play: Run, tmp
 
 
 @pytest.mark.nightly
-@pytest.mark.servers
 def test_manifests_do_not_affect_the_choice_of_the_platform(play: Run) -> None:
     """Every playbook selects the platform, including the one that removes the lab."""
     server = str(ROOT / "examples" / "assignment" / "server.yaml")
     assert play(ROOT / "playbooks" / "cluster.yml", lab_platform="local", lab_server=server).returncode == 0
 
 
-@pytest.mark.servers
 def test_invalid_server_file_is_rejected_before_the_cluster_is_deleted(play: Run, tmp_path: Path) -> None:
     (tmp_path / "server.yaml").write_text("manifests: [lost.yaml]\npods: app=raft\nport: 6000\nclient: ./client\n")
     environment = fake_docker(tmp_path, 'if [ "$1" = version ]; then echo amd64; fi')

@@ -11,8 +11,6 @@ from tests.ansible.conftest import Play, fake_docker
 from tests.ansible.deciding import FITTING
 from tests.chart.conftest import helm  # noqa: F401  (a fixture)
 
-pytestmark = pytest.mark.packaging
-
 
 @pytest.mark.nightly
 def test_a_registry_is_needed(play: Callable[..., Play]) -> None:

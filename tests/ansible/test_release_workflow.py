@@ -9,8 +9,6 @@ import yaml
 from raftlab.servers.server_yaml.github_workflow import TEMPLATE
 from tests.ansible.workflows import VERSION, WORKFLOWS, path_with_gh, run_step
 
-pytestmark = pytest.mark.packaging
-
 
 @pytest.mark.smoke
 @pytest.mark.parametrize(("release_exists", "action"), [(False, "create"), (True, "upload")])

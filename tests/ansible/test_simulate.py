@@ -8,7 +8,7 @@ import pytest
 
 from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT
 from tests.ansible.processes import processes_in
-from tests.waiting import wait_until
+from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.slow
 

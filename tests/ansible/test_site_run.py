@@ -8,7 +8,7 @@ import pytest
 import testinfra
 
 from tests.ansible.conftest import ROOT
-from tests.sampling import nightly
+from tests.support.sampling import nightly
 
 NODES = ("raft-0", "raft-1", "raft-2")
 RAFTCTL = str(Path(sys.executable).with_name("raftctl"))

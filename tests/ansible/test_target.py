@@ -144,7 +144,6 @@ def test_step_on_kind_needs_the_current_build(decide, step):
     assert "playbooks/build.yml" in decide.refusal(step, **ARGUMENTS)
 
 
-@pytest.mark.upgrades
 @pytest.mark.parametrize(
     ("installed", "settings", "upgrades"),
     [
@@ -172,7 +171,6 @@ def test_upgrade_changes_the_registry_only_on_request(decide, tmp_path, installe
     assert (refusal == "") if upgrades else ("packaged chart" in refusal)
 
 
-@pytest.mark.upgrades
 @pytest.mark.parametrize(("requested", "pod"), [({}, ""), ({"upgradeWithout": "raft-1"}, "raft-1")])
 def test_upgrade_skips_a_pod_only_on_request(decide, requested, pod):
     decide.has(responding(" status ", RELEASE | {"config": {"upgradeWithout": "raft-1"}}))

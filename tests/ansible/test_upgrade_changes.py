@@ -7,7 +7,7 @@ from roles.decide.decisions.changes import describe_changes, describe_drift
 from roles.decide.decisions.machine import Machine
 from roles.decide.decisions.request import Request
 
-pytestmark = [pytest.mark.smoke, pytest.mark.upgrades]
+pytestmark = pytest.mark.smoke
 
 
 def release(*, image="a:1", password="old-password", job="init-1", hook="old", status="deployed", values=None):

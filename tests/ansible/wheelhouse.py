@@ -3,7 +3,7 @@
 import json
 
 from tests.ansible.conftest import PLAYBOOK_COMMAND, write_playbook
-from tests.commands import run
+from tests.support.commands import run
 
 
 def engine_architecture():

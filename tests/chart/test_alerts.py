@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from tests.chart.conftest import CHART, NAMESPACE, ROOT
-from tests.sampling import nightly
+from tests.support.sampling import nightly
 
 RULES = CHART / "files" / "alerts.yaml"
 ALERTS = {rule["alert"]: rule for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"] if "alert" in rule}

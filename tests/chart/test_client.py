@@ -4,8 +4,6 @@ import pytest
 
 from tests.chart.conftest import read_manifests, template_once
 
-pytestmark = pytest.mark.client
-
 
 def containers(pod):
     return {container["name"]: container for container in pod["spec"]["containers"]}

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from tests.chart.conftest import pod_spec, pod_template, template
-from tests.sampling import slow
+from tests.support.sampling import slow
 
 ALL_OBJECTS = {"backup": {"schedule": "0 3 * * *"}, "monitoring": {"enabled": True}}
 

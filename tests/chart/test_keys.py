@@ -9,9 +9,6 @@ from raft_zmq.keys import key_folder
 from tests.chart.api_server import READING, serving
 from tests.chart.conftest import NAMESPACE, pod_spec, read_manifests, template
 
-pytestmark = pytest.mark.keys
-
-
 KEEP = {"helm.sh/resource-policy": "keep"}
 OURS = {"app.kubernetes.io/instance": "raft"}
 ONCE = ("Job", "Secret")

@@ -8,7 +8,7 @@ import yaml
 
 from tests.chart.api_server import READING, serving
 from tests.chart.conftest import CHART, template
-from tests.sampling import slow
+from tests.support.sampling import slow
 
 
 @pytest.fixture

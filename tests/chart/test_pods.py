@@ -5,7 +5,7 @@ import json
 import pytest
 
 from tests.chart.conftest import pod_spec, pod_template, read_manifests, template_once
-from tests.sampling import slow
+from tests.support.sampling import slow
 
 SHARED_SPEC = {
     "nodeSelector": {"disk": "ssd"},

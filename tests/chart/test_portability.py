@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from tests.chart.conftest import CHART, pod_spec, read_manifests, template
-from tests.sampling import slow
+from tests.support.sampling import slow
 
 VERSION = yaml.safe_load((CHART / "Chart.yaml").read_text())["version"]
 DIGEST, OTHER_DIGEST = f"sha256:{'a' * 64}", f"sha256:{'b' * 64}"

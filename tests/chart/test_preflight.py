@@ -7,8 +7,6 @@ import pytest
 from tests.chart.api_server import READING, serving
 from tests.chart.conftest import CHART, NAMESPACE, pod_spec, read_manifests, template, template_once
 
-pytestmark = pytest.mark.playbooks
-
 PULL = ("Job", "raft-pull-images")
 
 

@@ -11,8 +11,6 @@ from raftlab.servers.manifests import capabilities
 from raftlab.servers.manifests.rendering import render_all
 from raftlab.servers.server_yaml.server_format import Chart
 
-pytestmark = pytest.mark.servers
-
 NEEDS = "{{ range .Values.needs }}{{ if not ($.Capabilities.APIVersions.Has .) }}{{ fail . }}{{ end }}{{ end }}"
 
 

@@ -11,9 +11,7 @@ from raftlab.clusters.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.clusters.kubernetes.pods import client_image, pod_beside
 from raftlab.clusters.kubernetes.release import Release
 from raftlab.verdict.parsers.evidence_file import Period
-from tests.kubectl import Exit
-
-pytestmark = pytest.mark.playbooks
+from tests.support.kubectl import Exit
 
 
 def probe_in_a_full_namespace(kubectl, manifests):

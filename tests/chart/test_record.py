@@ -8,8 +8,6 @@ import pytest
 from chart.files import record
 from tests.chart.conftest import pod_spec
 
-pytestmark = pytest.mark.keys
-
 OURS = {"labels": {"app.kubernetes.io/instance": "raft"}}
 REVOKING = {"auth": {"clients": {"shop": {"role": "none"}}}}
 

@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from tests.chart.conftest import CHART, NAMESPACE, pod_spec
-from tests.sampling import slow
+from tests.support.sampling import slow
 
 KUBERNETES_VERSIONS = ("1.27", "1.37")  # the oldest supported version, and the lab's own
 POLICY = {("NetworkPolicy", "raft"), ("NetworkPolicy", "raft-clients")}

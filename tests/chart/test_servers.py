@@ -4,7 +4,7 @@ import pytest
 import yaml
 
 from tests.chart.conftest import CHART
-from tests.sampling import slow
+from tests.support.sampling import slow
 
 VERSION = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"]
 

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.commands import run
 from tests.conftest import LAB_CONTEXT, LAB_NAMESPACE
 from tests.kind.release import Release, temporary
+from tests.support.commands import run
 
 
 @pytest.fixture(scope="session")

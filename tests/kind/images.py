@@ -1,6 +1,6 @@
 """The images that the lab has built last."""
 
-from tests.commands import run
+from tests.support.commands import run
 
 
 def newest_image(target: str) -> str:

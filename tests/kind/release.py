@@ -16,9 +16,9 @@ import yaml
 from testinfra.host import Host
 
 from tests.ansible.conftest import Play, run_playbook
-from tests.commands import run
 from tests.conftest import LAB_CONTEXT
-from tests.infra.named_tests import ROOT
+from tests.docs.named_tests import ROOT
+from tests.support.commands import run
 
 CHART = str(ROOT / "chart")
 CLUSTER = LAB_CONTEXT.removeprefix("kind-")
@@ -173,7 +173,7 @@ def temporary(folder: Path, prefix: str = "") -> Iterator[Release]:
 
 
 def wait_for(condition: Callable[[], object], timeout_s: float, what: str) -> None:
-    """Wait like tests/waiting.py, but check only once a second, because kubectl is expensive to start."""
+    """Wait like tests/support/waiting.py, but check only once a second, because kubectl is expensive to start."""
     begun_s = time.monotonic()
     while not condition():
         assert time.monotonic() - begun_s < timeout_s, f"expected {what} within {timeout_s:g} s"

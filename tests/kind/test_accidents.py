@@ -6,11 +6,11 @@ import time
 
 import pytest
 
-from tests.infra.manual import replaced, steps
+from tests.docs.manual import replaced, steps
 from tests.kind.release import CHART, NODES, SMALL, WITHOUT_CLIENT, wait_for
 from tests.kind.terminal import Terminal
 
-pytestmark = [pytest.mark.chart, pytest.mark.keys, pytest.mark.backups, pytest.mark.timeout(900)]
+pytestmark = pytest.mark.timeout(900)
 
 SERVERS = "--selector=app.kubernetes.io/component=server"
 CLIENTS = ("lab", "first", "second")

@@ -13,7 +13,7 @@ from contextlib import contextmanager
 import pytest
 
 from tests.conftest import LAB_CONTEXT
-from tests.infra.named_tests import ROOT
+from tests.docs.named_tests import ROOT
 from tests.kind.release import CLUSTER, SMALL, Release, wait_for
 
 pytestmark = [pytest.mark.creates_lab, pytest.mark.timeout(1200)]

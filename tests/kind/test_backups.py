@@ -7,12 +7,12 @@ import sys
 
 import pytest
 
-from tests.commands import run
-from tests.infra.manual import NEWEST_BACKUP, replaced, steps
+from tests.docs.manual import NEWEST_BACKUP, replaced, steps
 from tests.kind.release import CHART, SMALL, WITHOUT_CLIENT, wait_for
 from tests.kind.terminal import Terminal
+from tests.support.commands import run
 
-pytestmark = [pytest.mark.backups, pytest.mark.nightly, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(900)]
 
 # A snapshot frees the memory of the log, so a single rejection does not show that the store is full.
 FILL = """
@@ -82,7 +82,6 @@ def test_backup_is_saved_and_restored_through_a_forwarded_port(lab, home, tmp_pa
     assert home.raftctl("get", "saved") == "blue\n"
 
 
-@pytest.mark.playbooks
 def test_subchart_with_an_alias_is_saved_before_the_lab_deletes_it(home, tmp_path):
     parent = tmp_path / "shop"
     shutil.copytree(CHART, parent / "charts" / "raft")

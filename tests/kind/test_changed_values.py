@@ -4,7 +4,7 @@ import pytest
 
 from tests.kind.release import WITHOUT_CLIENT, temporary
 
-pytestmark = [pytest.mark.chart, pytest.mark.nightly, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(600)]
 
 CRASH_S = 280.0  # on a busy machine, a process needs minutes to use more than 16 MiB
 

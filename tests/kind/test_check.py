@@ -6,11 +6,11 @@ import pytest
 from raftlab.verdict.check import check_run
 from raftlab.verdict.reading.gather import gather
 from raftlab.verdict.verdict import Verdict
-from tests.commands import run
 from tests.kind.release import temporary
-from tests.waiting import wait_until
+from tests.support.commands import run
+from tests.support.waiting import wait_until
 
-pytestmark = [pytest.mark.verdicts, pytest.mark.playbooks, pytest.mark.nightly, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(1500)]
 
 NODES = "demo-raft"
 PODS = [f"{NODES}-{number}" for number in range(3)]

@@ -15,11 +15,9 @@ from pathlib import Path
 import pytest
 
 from tests.ansible.conftest import Play, run_playbook
-from tests.commands import run
 from tests.kind.images import newest_image
-from tests.ports import free_port
-
-pytestmark = pytest.mark.playbooks
+from tests.support.commands import run
+from tests.support.ports import free_port
 
 THEIR_LABEL, LABS_LABEL, NO_LABELS_YET = "tier=web", "managed-by=raft-zmq-lab", ""
 KIND_THAT_CREATES_NOTHING = """#!/bin/sh

@@ -1,7 +1,7 @@
 """The lab's deployment names the cause of a mistake in the chart or its values, and waits for what is only slow.
 
-tests/unit/remote/test_diagnosis.py has many more mistakes. These show that Kubernetes behaves like its stand-in there,
-with one case for each source of evidence: DNS, a connection, a container's status, and an event.
+tests/raftlab/clusters/test_diagnosis.py has many more mistakes. These show that Kubernetes behaves like its stand-in
+there, with one case for each source of evidence: DNS, a connection, a container's status, and an event.
 """
 
 import shlex
@@ -9,10 +9,10 @@ import shutil
 
 import pytest
 
-from tests.commands import run
 from tests.kind.release import CHART, LAST_BUILD
+from tests.support.commands import run
 
-pytestmark = [pytest.mark.playbooks, pytest.mark.nightly, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(600)]
 
 SMALL = {"resources": {"requests": {"cpu": "10m"}}}
 LINES_MAX = 25  # one screen

@@ -8,7 +8,7 @@ import pytest
 
 from tests.kind.release import WITHOUT_CLIENT, wait_for
 
-pytestmark = [pytest.mark.client, pytest.mark.nightly, pytest.mark.alone]
+pytestmark = [pytest.mark.nightly, pytest.mark.alone]
 
 RAFTCTL = "raftctl --config /config/client.yaml"
 WORKERS = ("a", "b", "c")

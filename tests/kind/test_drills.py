@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from raftlab.experiments.drills.table import DRILLS
-from tests.infra.named_tests import ROOT
+from tests.docs.named_tests import ROOT
 
-pytestmark = [pytest.mark.drills, pytest.mark.nightly, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(1200)]
 
 BIN = Path(sys.executable).parent
 PAGES = ("operate/security.md", "operate/kubernetes.md", "lab/troubleshooting.md", "operate/recovery.md")

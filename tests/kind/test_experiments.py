@@ -17,11 +17,11 @@ from raftlab.clusters.kubernetes.pods import NODES as NODE_PODS
 from raftlab.experiments.our_nodes import kubernetes
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
 from tests.kind.release import NODES, QUOTA, Release
-from tests.sampling import sweep
-from tests.verdicts import assert_passes
-from tests.waiting import wait_until
+from tests.raftlab.experiments.verdicts import assert_passes
+from tests.support.sampling import sweep
+from tests.support.waiting import wait_until
 
-pytestmark = [pytest.mark.experiments, pytest.mark.alone]
+pytestmark = pytest.mark.alone
 
 # Those that depend most on Kubernetes: pods and volumes that come and go, and faults that pods apply.
 CHOSEN = ("leader-lost-disk", "leader-killed")
@@ -52,7 +52,6 @@ def test_experiment_passes_in_the_cluster(lab: Release, tmp_path: Path, monkeypa
 
 
 @pytest.mark.nightly
-@pytest.mark.playbooks
 def test_logs_include_pods_that_an_experiment_removed(lab: Release) -> None:
     latest = lab.artifacts / "latest"
     logs = {f"raft-{number}.log" for number in range(5)}

@@ -4,7 +4,7 @@ import pytest
 
 from tests.kind.release import CHART, SMALL
 
-pytestmark = [pytest.mark.chart, pytest.mark.timeout(600)]
+pytestmark = pytest.mark.timeout(600)
 
 ONE_NODE = (SMALL, "--set=replicas=1")
 WRONG_TAG = "--set=image.tag=missing"

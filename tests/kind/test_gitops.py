@@ -6,7 +6,7 @@ import pytest
 
 from tests.kind.release import CHART, SMALL, WITHOUT_CLIENT
 
-pytestmark = [pytest.mark.chart, pytest.mark.keys, pytest.mark.nightly, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(900)]
 
 
 def apply(home, *options):

@@ -5,10 +5,10 @@ import re
 
 import pytest
 
-from tests.infra.named_tests import ROOT
+from tests.docs.named_tests import ROOT
 from tests.kind.release import SMALL, WITHOUT_CLIENT
 
-pytestmark = [pytest.mark.chart, pytest.mark.nightly, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(900)]
 
 COUNTER = """
 raft: {state_machine: /app/counter.py:Counter}

@@ -9,7 +9,7 @@ import pytest
 
 from tests.kind.release import CHART, QUOTA, SMALL, wait_for
 
-pytestmark = [pytest.mark.chart, pytest.mark.nightly, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(600)]
 
 ONE_NODE = (SMALL, "--set=replicas=1")
 OBSTACLES = [  # an option, Helm's error, and an event

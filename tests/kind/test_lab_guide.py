@@ -2,10 +2,10 @@
 
 import pytest
 
-from tests.infra.lab_guide import check, to_run
-from tests.infra.named_tests import ROOT
+from tests.docs.lab_guide import check, to_run
+from tests.docs.named_tests import ROOT
 
-pytestmark = [pytest.mark.docs, pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(600)]
 
 
 @pytest.mark.usefixtures("lab", "current_context")

@@ -4,11 +4,11 @@ import re
 
 import pytest
 
-from tests.infra.named_tests import ROOT
+from tests.docs.named_tests import ROOT
 from tests.kind.release import NODES, WITHOUT_CLIENT, temporary, wait_for
 from tests.kind.terminal import Terminal
 
-pytestmark = [pytest.mark.chart, pytest.mark.docs, pytest.mark.nightly, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(600)]
 
 STEPS = re.compile(r"^## Move the volumes to another release\n(?:[^#\n].*\n|\n)*?\n((?:    .*\n)+)", re.MULTILINE)
 

@@ -10,9 +10,9 @@ from packaging.utils import parse_wheel_filename
 
 from tests.ansible.conftest import ROOT
 from tests.ansible.wheelhouse import prepare_wheelhouse
-from tests.commands import run
+from tests.support.commands import run
 
-pytestmark = [pytest.mark.docs, pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(600)]
 
 NAME = "raft-test-own"  # of the cluster, the base image and the tag
 CLUSTER = """
@@ -85,7 +85,6 @@ def check_restore(sources):
     assert run("kubectl", "exec", "raft-0", "-n", "new", "--", "raftctl", "get", "color") == "blue\n"
 
 
-@pytest.mark.backups
 def test_loaded_images_get_a_verdict_and_can_be_restored(base_with_index, own_cluster, tmp_path):
     sources = tmp_path / "sources"
     run(sys.executable, "-m", "raftlab", "init", str(sources))

@@ -11,10 +11,10 @@ import pytest
 
 from tests.conftest import LAB_CONTEXT
 from tests.kind.release import Release
-from tests.servers.assignment import copy_example
-from tests.servers.foreign import SERVERS, raftlab
+from tests.raftlab.servers.assignment import copy_example
+from tests.raftlab.servers.running import SERVERS, raftlab
 
-pytestmark = [pytest.mark.servers, pytest.mark.nightly, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(900)]
 
 DEFAULT = Release(LAB_CONTEXT, "default")
 PORTS = {"kv-a": 8080, "kv-b": 8081, "kv-c": 8082}

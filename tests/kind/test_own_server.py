@@ -11,14 +11,14 @@ import time
 import pytest
 
 from raftlab.servers.pods.generated_objects import SELECTOR
-from tests.commands import run
 from tests.conftest import LAB_CONTEXT
 from tests.kind.release import CLUSTER
-from tests.ports import free_port
-from tests.servers.foreign import HTTP, SERVERS, WITHOUT_QUORUM, raftlab
-from tests.waiting import wait_until
+from tests.raftlab.servers.running import HTTP, SERVERS, WITHOUT_QUORUM, raftlab
+from tests.support.commands import run
+from tests.support.ports import free_port
+from tests.support.waiting import wait_until
 
-pytestmark = [pytest.mark.servers, pytest.mark.nightly, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(600)]
 
 EXPLAINED_S = 200.0  # on a busy machine; the time limit of the lab is longer
 PEERS = "{i} none {peers}"

@@ -8,7 +8,7 @@ import yaml
 
 from tests.kind.release import LAST_BUILD
 
-pytestmark = [pytest.mark.playbooks, pytest.mark.nightly]
+pytestmark = pytest.mark.nightly
 
 
 def test_scenario_without_a_release_is_rejected(new_home):
@@ -64,7 +64,6 @@ def test_scenario_repeats_with_the_helm_diff_plugin(lab, tmp_path, monkeypatch):
 
 
 @pytest.mark.alone
-@pytest.mark.verdicts
 def test_logs_from_before_a_restart_are_gathered_too(lab, tmp_path):
     _, restarts = lab.pods()["raft-1"]
     lab.kubectl("exec", "raft-1", "--", "python", "-c", "import os; os.kill(1, 15)")

@@ -9,12 +9,10 @@ import re
 import pytest
 
 from raft_zmq.waiting import wait
-from tests.infra.lab_guide import check
-from tests.infra.named_tests import ROOT
+from tests.docs.lab_guide import check
+from tests.docs.named_tests import ROOT
 from tests.kind.release import NODES
-from tests.waiting import TIMEOUT_S, wait_until
-
-pytestmark = pytest.mark.chart
+from tests.support.waiting import TIMEOUT_S, wait_until
 
 POD = "raft-1"  # all pods come from one template
 WRITE_MODES = 0o3  # O_WRONLY | O_RDWR
@@ -77,7 +75,6 @@ def test_exactly_the_three_ports_are_listened_on(node):
     assert {int(address.rpartition(":")[2]) for address in listening} == {6000, 6001, 8080}
 
 
-@pytest.mark.docs
 def test_the_manuals_example_passes(lab, tmp_path):
     section = (ROOT / "docs/develop/testing.md").read_text().partition("## Inspect a pod with testinfra")[2]
     (tmp_path / "test_node.py").write_text(re.search(r"(?s)```python\n(.+?)```", section)[1])

@@ -4,9 +4,7 @@ import sys
 
 import pytest
 
-from tests.commands import run
-
-pytestmark = pytest.mark.client
+from tests.support.commands import run
 
 
 # At least one of the two pods is a follower, which forwards the requests.

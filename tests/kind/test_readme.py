@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.commands import run
-from tests.infra.named_tests import ROOT
+from tests.docs.named_tests import ROOT
 from tests.kind.release import Release
 from tests.machines.conftest import clone
 from tests.machines.readme import COMMANDS, STEPS, TUTORIAL_COMMANDS, Terminal, first_commands
+from tests.support.commands import run
 
-pytestmark = [pytest.mark.docs, pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(1800)]
 
 
 @pytest.fixture

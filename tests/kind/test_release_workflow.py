@@ -8,10 +8,10 @@ import pytest
 from tests.ansible.conftest import ROOT
 from tests.ansible.wheelhouse import engine_architecture, prepare_wheelhouse
 from tests.ansible.workflows import JOBS, STEPS, VERSION, path_with_gh, run_step
-from tests.commands import run
 from tests.kind.release import CLUSTER
+from tests.support.commands import run
 
-pytestmark = [pytest.mark.packaging, pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(600)]
 
 ARCHITECTURES = {runner["architecture"] for runner in JOBS["images"]["strategy"]["matrix"]["include"]}
 INSIDE = "localhost:5001/released"  # the lab's registry has this port inside the cluster

@@ -10,13 +10,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.commands import run
 from tests.conftest import LAB_CONTEXT
 from tests.kind.release import CLUSTER, Release
-from tests.servers.foreign import raftlab
-from tests.waiting import wait_until
+from tests.raftlab.servers.running import raftlab
+from tests.support.commands import run
+from tests.support.waiting import wait_until
 
-pytestmark = [pytest.mark.servers, pytest.mark.nightly, pytest.mark.databases, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.nightly, pytest.mark.databases, pytest.mark.timeout(1200)]
 
 EXAMPLES = Path(__file__).parents[2] / "examples" / "databases"
 IMAGE = "raft-test-databases:1"

@@ -13,11 +13,11 @@ import pytest
 from raftlab.servers.pods.lab_pods import SELECTOR
 from tests.conftest import LAB_CONTEXT
 from tests.kind.release import QUOTA, Release
-from tests.servers.foreign import HTTP, SERVERS, WITHOUT_QUORUM, raftlab
-from tests.waiting import wait_until
+from tests.raftlab.servers.running import HTTP, SERVERS, WITHOUT_QUORUM, raftlab
+from tests.support.waiting import wait_until
 
 # The results depend on the servers' response times, which other tests would distort.
-pytestmark = [pytest.mark.servers, pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(900)]
 
 NAMESPACE = "raft-test-running"
 HOME = Release(LAB_CONTEXT, NAMESPACE)

@@ -4,7 +4,7 @@ import pytest
 
 from tests.kind.release import NODES, WITHOUT_CLIENT, temporary, wait_for
 
-pytestmark = [pytest.mark.scaling, pytest.mark.nightly, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(900)]
 
 READ_READINESS = """
 from http.client import HTTPConnection
@@ -21,7 +21,6 @@ def release(tmp_path_factory):
         yield release
 
 
-@pytest.mark.playbooks
 def test_playbook_scales_without_a_restart_and_the_check_passes(release):
     before = release.pods()
 

@@ -5,12 +5,12 @@ import secrets
 
 import pytest
 
-from tests.commands import run
 from tests.kind.images import newest_image
 from tests.kind.sequences.admin import Admin
 from tests.kind.sequences.machines import three_machines
 from tests.kind.sequences.procedures import install
 from tests.kind.sequences.sequence import draw, perform
+from tests.support.commands import run
 
 pytestmark = [pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(3600)]
 
@@ -33,10 +33,6 @@ def cluster(tmp_path, monkeypatch):
         run("docker", "image", "rm", *images.values())
 
 
-@pytest.mark.backups
-@pytest.mark.docs
-@pytest.mark.keys
-@pytest.mark.scaling
 def test_promises_hold_after_each_procedure(cluster, tmp_path):
     seed = int(os.environ.get("RAFT_SEED", SEED))
     admin = Admin(f"kind-{cluster}", tmp_path, seed)

@@ -12,7 +12,7 @@ import uv
 
 from tests.ansible.processes import processes_in
 from tests.conftest import succeeds
-from tests.infra.named_tests import ROOT, tracked
+from tests.docs.named_tests import ROOT, tracked
 
 PYTHONS = ("3.14", "3.15")  # all supported versions
 LIKE_MACOS = {"PYTHONPATH": str(Path(__file__).with_name("like_macos"))} if sys.platform == "linux" else {}

@@ -8,10 +8,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from tests.infra.named_tests import ROOT
+from tests.docs.named_tests import ROOT
 from tests.machines.conftest import shell
-from tests.servers.foreign import HTTP, SERVERS
-from tests.verdicts import stall_in_output, without_stall
+from tests.raftlab.experiments.verdicts import stall_in_output, without_stall
+from tests.raftlab.servers.running import HTTP, SERVERS
 
 README = ROOT / "README.md"
 TUTORIAL = ROOT / "docs" / "lab" / "tutorial.md"
@@ -38,7 +38,9 @@ def describe_server(folder: Path) -> None:
     shutil.copy(SERVERS / "small_raft.py", folder / "my-server")
     node = "python3 {folder}/small_raft.py {i} none {peers}"
     (folder / "my-server" / "server.yaml").write_text(f"lacks: [snapshots]\nnode: {node}{HTTP}")
-    for experiment in (folder / "experiments").glob("*.yaml"):  # `all` takes minutes, and tests/servers runs it
+    for experiment in (folder / "experiments").glob(
+        "*.yaml"
+    ):  # `all` takes minutes, and tests/raftlab/servers/samples runs it
         if experiment.stem != "three-writes":
             experiment.unlink()
 

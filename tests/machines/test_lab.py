@@ -6,15 +6,8 @@ import pytest
 import uv
 
 from tests.conftest import succeeds
-from tests.infra.named_tests import ROOT
-from tests.machines.conftest import (
-    LIKE_MACOS,
-    OWN_SETTINGS,
-    PYTHONS,
-    check_passed_run,
-    installed_pythons,
-    shell,
-)
+from tests.docs.named_tests import ROOT
+from tests.machines.conftest import LIKE_MACOS, OWN_SETTINGS, PYTHONS, check_passed_run, installed_pythons, shell
 
 pytestmark = pytest.mark.timeout(900)
 
@@ -49,7 +42,6 @@ def lab(wheel: Path, tmp_path: Path) -> Path:
 
 
 @pytest.mark.nightly
-@pytest.mark.playbooks
 def test_lab_from_a_wheel_passes_with_the_code_in_its_directory_and_converges(lab: Path) -> None:
     run("echo '# edited' >> raft_zmq/core/raft.py", lab)
     edited_version = run("python -m raft_zmq.cli.node --version", lab).split()[-1]
@@ -74,7 +66,7 @@ def test_lab_from_a_wheel_passes_with_the_code_in_its_directory_and_converges(la
 
 
 def check_own_server(folder: Path) -> None:
-    node = (ROOT / "tests" / "servers" / "small_raft.py").read_text()
+    node = (ROOT / "tests" / "raftlab" / "servers" / "samples" / "small_raft.py").read_text()
     own_address = 'raft.peers[raft.number].split(":")'
     assert own_address in node
 

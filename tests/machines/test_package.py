@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 import uv
 
-from tests.infra.named_tests import ROOT, tracked
+from tests.docs.named_tests import ROOT, tracked
 from tests.machines.conftest import installed_pythons
 from tests.machines.readme import Terminal, first_commands
 
@@ -54,7 +54,6 @@ def install_oldest_with_uv(wheel: Path, folder: Path) -> None:
     run(*install, wheel)
 
 
-@pytest.mark.docs
 @pytest.mark.timeout(900)  # 40 s of processor time, which a busy machine spreads over minutes
 def test_readme_works_in_an_empty_folder(wheel: Path, tmp_path: Path) -> None:
     installed, folder = tmp_path / "installed", tmp_path / "empty"

@@ -13,8 +13,6 @@ import pytest
 from tests.machines.conftest import LIKE_MACOS, OWN_SETTINGS, check_passed_run, clone, shell
 from tests.machines.readme import COMMANDS, README, STEPS, TUTORIAL, TUTORIAL_COMMANDS, Terminal, commands
 
-pytestmark = pytest.mark.docs
-
 PYTHON = Path(sys.executable).resolve()
 IS_PUBLIC = not PYTHON.is_relative_to(Path.home())  # otherwise, only its owner can use this Python and its pip settings
 READER = 65534 if os.geteuid() == 0 and IS_PUBLIC else None  # nobody, or else the user who runs the tests

@@ -6,9 +6,9 @@ import subprocess
 import pytest
 import uv
 
-from tests.infra.named_tests import ROOT
+from tests.docs.named_tests import ROOT
 from tests.machines.conftest import PYTHONS
-from tests.sampling import sweep
+from tests.support.sampling import sweep
 
 PLATFORMS = ("x86_64-apple-darwin", "aarch64-apple-darwin", "x86_64-manylinux_2_28", "aarch64-manylinux_2_28")
 

@@ -11,7 +11,7 @@ class Situation(NamedTuple):
 
     `action` is what the lab does, and `duty` what Raft must do in response.
 
-    `tests` are the checks that can fail here. For each of them, tests/simulation/mistakes.py has a bug that does.
+    `tests` are the checks that can fail here. For each of them, the tests plant a mistake that does.
     """
 
     title: str

@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from tests.infra.manual import Step
+from tests.docs.manual import Step
 from tests.kind.release import Release
 from tests.kind.sequences.nodes import Nodes
 from tests.kind.sequences.shop import HANDOVER_S, Shop

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from tests.commands import run
 from tests.kind.release import Release
+from tests.support.commands import run
 
 CLUSTER = """
 kind: Cluster

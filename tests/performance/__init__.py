@@ -1,1 +1,0 @@
-"""The benchmark of docs/operate/performance.md: `python -m tests.performance`. Its parts are in rows/."""

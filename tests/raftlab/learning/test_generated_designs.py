@@ -1,0 +1,156 @@
+"""The manual is the specification: no check accuses a design that it allows."""
+
+from functools import partial
+from types import SimpleNamespace
+
+import pytest
+
+from raft_zmq.events import BecamePreCandidate
+from raftlab.learning import Entry
+from raftlab.learning.lessons.explain import attempt
+from raftlab.learning.lessons.features import MEMBERSHIP
+from raftlab.learning.lessons.grade import LESSONS, examine, run_all
+from raftlab.learning.lessons.lab import Lab, Scenario
+from raftlab.learning.runtime.kinds import as_program
+from raftlab.learning.runtime.load import load
+from raftlab.learning.runtime.observer import Observer
+from raftlab.learning.safety import lost_entries, mixed_faults, progress
+from raftlab.learning.safety.random_run import RandomRun
+from raftlab.learning.safety.run import run_tests
+from tests.raftlab.learning.accusations import IN_LESSONS, failed_safety_tests, lost_points
+from tests.raftlab.learning.rafts import RAFTS
+from tests.raftlab.learning.rafts.generated_designs import CHOICES, IN_THE_MANUAL, name_of, pairwise_designs, write
+from tests.raftlab.learning.rafts.mistakes import ROOT, named
+from tests.support.sampling import sweep
+
+DESIGNS = pairwise_designs()
+OPTIONAL_LESSONS = {5: "HAS_READS", 6: "HAS_SNAPSHOTS", 7: "CHANGES_MEMBERS"}
+WITH_ALL_LESSONS = [design for design in DESIGNS if all(design[choice] for choice in OPTIONAL_LESSONS.values())]
+GO_PIPELINE = RAFTS / "legal_designs" / "pipeline_raft.go"
+
+
+def test_each_choice_of_the_manual_is_generated():
+    manual = " ".join((ROOT / "docs" / "learn" / "write-your-own.md").read_text(encoding="utf-8").split())
+
+    assert [words for words in IN_THE_MANUAL.values() if words not in manual] == []
+    assert IN_THE_MANUAL.keys() <= CHOICES.keys()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("design", sweep(DESIGNS, WITH_ALL_LESSONS[-1]), ids=name_of)
+def test_correct_design_is_not_accused(design, tmp_path, monkeypatch):
+    """The designs share the seeds of the random runs, because those take most of the time."""
+    for runs in (progress, mixed_faults):
+        monkeypatch.setattr(runs, "SEEDS", [runs.SEEDS[DESIGNS.index(design) % len(runs.SEEDS)]])
+    monkeypatch.setattr(lost_entries, "SEEDS", lost_entries.SEEDS[DESIGNS.index(design) % 7 :: 7])
+    file = write(design, tmp_path)
+    lessons = [lesson for lesson in LESSONS if design.get(OPTIONAL_LESSONS.get(lesson.number), True)]
+
+    assert failed_safety_tests(file, lambda name: "Random" not in name and name not in IN_LESSONS) == []
+    assert lost_points(file, lessons) == []
+
+
+@pytest.mark.parametrize("role", ["as a follower", "as a candidate"])
+@pytest.mark.parametrize("reply", CHOICES["PRE_VOTE_REPLY"])
+def test_pre_vote_in_term_0_is_no_vote(role, reply, tmp_path):
+    file = write({"PRE_VOTE": role, "PRE_VOTE_REPLY": reply}, tmp_path)
+
+    for name in ("CountVotes", "InitialElection", "SaveAsLeader"):
+        (result,) = run_all(partial(examine, load(file)), LESSONS, name)
+        assert (result.failure, result.not_applicable) == (None, "")
+
+
+@pytest.mark.parametrize(
+    ("design", "names"),
+    [
+        ({"HAS_OUTBOX": True, "NO_OP": True}, {"SaveAsLeader", "StepDown", "LeadersOwnReplica"}),
+        ({"VOTES_FOR_LEADER": True}, {"OneVote", "OneVotePerTerm"}),
+        ({"TRAILING_ENTRIES": 3}, {"Compact", "Install"}),
+        ({"COMPACTED_PREVIOUS": "is rejected"}, {"RequestBeforeTheLog"}),
+    ],
+)
+def test_choice_of_a_real_library_passes_the_scripts_that_it_affects(design, names, tmp_path):
+    file = write({**design, "HAS_SNAPSHOTS": True}, tmp_path)
+    snapshots = LESSONS[5]
+
+    assert failed_safety_tests(file, names.__contains__) == []
+    assert not attempt(load(file), snapshots.number, snapshots.probe()).failure
+
+
+def test_literal_formula_for_the_commit_index_costs_its_point_but_is_safe(tmp_path):
+    file = named("lowers the commit index on a short request").write(tmp_path)
+
+    (outcome,) = failed_safety_tests(file, lambda name: name.startswith("FollowerCommit"))
+
+    assert (outcome.scenario, outcome.violation) == ("FollowerCommits", None)
+
+
+def test_candidate_that_asks_for_pre_votes_logs_no_election():
+    """The checker of real nodes reads `became_candidate` as a vote for itself."""
+    raft = SimpleNamespace(role="follower", current_term=1, voted_for="n2", log=[Entry(0, 0)], commit_index=0)
+    observer = Observer("n1", raft)
+
+    raft.role = "candidate"
+    observer.pre_vote_requested()
+
+    assert [type(event) for event in observer.changes()] == [BecamePreCandidate]
+
+
+def test_follower_may_acknowledge_a_tick_later_before_a_snapshot(tmp_path):
+    file = write({"FOLLOWER_SAVES": "on its tick", "HAS_SNAPSHOTS": True}, tmp_path)
+
+    (result,) = run_all(partial(examine, load(file)), LESSONS, "Install")
+
+    assert (result.failure, result.not_applicable) == (None, "")
+    assert failed_safety_tests(file, "Install".__eq__) == []
+
+
+def test_node_saves_the_term_before_its_own_reply_to_a_snapshot(tmp_path):
+    design = {"FOLLOWER_SAVES": "on its tick", "SAVES_LEADERS_TERM": "before it replies", "HAS_SNAPSHOTS": True}
+    file = write({**design, "BATCH": 1000}, tmp_path)
+
+    (result,) = run_all(partial(examine, load(file)), LESSONS, "SnapshotInstall")
+
+    assert (result.failure, result.not_applicable) == (None, "")
+
+
+def test_removed_leader_may_save_commit_and_step_down_in_one_call(tmp_path):
+    on_its_heartbeat = dict.fromkeys(("LEADER_SAVES", "COMMITS"), "on its heartbeat")
+    file = write({**on_its_heartbeat, "NO_OP": True, "HEARTBEAT_S": 0.05, "CHANGES_MEMBERS": True}, tmp_path)
+
+    (result,) = run_all(partial(examine, load(file)), LESSONS, "ChangeEveryServer")
+
+    assert (result.failure, result.not_applicable) == (None, "")
+
+
+@pytest.mark.go
+@pytest.mark.nightly
+@pytest.mark.usefixtures("few_majorities")
+def test_go_leader_that_saves_only_when_it_needs_its_copy_is_not_accused():
+    tests = run_tests(GO_PIPELINE)
+
+    assert (tests.violations, tests.missing) == ([], [])
+    assert not tests.not_tested[0].startswith("The rest of the simulated")
+
+    raft, lesson = load(GO_PIPELINE), LESSONS[2]
+    results = [attempt(raft, lesson.number, scenario) for scenario in lesson.scenarios()]
+    assert [result for result in results if result.failure or result.not_applicable] == []
+
+
+def test_leader_that_counts_its_copy_before_saving_it_is_unsafe_in_the_lessons(tmp_path):
+    raft = load(named("counts its copy before it saves on its heartbeat").write(tmp_path))
+
+    (result,) = run_all(partial(examine, raft), LESSONS, "SaveAsLeader")
+
+    assert result.failure.unsafe
+
+
+def test_recovery_connects_a_member_whose_addition_the_leader_has_not_saved(tmp_path):
+    file = write({"LEADER_SAVES": "when it needs its copy", "CHANGES_MEMBERS": True}, tmp_path)
+    lab = Lab(as_program(load(file)), MEMBERSHIP, Scenario("Recovery", "", "", run=None))
+    run = RandomRun(lab, 1, has_snapshots=False, changes_members=True)
+    run.cluster.some(60, 1)  # more than n2 can copy before the recovery disconnects the servers that are not members
+
+    run.propose_change(["n1", run.cluster.add_server()])
+
+    assert run.recover() == ["n1", "n2"]
