@@ -1,4 +1,5 @@
-"""The lab as a static web page: the simulator, the course and the lessons run in the visitor's browser.
+"""The lab as a static web page, where the simulator, the course and the lessons run in the visitor's browser.
+The report of a run is a page too, but belongs in `verdict`.
 
 `bridge` connects the cluster of `playground` to the scripts in `page`, and `build` writes the static files.
 

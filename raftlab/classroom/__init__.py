@@ -1,1 +1,3 @@
-"""Administer a class: course files, submissions, the grade table and LMS integration."""
+"""A teacher's course and its grades: course files, submissions, the grade table, and learning management systems.
+What one submission earns, and why, belongs in `learning`.
+"""

@@ -1,4 +1,6 @@
-"""The `raftlab` command: examine real and simulated clusters."""
+"""The `raftlab` command, and those of its commands that use several folders.
+A command that needs only one folder belongs in that folder, and COMMANDS names its module.
+"""
 
 import click
 

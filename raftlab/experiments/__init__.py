@@ -1,10 +1,10 @@
-"""Experiments: inject faults into a cluster under client load, and check Raft's guarantees.
+"""Inject faults into our nodes under client load, and judge what happened. Any platform runs an experiment this way,
+but all that is particular to the user's own server belongs in `servers`.
 
-1. `commands` is the command line, and `plan` says what an experiment does.
+1. `plan` says what an experiment does.
 2. `run.py` runs it on a platform, and `runner.py` runs a series. Start there.
-3. `platform.py` is the interface, and `platforms.py` lists the implementations in `our_nodes` and `other_servers`.
-   `fault_injectors.py` has the faults that work on any server.
+3. `platform.py` is the interface, which `our_nodes` implements. `fault_injectors.py` has faults for any process.
 4. `judging` decides the verdict, `show.py` prints it, and `run_folder.py` saves it.
 
-`own_deployment` builds and deploys a user's manifests, and tests them with a fixed series of experiments.
+`fault_scenario` is the fixed series of faults in `site.yml`, and `drills` leaves a fault for an operator to repair.
 """

@@ -1,4 +1,7 @@
-"""Write your own Raft: the messages your class exchanges and the node methods it can call.
+"""A student's own Raft: its interface, the lessons that grade it, and the safety tests that run before it is deployed.
+Courses and the grades of a whole class belong in `classroom`.
+
+This module has the messages that your class exchanges, and the node methods that it can call.
 
 In the paper, a candidate or leader makes an RPC and gets back a result. Here, the request and the reply are separate
 messages. The node supplies the sender, which the paper calls candidateId or leaderId.

@@ -1,12 +1,13 @@
-"""Test a third-party server: run its nodes, record what clients observe, and inject faults from outside.
+"""Test the user's own server or database as a black box: describe it, run its nodes, and record what clients observe.
+Our own nodes belong in `experiments`, and a student's Raft class in `learning`.
 
-- `description`: server.yaml, and what follows from it. `draft` writes one for a folder, and `templates` has examples.
-- `manifests`: the user's own Kubernetes objects.
+- `server_yaml`: the file, and what follows from it. `draft` writes one for a folder, and `templates` has examples.
+- `manifests`: the user's own Kubernetes objects, which `own_deployment` builds, deploys and tests.
 - `clients`: send operations, and understand the responses. `databases` has client programs for PostgreSQL and Redis.
 - `network`: carry and drop the nodes' messages.
 - `smoke_test`: the first operations, before any experiment.
 - `pods`: the server, and the lab's own pods, on Kubernetes.
 
-Start with `cluster.py`, which runs the nodes, the network and the clients as helper processes.
-`experiments/other_servers` turns them into a platform for `raftlab experiment`.
+Start with `cluster.py`, which runs the nodes, the network and the clients as helper processes. `platforms` turns them
+into a platform for `raftlab experiment`.
 """

@@ -1,7 +1,9 @@
-"""The checker reads a run's logs and histories, and verifies Raft's properties.
+"""Read a run's logs and histories, check Raft's properties, and explain the result as text and as a report.
+Nothing here reaches a cluster: collecting the files belongs in `clusters`.
 
-1. `formats` parses the files, and `reading` collects them into `facts.py`.
+1. `parsers` decode the files, and `reading` collects them into `facts.py`.
 2. `check.py` runs the functions in `checks`, one for each property. Start there.
-3. They rely on `node_logs` for what the nodes logged, and on `histories` and `linearizability` for what clients saw.
-4. `verdict.py` and `findings.py` are the result, `explaining` words it, and `printed_verdict.py` prints it.
+3. They rely on `inferences` from the nodes' logs, and on `histories` and `linearizability` for what clients saw.
+4. `verdict.py` and `findings.py` are the result, and `explaining` words it.
+5. `printed_verdict.py` prints it, and `report` writes it as a page.
 """
