@@ -22,7 +22,7 @@ import msgspec
 from raft_zmq.client.engine import Engine
 from raft_zmq.errors import NotDoneError, OperationError, OutcomeUnknownError, RaftLabError, RejectedError
 from raft_zmq.wire.commands import Get, Outcome, Put
-from raftlab.clusters.workload.loop import Loop, Requests, Steps, is_permanent, output_of_call
+from raftlab.clusters.workload.loop import ClientRequests, Loop, Steps, is_permanent, output_of_call
 
 # Kinds of errors. A rejected request has the kind that the node gave it.
 NO_RESPONSE, UNKNOWN = "no_answer", "unknown"
@@ -50,7 +50,7 @@ def _requests(engine: Engine, load: Load, number: int, latencies_s: list[float],
     key = f"bench/{number}".encode()
     put = Put(key, os.urandom(load.size))
     rng = random.Random(number)
-    requests = Requests(engine, load.timeout_s)
+    requests = ClientRequests(engine, load.timeout_s)
     read = partial(engine.read, msgspec.msgpack.encode(Get(key)), load.timeout_s)
     expected = msgspec.msgpack.encode(Outcome(put.value))
     now_s = engine.host.now_s

@@ -19,7 +19,7 @@ from client.bench import READ_SHARE, Load, measure
 from raft_zmq.client.client import output_of
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.engine import Engine
-from raft_zmq.client.session import Session, opening
+from raft_zmq.client.session import ClientSession, opening
 from raft_zmq.errors import NotDoneError, RejectedError
 from raft_zmq.transport import sockets
 from raft_zmq.wire import codec
@@ -45,7 +45,7 @@ def run(engine: Engine, config: ClientConfig, load: Load) -> dict[str, Any]:
 def _client(number: int, load: Load) -> _Client:
     """Open a session and write a value, then read it or write it again. Receives the result of each request."""
     put = Put(f"bench/{number}".encode(), os.urandom(load.size))
-    session = Session(output_of((yield Write(number, opening()))))  # type: ignore[arg-type]
+    session = ClientSession(output_of((yield Write(number, opening()))))  # type: ignore[arg-type]
     written = yield Write(number, session.next_command(put))
     read, value = Read(number, _encode(Get(put.key))), _encode(Outcome(put.value))
     rng = random.Random(number)

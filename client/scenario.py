@@ -27,7 +27,7 @@ from raftlab.clusters.workload.history import HistoryOutput, HistoryWriter, to_h
 STEP_TIMEOUT_S = 10.0
 
 
-class Plan(msgspec.Struct, frozen=True, kw_only=True):
+class ClientPlan(msgspec.Struct, frozen=True, kw_only=True):
     """Parameters of a run. `tag` is part of its keys and values, so that runs do not affect each other."""
 
     tag: str
@@ -42,10 +42,10 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
 type Operations = tuple[str, str, list[tuple[Invocation, HistoryOutput]]]
 
 
-class Scenario:
+class ClientScenario:
     """One run of the scenario."""
 
-    def __init__(self, client: RaftClient, plan: Plan, log: ScenarioLog, history: HistoryWriter) -> None:
+    def __init__(self, client: RaftClient, plan: ClientPlan, log: ScenarioLog, history: HistoryWriter) -> None:
         self.client = client
         self.plan = plan
         self.log = log

@@ -10,7 +10,7 @@ import msgspec
 from raft_zmq.errors import RaftLabError
 
 
-class Step(msgspec.Struct):
+class LoggedStep(msgspec.Struct):
     """A step; `expected` and `got` are printed at its end."""
 
     number: int
@@ -36,12 +36,12 @@ class ScenarioLog(msgspec.Struct):
     url: str
     service: str
     state: str = "running"  # finally passed or failed
-    steps: list[Step] = []
+    steps: list[LoggedStep] = []
 
     @contextmanager
-    def step(self, title: str, expected: str) -> Iterator[Step]:
+    def step(self, title: str, expected: str) -> Iterator[LoggedStep]:
         """Run the body as the next step. A RaftLabError in it fails the step, and the run continues."""
-        step = Step(len(self.steps) + 1, title, expected)
+        step = LoggedStep(len(self.steps) + 1, title, expected)
         self.steps.append(step)
         click.secho(f"\nStep {step.number}: {title}", bold=True)
         started = time.monotonic()

@@ -9,7 +9,7 @@ import click
 
 from raft_zmq.cli.backup_check import check_backup
 from raft_zmq.cli.backup_files import NAMES, SNAPSHOT_S, download, save, save_to_folder
-from raft_zmq.cli.context import POLL_S, Control, check_no_terminal, pass_control, wait_for_leader
+from raft_zmq.cli.context import POLL_S, GlobalOptions, check_no_terminal, pass_control, wait_for_leader
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import NotDoneError, RejectedError, SettingsError
 from raft_zmq.own_files import sync_output
@@ -52,7 +52,7 @@ _JOINING = (
     help="Custom state machine (FILE.py:CLASS or MODULE:CLASS) that `check` uses to restore the backup.",
 )
 @pass_control
-def backup(control: Control, names: tuple[str, ...], keep: int | None, node: str, state_machine: str) -> None:
+def backup(control: GlobalOptions, names: tuple[str, ...], keep: int | None, node: str, state_machine: str) -> None:
     """Back up all data and client sessions to FILE while online.
 
     The backup contains every write that was acknowledged before the command started. `raftctl backup check FILE`
@@ -87,7 +87,7 @@ def _print_backup(client: RaftClient, node: str) -> None:
 @click.command()
 @click.argument("file", type=click.Path(path_type=Path, exists=True, dir_okay=False, allow_dash=True))
 @pass_control
-def restore(control: Control, file: Path) -> None:
+def restore(control: GlobalOptions, file: Path) -> None:
     """Create a new cluster from a backup.
 
     All nodes must be running with empty data directories; a cluster that already holds data is left unchanged. Clients

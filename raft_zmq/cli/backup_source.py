@@ -31,7 +31,7 @@ RETRY_PAUSE_S = 0.5
 _WITHOUT_LEADER = "To back up a single node without a leader, use `raftctl backup --node NODE FILE`."
 
 
-class Copy(msgspec.Struct):
+class SnapshotCopy(msgspec.Struct):
     """A snapshot that is ready to be read from a node."""
 
     address: str
@@ -50,7 +50,7 @@ class _Source(NamedTuple):
     asked_s: float = 0.0
 
 
-def receive(client: RaftClient, node: str, consume: Callable[[Iterator[SnapshotPart]], object]) -> Copy:
+def receive(client: RaftClient, node: str, consume: Callable[[Iterator[SnapshotPart]], object]) -> SnapshotCopy:
     """Pass one node's copy after another to `consume`, until one arrives intact. Raises NotDoneError if none does.
 
     The copy has all acknowledged writes. With `node`, it has that node's data, and needs no leader.
@@ -89,13 +89,13 @@ def _summary(problems: dict[str, str]) -> str:
     )
 
 
-def confirm_saved(client: RaftClient, copy: Copy) -> None:
+def confirm_saved(client: RaftClient, copy: SnapshotCopy) -> None:
     """Let the node count the backup in its metric. The backup is good even if the node is gone by now."""
     with suppress(RaftLabError):
         client.ask(partial(ReadSnapshot, index=copy.last_index, offset=copy.total_bytes), SnapshotPart, copy.address)
 
 
-def verified_parts(client: RaftClient, copy: Copy) -> Iterator[SnapshotPart]:
+def verified_parts(client: RaftClient, copy: SnapshotCopy) -> Iterator[SnapshotPart]:
     """Yield the parts of the backup. Raises PeerError before the last one if the file is damaged."""
     stream = StreamCopy(without_history)
     offset = 0
@@ -110,14 +110,14 @@ def verified_parts(client: RaftClient, copy: Copy) -> Iterator[SnapshotPart]:
             yield SnapshotPart(part.total_bytes - stream.dropped_bytes, data)
 
 
-def _copy_of(call: Call, acknowledged: int) -> Copy:
+def _copy_of(call: Call, acknowledged: int) -> SnapshotCopy:
     if call.error:
         raise call.error
 
     index = msgspec.msgpack.decode(call.body, type=int)
     if index < acknowledged:
         raise NotDoneError("it was still writing an older one")
-    return Copy(call.address, index)
+    return SnapshotCopy(call.address, index)
 
 
 def _ask_in_turn(engine: Engine, sources: Sequence[_Source]) -> Iterator[Call]:

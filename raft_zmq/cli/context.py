@@ -25,7 +25,7 @@ POLL_S = 0.2
 _WIDTH_WITHOUT_TERMINAL = 160
 
 
-class Control:
+class GlobalOptions:
     """Global options, given before the command name."""
 
     def __init__(self, host: Host | None = None) -> None:
@@ -65,7 +65,7 @@ class Control:
             show_table(text)
 
 
-pass_control = click.make_pass_decorator(Control)
+pass_control = click.make_pass_decorator(GlobalOptions)
 
 
 def show_table(table: Table) -> None:
@@ -98,7 +98,7 @@ def check_no_terminal(stream: IO[Any], command: str) -> None:
 
 def _store_json(context: click.Context, parameter: click.Parameter, value: bool) -> None:  # noqa: ARG001  # click requires it
     if value:
-        context.ensure_object(Control).as_json = True
+        context.ensure_object(GlobalOptions).as_json = True
 
 
 json_option = click.option(

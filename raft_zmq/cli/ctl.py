@@ -4,7 +4,7 @@ from pathlib import Path
 
 import click
 
-from raft_zmq.cli.context import Control, json_option
+from raft_zmq.cli.context import GlobalOptions, json_option
 from raft_zmq.client import DEFAULT_TIMEOUT_S, command_line
 from raft_zmq.client.command_line import CommandGroup
 
@@ -55,7 +55,7 @@ def raftctl(context: click.Context, config: Path | None, timeout_s: float) -> No
     Exit codes: 0 success, 1 condition not met (such as a missing key or a failed compare-and-swap), 2 invalid usage or
     configuration, 3 timeout. After a timeout, the error message says whether a write may still have been applied.
     """
-    control = context.ensure_object(Control)
+    control = context.ensure_object(GlobalOptions)
     control.config = config
     control.timeout_s = timeout_s
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import click
 
 from raft_zmq.cli import supervisor
-from raft_zmq.cli.context import Control, pass_control
+from raft_zmq.cli.context import GlobalOptions, pass_control
 from raft_zmq.client.lock import DEFAULT_TTL_S, VALID_SHARE, Lock
 from raft_zmq.errors import LockBusyError, LockLostError, SettingsError
 from raft_zmq.monotonic import monotonic_s
@@ -55,7 +55,7 @@ _exit_code_option = partial(click.option, type=click.IntRange(0, 255), default=1
 @_exit_code_option("--lost-exit-code", help="Exit code if the lock may have been lost.")
 @pass_control
 def lock(
-    control: Control,
+    control: GlobalOptions,
     name: str,
     command: tuple[str, ...],
     ttl_s: float,

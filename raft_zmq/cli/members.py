@@ -3,7 +3,7 @@
 import click
 import msgspec
 
-from raft_zmq.cli.context import Control, json_option, pass_control
+from raft_zmq.cli.context import GlobalOptions, json_option, pass_control
 from raft_zmq.cli.tables import list_members, members_table
 from raft_zmq.client.command_line import CommandGroup
 from raft_zmq.settings import parse_members
@@ -27,7 +27,7 @@ def members(context: click.Context) -> None:
 @members.command("list")
 @json_option
 @pass_control
-def show(control: Control) -> None:
+def show(control: GlobalOptions) -> None:
     """List the members and their replication progress."""
     status = control.client().status()
     control.show(list_members(status), members_table(status))
@@ -37,7 +37,7 @@ def show(control: Control) -> None:
 @click.argument("servers", nargs=-1, required=True, metavar=f"{_MEMBER}...")
 @click.option("--learner", is_flag=True, help="Keep the new members as learners.")
 @pass_control
-def add(control: Control, servers: tuple[str, ...], learner: bool) -> None:
+def add(control: GlobalOptions, servers: tuple[str, ...], learner: bool) -> None:
     """Add nodes to the cluster.
 
     The nodes must already be running with empty data directories. They start as learners and become voters once they
@@ -52,7 +52,7 @@ def add(control: Control, servers: tuple[str, ...], learner: bool) -> None:
 @members.command()
 @click.argument("nodes", nargs=-1, required=True, metavar="ID...")
 @pass_control
-def promote(control: Control, nodes: tuple[str, ...]) -> None:
+def promote(control: GlobalOptions, nodes: tuple[str, ...]) -> None:
     """Promote learners to voters now.
 
     The leader rejects a learner that has not caught up.
@@ -64,7 +64,7 @@ def promote(control: Control, nodes: tuple[str, ...]) -> None:
 @members.command()
 @click.argument("nodes", nargs=-1, required=True, metavar="ID...")
 @pass_control
-def remove(control: Control, nodes: tuple[str, ...]) -> None:
+def remove(control: GlobalOptions, nodes: tuple[str, ...]) -> None:
     """Remove nodes from the cluster.
 
     A leader that is being removed remains leader until the change is committed.
@@ -80,7 +80,7 @@ def remove(control: Control, nodes: tuple[str, ...]) -> None:
 )
 @click.option("--remove", "removed", multiple=True, metavar="ID", help="Node to remove; may be repeated.")
 @pass_control
-def change(control: Control, added: tuple[str, ...], promoted: tuple[str, ...], removed: tuple[str, ...]) -> None:
+def change(control: GlobalOptions, added: tuple[str, ...], promoted: tuple[str, ...], removed: tuple[str, ...]) -> None:
     """Add, promote and remove nodes in a single change."""
     if not (added or promoted or removed):
         raise click.UsageError("No change given. Use --add, --promote or --remove.")

@@ -5,7 +5,7 @@ import sys
 
 import click
 
-from raft_zmq.cli.context import Control, pass_control, wait_for_leader
+from raft_zmq.cli.context import GlobalOptions, pass_control, wait_for_leader
 from raft_zmq.client.survey import Surveyed
 from raft_zmq.errors import NotDoneError, SettingsError
 from raft_zmq.wire.client_messages import NodeStatus, RecoverCluster
@@ -17,7 +17,7 @@ KEYS_PER_S = 20_000  # … time to rebuild its data twice
 @click.command()
 @click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
 @pass_control
-def recover(control: Control, yes: bool) -> None:
+def recover(control: GlobalOptions, yes: bool) -> None:
     """Recover a cluster that has permanently lost quorum.
 
     Use this when half or more of the voters have lost their disks. The command chooses the running node with the most
@@ -87,7 +87,7 @@ def _explain(nodes: list[Surveyed], chosen: NodeStatus) -> None:
     )
 
 
-def _copy_command(control: Control, node_id: str) -> str:
+def _copy_command(control: GlobalOptions, node_id: str) -> str:
     """Return the command that backs up the node's data, including from inside a pod."""
     if control.config is None:
         return f"(umask 077; kubectl exec {node_id} -n NAMESPACE -- raftctl backup --node {node_id} - > last.backup)"

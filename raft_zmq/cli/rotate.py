@@ -5,7 +5,7 @@ from pathlib import Path
 
 import click
 
-from raft_zmq.cli.context import Control, check_no_terminal, pass_control
+from raft_zmq.cli.context import GlobalOptions, check_no_terminal, pass_control
 from raft_zmq.cli.node_config import connection_settings, settings_option
 from raft_zmq.cli.rotating_nodes import RotatingNodes
 from raft_zmq.cli.secret_stores import KubernetesSecret, SecretFile
@@ -35,7 +35,7 @@ _CLIENTS_WAIT_S = OLD_KEY_SHOWN_S + 15  # a client that has just been replaced m
 @click.option("--force", is_flag=True, help="Continue although clients may still need an old key.")
 @pass_control
 def rotate(
-    control: Control, step: str, settings_file: Path | None, *, secret_json: bool, wait_s: float, force: bool
+    control: GlobalOptions, step: str, settings_file: Path | None, *, secret_json: bool, wait_s: float, force: bool
 ) -> None:
     """Perform a step of a rotation of the cluster secret.
 

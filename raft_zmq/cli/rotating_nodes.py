@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 
 import click
 
-from raft_zmq.cli.context import Control
+from raft_zmq.cli.context import GlobalOptions
 from raft_zmq.cli.node_config import config_with_keys
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.survey import Surveyed, surveys_until_one_responds
@@ -23,7 +23,7 @@ Nodes = Sequence[Surveyed]
 class RotatingNodes:
     """Asks all members for their status, with the keys of the secrets that they should have."""
 
-    def __init__(self, control: Control, settings: Settings, secrets: Secrets) -> None:
+    def __init__(self, control: GlobalOptions, settings: Settings, secrets: Secrets) -> None:
         public_keys = key_folder.node_public_keys(secrets)
         config = config_with_keys(settings, ClientKeys(node_pair(secrets.used), public_keys))
         self._secrets = secrets

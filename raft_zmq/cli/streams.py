@@ -7,7 +7,7 @@ from typing import BinaryIO
 import click
 import msgspec
 
-from raft_zmq.cli.context import Control, check_no_terminal, json_option, pass_control
+from raft_zmq.cli.context import GlobalOptions, check_no_terminal, json_option, pass_control
 from raft_zmq.cli.escapes import json_fields, one_line, printable
 from raft_zmq.cli.saved_pairs import SavedPair, SavedPairs
 from raft_zmq.cli.values import encoded, value_command
@@ -26,7 +26,7 @@ _BATCH_BYTES = 1 << 20  # of one transaction, unless a single value is larger
 @click.option("--after", metavar="KEY", type=encoded, default="", show_default=False, help="Start after this key.")
 @json_option
 @pass_control
-def scan(control: Control, prefix: bytes, limit: int | None, after: bytes) -> None:
+def scan(control: GlobalOptions, prefix: bytes, limit: int | None, after: bytes) -> None:
     """Print keys and values in key order, one pair per line.
 
     With PREFIX, only keys that start with it are printed. Control characters are escaped, such as \\n for a newline.
@@ -69,7 +69,7 @@ def _print_array(parts: Iterable[list[dict[str, str | None]]]) -> None:
 @click.argument("file", type=click.File("rb"), default="-")
 @json_option
 @pass_control
-def import_(control: Control, file: BinaryIO) -> None:
+def import_(control: GlobalOptions, file: BinaryIO) -> None:
     """Put the keys that `raftctl --json scan` has printed.
 
     Reads FILE, or standard input. Existing keys are overwritten, and others stay. Keys that belonged to a lock are
@@ -126,7 +126,7 @@ def _batches(pairs: Iterable[SavedPair]) -> Iterator[list[SavedPair]]:
 )
 @json_option
 @pass_control
-def watch(control: Control, prefix: bytes, after: int | None) -> None:
+def watch(control: GlobalOptions, prefix: bytes, after: int | None) -> None:
     """Stream changes to the keys that start with PREFIX.
 
     Each line contains the revision, the operation (put or delete), the key and the new value. The command runs until

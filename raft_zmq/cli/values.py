@@ -8,7 +8,7 @@ from itertools import takewhile
 
 import click
 
-from raft_zmq.cli.context import Control, check_no_terminal, json_option, pass_control
+from raft_zmq.cli.context import GlobalOptions, check_no_terminal, json_option, pass_control
 from raft_zmq.cli.escapes import json_fields, printable, readable
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import RaftLabError
@@ -66,7 +66,7 @@ def _key_command(function: Callable[..., None]) -> click.Command:
 
 @_key_command
 @click.argument("value", type=_value)
-def put(control: Control, key: bytes, value: bytes) -> None:
+def put(control: GlobalOptions, key: bytes, value: bytes) -> None:
     """Set KEY to VALUE.
 
     If VALUE is "-", it is read from standard input. If KEY or VALUE starts with two hyphens, put `--` before KEY.
@@ -77,7 +77,7 @@ def put(control: Control, key: bytes, value: bytes) -> None:
 
 @_key_command
 @click.option("--raw", is_flag=True, help="Print the exact bytes of the value, without a trailing newline.")
-def get(control: Control, raw: bool, key: bytes) -> None:
+def get(control: GlobalOptions, raw: bool, key: bytes) -> None:
     """Print the value of KEY.
 
     Text values are printed with a trailing newline. Binary values are written unchanged to a file or pipe, and escaped
@@ -102,7 +102,7 @@ def get(control: Control, raw: bool, key: bytes) -> None:
 @click.option("--all", "everything", is_flag=True, help="Delete all keys; omit KEY.")
 @json_option
 @pass_control
-def delete(control: Control, key: bytes | None, prefix: bool, everything: bool) -> None:
+def delete(control: GlobalOptions, key: bytes | None, prefix: bool, everything: bool) -> None:
     """Delete KEY and print whether it existed.
 
     --prefix and --all delete in batches of 1,000 keys. Each batch is atomic, but not the whole command.
@@ -123,7 +123,7 @@ def delete(control: Control, key: bytes | None, prefix: bool, everything: bool) 
 @_key_command
 @click.option("--absent", is_flag=True, help="Set KEY only if it does not exist; omit EXPECTED.")
 @click.argument("values", nargs=-1, required=True, metavar="[EXPECTED] VALUE")
-def cas(control: Control, absent: bool, key: bytes, values: tuple[str, ...]) -> None:
+def cas(control: GlobalOptions, absent: bool, key: bytes, values: tuple[str, ...]) -> None:
     """Set KEY to VALUE if its current value is EXPECTED.
 
     This is an atomic compare-and-swap. If the current value is different, the command changes nothing and exits with 1.
@@ -155,7 +155,7 @@ def _whitespace_hint(client: RaftClient, key: bytes, expected: bytes) -> str:
 
 @_key_command
 @click.argument("value", type=_value)
-def append(control: Control, key: bytes, value: bytes) -> None:
+def append(control: GlobalOptions, key: bytes, value: bytes) -> None:
     """Append VALUE to the value of KEY.
 
     Prints the new length in bytes. If VALUE is "-", it is read from standard input.
@@ -166,7 +166,7 @@ def append(control: Control, key: bytes, value: bytes) -> None:
 
 @_key_command
 @click.argument("amount", type=click.IntRange(-(2**63), 2**63 - 1), default=1)
-def incr(control: Control, key: bytes, amount: int) -> None:
+def incr(control: GlobalOptions, key: bytes, amount: int) -> None:
     """Add AMOUNT (default: 1) to the integer at KEY.
 
     Prints the new number.

@@ -13,7 +13,7 @@ from raft_zmq.client.race import Race
 from raft_zmq.errors import OutcomeUnknownError
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.transport import families, sockets
-from raft_zmq.transport.monitor import Change
+from raft_zmq.transport.monitor import ConnectionChange
 from raft_zmq.transport.on_demand import BACKGROUND_RETRY_S, OnDemandConnection
 from raft_zmq.transport.poller import Polled, Poller
 from raft_zmq.wire.client_messages import Response, Status
@@ -24,7 +24,7 @@ SHORTCUT_PAUSE_S = 10.0  # after one that has failed, because each replaced link
 _SPARE_PROBE = Status(0)  # no call has this ID
 
 Received = tuple[OnDemandConnection, list[Response]]
-Changed = tuple[OnDemandConnection, Change]
+Changed = tuple[OnDemandConnection, ConnectionChange]
 
 
 class Links:
@@ -206,15 +206,15 @@ class Links:
         self._poller.recheck(link.monitor.socket)
         broken_at = link.monitor.broken_at
         changes = link.changes()
-        if Change.REJECTED in changes or link.monitor.broken_at != broken_at:
+        if ConnectionChange.REJECTED in changes or link.monitor.broken_at != broken_at:
             self.key_file.note_failure()
         if link is self._links.get(link.address):
             self._update_missing(link, now)
             return [(link, change) for change in changes]
 
-        if Change.CONNECTED in changes:
+        if ConnectionChange.CONNECTED in changes:
             link.send([_SPARE_PROBE])
-        return [(link, change) for change in changes if change is Change.STOPPED]
+        return [(link, change) for change in changes if change is ConnectionChange.STOPPED]
 
     def _update_missing(self, link: OnDemandConnection, now: float) -> None:
         if link.connected:
@@ -235,7 +235,7 @@ class Links:
         self._links[address] = winner
         self._update_missing(winner, now)
         self._close(link)
-        return [(link, Change.LOST)]
+        return [(link, ConnectionChange.LOST)]
 
     def _open(self, address: str, ip_address: str = "") -> OnDemandConnection:
         keys, host = self.key_file.keys, self._host

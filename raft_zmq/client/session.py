@@ -11,7 +11,7 @@ NONCE_BYTES = 16
 _encode = msgspec.msgpack.Encoder().encode
 
 
-class Session(msgspec.Struct, eq=False):
+class ClientSession(msgspec.Struct, eq=False):
     """An open session, and its latest number. `session_id` is the response to the command of `opening`."""
 
     session_id: int

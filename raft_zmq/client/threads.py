@@ -93,7 +93,7 @@ class _Job:
         raise NotImplementedError
 
 
-class Claim(_Job):
+class LockKeeper(_Job):
     """Acquires, renews and releases a lock over one connection, so that no renewal can overtake the release."""
 
     def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, lock: Lock, wait_s: float) -> None:
@@ -297,7 +297,7 @@ def _release_locks() -> None:
     """
     report = threading.excepthook
     threading.excepthook = lambda ended: None if ended.exc_type in (LockLostError, NotDoneError) else report(ended)
-    _close({job.scope for job in _jobs.copy() if isinstance(job, Claim) and job.scope.host is REAL_HOST})
+    _close({job.scope for job in _jobs.copy() if isinstance(job, LockKeeper) and job.scope.host is REAL_HOST})
 
 
 _jobs: dict[_Job, None] = {}  # running in this process, in order

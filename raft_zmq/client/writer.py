@@ -15,7 +15,7 @@ import msgspec
 from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.checks import expect, output_of
 from raft_zmq.client.engine import Engine
-from raft_zmq.client.session import NONCE_BYTES, Session, opening
+from raft_zmq.client.session import NONCE_BYTES, ClientSession, opening
 from raft_zmq.client.steps import Steps
 from raft_zmq.errors import NotDoneError, RaftLabError, RejectedError
 from raft_zmq.wire import client_messages as wire
@@ -40,7 +40,7 @@ class _Write(msgspec.Struct, eq=False):
 class Writer:
     """Sends the writes of one engine in order, and opens the session that they need."""
 
-    def __init__(self, engine: Engine, session: Session | None = None) -> None:
+    def __init__(self, engine: Engine, session: ClientSession | None = None) -> None:
         self.engine = engine
         self.now_s = engine.host.now_s
         self.session = session  # the owner may replace it while no step runs
@@ -177,7 +177,7 @@ class Writer:
         try:
             if call.error is not None:
                 raise call.error
-            self.session = self.session or Session(expect(output_of(call.body), int))
+            self.session = self.session or ClientSession(expect(output_of(call.body), int))
             self._nonce = b""
         except NotDoneError:  # each write has a timeout of its own
             pass

@@ -23,10 +23,10 @@ from raft_zmq.errors import SettingsError, fix_access
 from raft_zmq.keys.pairs import (
     NODE,
     ClientKeys,
+    ClientRole,
     ClientUser,
     KeyPair,
     NodeKeys,
-    Role,
     checked_name,
     client_pair,
     inquiry_pair,
@@ -56,13 +56,13 @@ class Secrets(NamedTuple):
 class ClientRecord(msgspec.Struct, forbid_unknown_fields=True):
     """One client in clients.yaml."""
 
-    role: Role
+    role: ClientRole
 
 
 class _ListedClient(msgspec.Struct):
     """A client in clients.yaml as written by any version. Older versions also listed its public keys."""
 
-    role: Role
+    role: ClientRole
 
 
 class KeyRing:
@@ -99,7 +99,7 @@ class KeyRing:
         if client is not None and client.name not in self.revoked:
             return client
         name = client.name if client else current.revoked_keys.get(key)
-        return ClientUser(name, Role.NONE) if name else None
+        return ClientUser(name, ClientRole.NONE) if name else None
 
 
 def _content(folder: Path) -> list[bytes]:
@@ -120,7 +120,7 @@ def is_outdated(folder: Path) -> bool:
     return (folder / "service.secret").exists() and not (folder / SECRET_FILE).exists()
 
 
-def generate(folder: Path, clients: Mapping[str, Role]) -> list[str]:
+def generate(folder: Path, clients: Mapping[str, ClientRole]) -> list[str]:
     """Write a new cluster secret, add `clients` to the client list, and return the names on it.
 
     Clients that are already listed, for example by an older version, keep their roles. Raises SettingsError if the
@@ -168,7 +168,7 @@ def load_node_keys(folder: Path, revoked_in_log: Iterable[str] = ()) -> NodeKeys
     new_keys: dict[str, KeyPair] = {}
     revoked: set[str] = set()
     for name, record in _current_clients(folder).items():
-        if record.role is Role.NONE:
+        if record.role is ClientRole.NONE:
             revoked.add(name)
             continue
         pairs = [client_pair(secret, checked_name(name)) for secret in found.accepted]
@@ -187,7 +187,7 @@ def load_node_keys(folder: Path, revoked_in_log: Iterable[str] = ()) -> NodeKeys
 
 
 def _current_clients(folder: Path) -> dict[str, ClientRecord]:
-    return read_clients(folder) | dict.fromkeys(_revoked(folder), ClientRecord(Role.NONE))
+    return read_clients(folder) | dict.fromkeys(_revoked(folder), ClientRecord(ClientRole.NONE))
 
 
 def node_public_keys(found: Secrets) -> tuple[bytes, ...]:
@@ -205,7 +205,7 @@ def load_client_keys(folder: Path, name: str) -> ClientKeys:
         if (folder / "..data").exists():  # the kubelet updates a mounted volume by replacing this link
             fix = f"After you set the Helm value auth.clients.{name}.role, wait up to two minutes and try again."
         raise SettingsError(f"{file} does not list client {name}. {fix}")
-    if record.role is Role.NONE:
+    if record.role is ClientRole.NONE:
         raise SettingsError(
             f"Client {name} is revoked in {folder}. Add a client with a new name, for example `{name}-2: "
             f"{{role: read-write}}`."

@@ -30,7 +30,7 @@ class KeyPair(msgspec.Struct, frozen=True):
         return f"KeyPair(public={self.public!r}, secret=<hidden>)"
 
 
-class Role(enum.StrEnum):
+class ClientRole(enum.StrEnum):
     """The permissions of a client. ADMIN also allows membership changes, transfers, snapshots and faults.
 
     NONE marks a revoked client. Its entry must remain, because a new client with that name would get the old key.
@@ -46,11 +46,13 @@ class ClientUser(msgspec.Struct, frozen=True):
     """An accepted client."""
 
     name: str
-    role: Role
+    role: ClientRole
 
 
-ANONYMOUS = ClientUser("anonymous", Role.ADMIN)  # every client, when auth is "none"
-NODE = ClientUser("(node)", Role.ADMIN)  # `raftctl` with the cluster secret; no client can have or revoke this name
+ANONYMOUS = ClientUser("anonymous", ClientRole.ADMIN)  # every client, when auth is "none"
+NODE = ClientUser(
+    "(node)", ClientRole.ADMIN
+)  # `raftctl` with the cluster secret; no client can have or revoke this name
 
 
 class ClientKeys(msgspec.Struct, frozen=True):

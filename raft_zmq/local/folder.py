@@ -11,7 +11,7 @@ import yaml
 from raft_zmq.client import config
 from raft_zmq.errors import SettingsError
 from raft_zmq.keys import key_folder
-from raft_zmq.keys.pairs import ClientKeys, Role
+from raft_zmq.keys.pairs import ClientKeys, ClientRole
 from raft_zmq.local.ports import HOST, free_ports
 from raft_zmq.own_files import make_directory, replacing
 from raft_zmq.yaml_file import read_yaml
@@ -82,7 +82,7 @@ def create_keys(directory: Path, revoked: Collection[str] = ()) -> None:
     keys = directory / "keys"
     if not keys.exists() or key_folder.is_outdated(keys):
         names = itertools.chain([ADMIN], (f"{ADMIN}-{number}" for number in itertools.count(2)))
-        key_folder.generate(keys, {next(name for name in names if name not in revoked): Role.ADMIN})
+        key_folder.generate(keys, {next(name for name in names if name not in revoked): ClientRole.ADMIN})
 
 
 def load(directory: Path) -> LocalCluster:
@@ -113,7 +113,7 @@ def write_client_config(directory: Path, cluster: LocalCluster) -> None:
 
 def _admin_keys(keys: Path) -> ClientKeys:
     """Return the keys of ADMIN, or else those of the first client with the admin role."""
-    admins = [name for name, record in key_folder.read_clients(keys).items() if record.role is Role.ADMIN]
+    admins = [name for name, record in key_folder.read_clients(keys).items() if record.role is ClientRole.ADMIN]
     return key_folder.load_client_keys(keys, admins[0] if admins and ADMIN not in admins else ADMIN)
 
 

@@ -4,7 +4,7 @@ import math
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.keys.key_folder import KeyRing
-from raft_zmq.node.network import Network
+from raft_zmq.node.network import NodeNetwork
 from raft_zmq.node.new_keys import NewKeys
 from raft_zmq.node.worker import Worker
 from raft_zmq.observability.log import EventLog
@@ -20,7 +20,7 @@ class KeyWatch:
     """
 
     def __init__(
-        self, keys: KeyRing, network: Network, requests: Requests, new_keys: NewKeys, worker: Worker, log: EventLog
+        self, keys: KeyRing, network: NodeNetwork, requests: Requests, new_keys: NewKeys, worker: Worker, log: EventLog
     ) -> None:
         self._keys = keys
         self._network = network

@@ -36,7 +36,7 @@ class Arrivals(NamedTuple):
     mailbox: bool
 
 
-class Network:
+class NodeNetwork:
     """A node's network I/O, used only by the loop's thread. `peer_lost` is called when a member disconnects."""
 
     def __init__(

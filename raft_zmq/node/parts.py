@@ -28,7 +28,7 @@ from raft_zmq.node.key_watch import KeyWatch
 from raft_zmq.node.lag_watch import LagWatch
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import MemoryWatch
-from raft_zmq.node.network import Network
+from raft_zmq.node.network import NodeNetwork
 from raft_zmq.node.new_keys import NewKeys
 from raft_zmq.node.pace_watch import PaceWatch
 from raft_zmq.node.readiness import Readiness
@@ -205,7 +205,7 @@ class Parts:
 
     def _open_network(self) -> None:
         settings, host = self.settings, self.host
-        self.network = Network(
+        self.network = NodeNetwork(
             settings,
             self.storage.identity.incarnation,
             self.addresses,

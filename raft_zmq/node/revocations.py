@@ -13,7 +13,7 @@ from raft_zmq.core import inputs
 from raft_zmq.core.interface import RaftCore, Role, Status
 from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.keys.key_folder import KeyRing
-from raft_zmq.node.network import Network
+from raft_zmq.node.network import NodeNetwork
 from raft_zmq.observability.log import EventLog
 from raft_zmq.requests.requests import Requests
 from raft_zmq.state_machine.replica import Replica
@@ -29,7 +29,7 @@ class Revocations:
     """Passes the revocations in this node's clients.yaml to the leader, and enforces those in the log."""
 
     def __init__(
-        self, keys: KeyRing, raft: RaftCore, replica: Replica, requests: Requests, network: Network, log: EventLog
+        self, keys: KeyRing, raft: RaftCore, replica: Replica, requests: Requests, network: NodeNetwork, log: EventLog
     ) -> None:
         self._keys = keys
         self._raft = raft

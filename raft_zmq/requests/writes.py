@@ -31,7 +31,7 @@ from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 
 _OPENING_BYTES = 128  # fits any valid OpenSession; urgent commands have no limit in bytes
 
-command_of: Callable[[Pending], bytes] = attrgetter("request.command")  # of a write that `Writes.add` has accepted
+command_of: Callable[[Pending], bytes] = attrgetter("request.command")  # of a write that `WriteQueue.add` has accepted
 
 
 class MemoryShortage(NamedTuple):
@@ -41,7 +41,7 @@ class MemoryShortage(NamedTuple):
     allows_deletes: bool = True
 
 
-class Writes:
+class WriteQueue:
     """A node's queue of unproposed writes. It accepts only commands that every member can apply.
 
     `protocol_version` returns the cluster's protocol version. `is_store` is true for a key-value store, and

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from raft_zmq.storage.disk import Bytes, Disk
 
 
-class Write(NamedTuple):
+class UnsyncedWrite(NamedTuple):
     """An unsynced write, with the previous file size and the bytes that it overwrote."""
 
     offset: int
@@ -22,7 +22,7 @@ class ForgetfulDisk(Disk):
     """Keeps an undo log of each file's writes since its last sync."""
 
     def __init__(self) -> None:
-        self._unsynced: dict[int, list[Write]] = defaultdict(list)  # by inode
+        self._unsynced: dict[int, list[UnsyncedWrite]] = defaultdict(list)  # by inode
         self._descriptors: dict[int, int] = {}  # duplicates, so that these inodes are not reused
 
     def pwrite(self, descriptor: int, data: Bytes, offset: int) -> int:
@@ -31,7 +31,7 @@ class ForgetfulDisk(Disk):
         replaced = os.pread(descriptor, len(data), offset) if offset < file.st_size else b""
         if file.st_ino not in self._descriptors:
             self._descriptors[file.st_ino] = os.dup(descriptor)
-        self._unsynced[file.st_ino].append(Write(offset, len(data), file.st_size, replaced))
+        self._unsynced[file.st_ino].append(UnsyncedWrite(offset, len(data), file.st_size, replaced))
         return super().pwrite(descriptor, data, offset)
 
     def fdatasync(self, descriptor: int) -> None:

@@ -9,7 +9,7 @@ import zmq
 from raft_zmq.errors import PeerError
 from raft_zmq.keys import proof
 from raft_zmq.keys.key_folder import KeyRing
-from raft_zmq.keys.pairs import ANONYMOUS, OLD_KEY_SHOWN_S, ClientUser, Role
+from raft_zmq.keys.pairs import ANONYMOUS, OLD_KEY_SHOWN_S, ClientRole, ClientUser
 from raft_zmq.settings import Settings
 from raft_zmq.transport import sockets
 from raft_zmq.transport.connections import Connections
@@ -28,7 +28,10 @@ _FRAMES = 2  # the header and the requests
 _RESPONSES_BYTES_MAX = 1 << 20  # per batch of responses, because clients limit the frame size
 
 _READS = frozenset({wire.Read, wire.Watch, wire.AwaitLock, wire.GetHolder, wire.Status, wire.LogRange})
-_ALLOWED: dict[Role, frozenset[type]] = {Role.READ_ONLY: _READS, Role.READ_WRITE: _READS | {wire.Write}}
+_ALLOWED: dict[ClientRole, frozenset[type]] = {
+    ClientRole.READ_ONLY: _READS,
+    ClientRole.READ_WRITE: _READS | {wire.Write},
+}
 
 
 class ClientPort:
@@ -141,11 +144,11 @@ class ClientPort:
         except PeerError:
             requests, rejections = codec.sort_requests(frames[1].buffer)
             self._reject(routing_id, user.name, "bad_request", *rejections)
-        if user.role is Role.NONE:  # its connection is older than the revocation
+        if user.role is ClientRole.NONE:  # its connection is older than the revocation
             rejections = [wire.revoked(request.request_id, user.name) for request in requests]
             self._reject(routing_id, user.name, "revoked_key", *rejections)
             return None
-        if user.role is not Role.ADMIN:
+        if user.role is not ClientRole.ADMIN:
             requests = self._permitted(routing_id, user, requests)
         self._counters.requests_received += len(requests)
         return (routing_id, user.name, requests) if requests else None
@@ -198,7 +201,7 @@ class ClientPort:
             if kind in _ALLOWED[user.role]:
                 allowed.append(request)
             else:
-                needed = Role.READ_WRITE if kind in _ALLOWED[Role.READ_WRITE] else Role.ADMIN
+                needed = ClientRole.READ_WRITE if kind in _ALLOWED[ClientRole.READ_WRITE] else ClientRole.ADMIN
                 found = f"{kind.__name__} requires the {needed} role, but client {user.name} has the {user.role} role."
                 rejected.append(
                     wire.Rejected(request.request_id, "not_allowed", f"{found} Use a client with that role.")

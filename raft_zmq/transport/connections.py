@@ -12,7 +12,7 @@ from collections.abc import Callable
 
 import zmq
 
-from raft_zmq.keys.pairs import ClientUser, Role
+from raft_zmq.keys.pairs import ClientRole, ClientUser
 from raft_zmq.transport import sockets
 from raft_zmq.transport.monitor import Monitor
 
@@ -40,7 +40,7 @@ class Connections:
         """Count a new connection, unless the client has its share of the file descriptors."""
         self.update()
         held = self._identified[client.name] + self._silent[client.name]
-        from_reserve = client.role is Role.ADMIN and held < ADMIN_CONNECTIONS
+        from_reserve = client.role is ClientRole.ADMIN and held < ADMIN_CONNECTIONS
         free = sockets.files_for_clients(self._used_files(), from_reserve=from_reserve)
         if held >= HELD_PER_FREE_MAX * free:
             return False

@@ -11,7 +11,7 @@ import zmq
 from raft_zmq.errors import PeerError, SettingsError
 from raft_zmq.keys.pairs import ClientKeys
 from raft_zmq.transport import families, sockets
-from raft_zmq.transport.monitor import Change, ConnectionMonitor
+from raft_zmq.transport.monitor import ConnectionChange, ConnectionMonitor
 from raft_zmq.wire import codec
 from raft_zmq.wire.client_messages import Request, Response
 from raft_zmq.wire.frames import PROTOCOL_VERSION, ClientHeader
@@ -41,7 +41,7 @@ class Connection:
         self.address = address
         self._keys = keys
         self._key_in_turn = 0
-        self.search: families.Search | None = None  # the latest one that this connection has joined
+        self.search: families.AddressSearch | None = None  # the latest one that this connection has joined
         # When to call `uses_wrong_address` next.
         self.check_address_at = clock() + _CHECK_ADDRESS_S if families.is_name(address) else math.inf
         self.socket = sockets.new_socket(context, zmq.DEALER, sockets.io_thread_for(context, address))
@@ -86,7 +86,7 @@ class Connection:
             return False
         return True
 
-    def changes(self) -> list[Change]:
+    def changes(self) -> list[ConnectionChange]:
         """Return the connection changes since the last call, oldest first, without blocking."""
         changes = self.monitor.changes()
         if self.turn_to_next_key():

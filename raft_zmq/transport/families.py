@@ -14,7 +14,7 @@ _CONNECT_TIMEOUT_S = 2.0  # per address
 
 _ipv6_by_address: dict[str, bool] = {}  # results of the searches in this process
 _lookup_errors: dict[str, str] = {}  # by address, if its latest lookup failed
-_searches: dict[str, Search] = {}  # the latest one, by address
+_searches: dict[str, AddressSearch] = {}  # the latest one, by address
 
 
 def is_name(address: str) -> bool:
@@ -31,7 +31,7 @@ def prefers_ipv6(address: str) -> bool:
     return _ipv6_by_address.get(address, _host(address) != "localhost")  # forwarded ports often listen on IPv4 only
 
 
-class Search:
+class AddressSearch:
     """Tries all addresses of a host in a thread, because a DNS lookup can take seconds."""
 
     def __init__(self, address: str) -> None:
@@ -49,11 +49,11 @@ class Search:
                     _ipv6_by_address[address] = connection.family == socket.AF_INET6
 
 
-def search(address: str) -> Search:
+def search(address: str) -> AddressSearch:
     """Start a search for "host:port", or return the running one, which all connections of this process share."""
     latest = _searches.get(address)
     if latest is None or not latest.thread.is_alive():
-        latest = _searches[address] = Search(address)
+        latest = _searches[address] = AddressSearch(address)
         with contextlib.suppress(RuntimeError):  # no more threads, for example while the program exits
             latest.thread.start()
     return latest

@@ -13,7 +13,7 @@ import zmq
 from raft_zmq.transport.sockets import Socket, is_readable
 
 
-class Change(enum.Enum):
+class ConnectionChange(enum.Enum):
     """A change in connection state."""
 
     CONNECTED = "connected"  # and the handshake has succeeded
@@ -115,19 +115,19 @@ class ConnectionMonitor(Monitor):
         self.connect_s = math.inf
         self._created_at = clock()
 
-    def changes(self) -> list[Change]:
+    def changes(self) -> list[ConnectionChange]:
         """Return the changes since the last call, oldest first, up to a limit. Never blocks."""
-        changes: list[Change] = []
+        changes: list[ConnectionChange] = []
         for _ in range(_EVENTS_PER_CALL):
             if not is_readable(self.socket):
                 break
             event, value = self.read()
-            change = Change.STOPPED if event == zmq.EVENT_CONNECT_RETRIED else self._note(event, value)
+            change = ConnectionChange.STOPPED if event == zmq.EVENT_CONNECT_RETRIED else self._note(event, value)
             if change:
                 changes.append(change)
         return changes
 
-    def _note(self, event: int, value: int) -> Change | None:
+    def _note(self, event: int, value: int) -> ConnectionChange | None:
         self.changed_at = self._clock()
         self.connect_s = min(self.connect_s, self.changed_at - self._created_at)
         was_connected = self.connected
@@ -141,7 +141,7 @@ class ConnectionMonitor(Monitor):
             self.broken_handshakes += 1
             self.broken_at = self._clock()
         if self.connected:
-            return Change.CONNECTED
+            return ConnectionChange.CONNECTED
         if event == zmq.EVENT_HANDSHAKE_FAILED_AUTH:
-            return Change.OVER_LIMIT if value == ZAP_OVER_LIMIT else Change.REJECTED
-        return Change.LOST if was_connected else None
+            return ConnectionChange.OVER_LIMIT if value == ZAP_OVER_LIMIT else ConnectionChange.REJECTED
+        return ConnectionChange.LOST if was_connected else None

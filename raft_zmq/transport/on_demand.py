@@ -20,7 +20,7 @@ from raft_zmq.keys import proof
 from raft_zmq.keys.pairs import ClientKeys, KeyPair, inquiry_pair
 from raft_zmq.transport import families, sockets
 from raft_zmq.transport.dealer import ClientConnection
-from raft_zmq.transport.monitor import Change
+from raft_zmq.transport.monitor import ConnectionChange
 
 RETRY_S = 0.02  # between the starts of two attempts; it doubles …
 RETRY_S_MAX = 0.08  # … up to this limit
@@ -92,20 +92,24 @@ class OnDemandConnection(ClientConnection):
             return ""
         return self.search.ip_address
 
-    def changes(self) -> list[Change]:
+    def changes(self) -> list[ConnectionChange]:
         changes = self.monitor.changes()
         if self._keys and self._uses_retiring_key:
             changes = self._delay_until_proof(changes, self._keys.own)
         if self._is_inquiring:
-            changes = [Change.REVOKED if change is Change.OVER_LIMIT else change for change in changes]
-        elif self._keys and Change.REJECTED in changes:  # the next attempt asks why; the owner then replaces the link
+            changes = [
+                ConnectionChange.REVOKED if change is ConnectionChange.OVER_LIMIT else change for change in changes
+            ]
+        elif (
+            self._keys and ConnectionChange.REJECTED in changes
+        ):  # the next attempt asks why; the owner then replaces the link
             self._keys = msgspec.structs.replace(self._keys, own=inquiry_pair(self._keys.own))
             self._is_inquiring = True
-            changes.append(Change.STOPPED)
-        has_stopped = Change.STOPPED in changes
+            changes.append(ConnectionChange.STOPPED)
+        has_stopped = ConnectionChange.STOPPED in changes
         if self.turn_to_next_key():
-            changes.append(Change.STOPPED)
-        if Change.STOPPED in changes:
+            changes.append(ConnectionChange.STOPPED)
+        if ConnectionChange.STOPPED in changes:
             self.retry_at = self._attempted_at + self._retry_s
         if self._ip_address and self.connected:
             _shortcut_worked_at[self.address] = self._clock()
@@ -144,18 +148,18 @@ class OnDemandConnection(ClientConnection):
         sockets.use_io_thread(self.socket, sockets.io_thread_for(self.socket.context, self.target))
         super().connect()
 
-    def _delay_until_proof(self, changes: list[Change], own: KeyPair) -> list[Change]:
+    def _delay_until_proof(self, changes: list[ConnectionChange], own: KeyPair) -> list[ConnectionChange]:
         """Challenge the node of a new connection, and report CONNECTED only once it has answered."""
-        if Change.CONNECTED in changes:
+        if ConnectionChange.CONNECTED in changes:
             self.awaits_proof, self._challenge = True, os.urandom(proof.CHALLENGE_BYTES)
             self.send_frames((proof.PROOF, self._challenge))
-        changes = [change for change in changes if change is not Change.CONNECTED]
+        changes = [change for change in changes if change is not ConnectionChange.CONNECTED]
 
         if self.awaits_proof and sockets.is_readable(self.socket):
             received = self.socket.recv_multipart(zmq.DONTWAIT)
             if self.monitor.connected and received == [proof.PROOF, proof.answer(own, self._challenge)]:
                 self.awaits_proof = False
-                changes.append(Change.CONNECTED)
+                changes.append(ConnectionChange.CONNECTED)
         return changes
 
     @property

@@ -11,7 +11,7 @@ from raft_zmq.errors import PeerError
 from raft_zmq.keys.pairs import ClientKeys
 from raft_zmq.transport import sockets
 from raft_zmq.transport.dealer import Connection
-from raft_zmq.transport.monitor import Change
+from raft_zmq.transport.monitor import ConnectionChange
 from raft_zmq.wire import codec
 from raft_zmq.wire.frames import PeerHeader
 
@@ -48,7 +48,7 @@ class PeerLink(Connection):
         """Whether the right node is at the other end."""
         return self.reach.stage is Stage.REACHED
 
-    def changes(self) -> list[Change]:
+    def changes(self) -> list[ConnectionChange]:
         changes = super().changes()
         if changes:
             self.reach.changed(self._clock(), connected=self.connected)

@@ -19,7 +19,7 @@ from raft_zmq.keys.key_folder import KeyRing
 from raft_zmq.keys.pairs import ClientKeys
 from raft_zmq.settings import Settings
 from raft_zmq.transport import sockets
-from raft_zmq.transport.monitor import Change, ConnectionMonitor
+from raft_zmq.transport.monitor import ConnectionChange, ConnectionMonitor
 from raft_zmq.transport.peer_link import PeerLink
 from raft_zmq.transport.reader import Frame, MessageReader, user_key
 from raft_zmq.transport.rejections import PEERS, Rejections, TransportCounters
@@ -216,9 +216,9 @@ class PeerTransport:
 
     def _handle_changes(self, node_id: str, link: PeerLink) -> None:
         for change in link.changes():
-            if change is Change.REJECTED:
+            if change is ConnectionChange.REJECTED:
                 self._reject(node_id, "rejected_by_peer")
-            elif change is Change.CONNECTED:
+            elif change is ConnectionChange.CONNECTED:
                 self._greet(node_id)
             elif link.is_reported:
                 link.is_reported = False

@@ -12,7 +12,7 @@ import zmq
 from zmq.utils import z85
 
 from raft_zmq.keys.key_folder import KeyRing
-from raft_zmq.keys.pairs import ClientUser, Role
+from raft_zmq.keys.pairs import ClientRole, ClientUser
 from raft_zmq.transport.monitor import ZAP_OVER_LIMIT, ZAP_REVOKED
 from raft_zmq.transport.rejections import PEERS, Rejections, TransportCounters
 from raft_zmq.transport.sockets import Context, Socket, is_readable, open_files_max
@@ -51,7 +51,9 @@ class ZapHandler:
         routing_id, _, version, request_id, domain, address, _, _, public_key = request
         key, port = z85.encode(public_key).decode(), domain.decode()
         client = self._keys.client_of(key)
-        accepted = self._keys.is_node(key) if port == PEERS else client is not None and client.role is not Role.NONE
+        accepted = (
+            self._keys.is_node(key) if port == PEERS else client is not None and client.role is not ClientRole.NONE
+        )
         if client is not None and accepted and port != PEERS and not admit(client):
             self._counters.keys_rejected["too_many_connections"] += 1
             found = f"it has its share of the node's {open_files_max()} open files (ulimit -n)"

@@ -10,7 +10,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.base.texts import Text, to_json
 from raftlab.browser.playground import own_raft
 from raftlab.browser.playground.experiment_file import experiment_file
-from raftlab.browser.playground.plan import ActionName, Plan
+from raftlab.browser.playground.plan import ActionName, PlaygroundPlan
 from raftlab.browser.playground.recording import Playground, Records
 from raftlab.browser.playground.situations import COURSE, QuizQuestion
 
@@ -28,7 +28,7 @@ class Question(msgspec.Struct, frozen=True):
     many: bool
 
 
-class Answer(msgspec.Struct, frozen=True):
+class QuizAnswer(msgspec.Struct, frozen=True):
     """The correct answer, and whether the visitor chose it."""
 
     right: bool
@@ -41,11 +41,11 @@ class Update(msgspec.Struct, kw_only=True):
 
     restarted: bool
     records: Records
-    plan: Plan
+    plan: PlaygroundPlan
     own_raft: bool  # whether a server runs the visitor's class
     line: int  # where that class raised an exception, if it did
     task: Question | None = None
-    answer: Answer | None = None
+    answer: QuizAnswer | None = None
 
 
 class Bridge:
@@ -53,12 +53,12 @@ class Bridge:
 
     def __init__(self) -> None:
         self._make_raft: RaftFactory = Raft
-        self._playground = Playground(Plan())
+        self._playground = Playground(PlaygroundPlan())
         self._task: QuizQuestion | None = None
 
     def start(self, plan: str, until_s: float) -> str:
         """Start a new run and simulate it up to `until_s`. Raises msgspec.ValidationError."""
-        decoded = msgspec.json.decode(plan, type=Plan)
+        decoded = msgspec.json.decode(plan, type=PlaygroundPlan)
         if decoded.bug:
             self._make_raft = Raft  # the bug is in the built-in Raft
         self._playground = Playground(decoded, self._make_raft)
@@ -84,7 +84,7 @@ class Bridge:
         """Start a new run with the visitor's Raft ("" for the built-in one), or return why it cannot start."""
         try:
             make_raft = own_raft.factory(source, everywhere) if source else Raft
-            self._playground = Playground(Plan(), make_raft)
+            self._playground = Playground(PlaygroundPlan(), make_raft)
         except SettingsError as error:
             return _encode(own_raft.problem_of(error)).decode()
         self._make_raft = make_raft
@@ -107,7 +107,7 @@ class Bridge:
         right = set(found) == msgspec.json.decode(chosen, type=set[str])
         self._playground.world.play(self._task.show())
         why = Text(self._task.why, **self._task.parts)
-        return self._update(answer=Answer(right, tuple(map(str, found)), why))
+        return self._update(answer=QuizAnswer(right, tuple(map(str, found)), why))
 
     def experiment(self) -> str:
         """The run as an experiment file."""

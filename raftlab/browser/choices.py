@@ -3,7 +3,7 @@
 import msgspec
 
 from raftlab.browser.playground.demonstrations import demonstration
-from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.plan import PlaygroundPlan
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.simulation.core.known_bugs import BUGS
@@ -59,7 +59,7 @@ BUG_TITLES = {
 }
 
 
-class Choice(msgspec.Struct, frozen=True):
+class ExperimentChoice(msgspec.Struct, frozen=True):
     """An experiment and its title."""
 
     title: str
@@ -72,19 +72,19 @@ class InjectedBug(msgspec.Struct, frozen=True):
     name: str
     title: str
     description: str
-    plan: Plan
+    plan: PlaygroundPlan
 
 
 class Choices(msgspec.Struct, frozen=True):
     """The lists of the page."""
 
     first: int  # number of experiments in the first group
-    experiments: tuple[Choice, ...]
+    experiments: tuple[ExperimentChoice, ...]
     bugs: tuple[InjectedBug, ...]
 
 
 def choices() -> Choices:
-    experiments = tuple(Choice(title, catalog.read(catalog.find(name))) for name, title in TITLES.items())
+    experiments = tuple(ExperimentChoice(title, catalog.read(catalog.find(name))) for name, title in TITLES.items())
     described = {bug.name: bug.description for bug in BUGS}
     bugs = tuple(InjectedBug(name, title, described[name], demonstration(name)) for name, title in BUG_TITLES.items())
     return Choices(FIRST, experiments, bugs)

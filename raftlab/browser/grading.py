@@ -10,7 +10,7 @@ import msgspec
 from raft_zmq.errors import SettingsError
 from raftlab.base.texts import to_json
 from raftlab.browser.playground import own_raft
-from raftlab.learning.lessons.explain import Result
+from raftlab.learning.lessons.explain import ScenarioResult
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.last_events import last_events
 from raftlab.learning.lessons.marks import marks_of
@@ -60,7 +60,7 @@ def _course() -> Course:
     return Course(lessons, given.weights or {}, given.maximum) if is_whole else Course(lessons or LESSONS)
 
 
-def _progress(course: Course, results: Sequence[Result]) -> dict[str, object]:
+def _progress(course: Course, results: Sequence[ScenarioResult]) -> dict[str, object]:
     marks = marks_of(results, course.lessons)
     begun = [each for each in marks if each.lesson <= results[-1].lesson]
     points, possible = course.mark(marks)

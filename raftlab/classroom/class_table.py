@@ -41,7 +41,7 @@ from raftlab.classroom.similarity import Runs, similar
 from raftlab.classroom.spreadsheet import check_closed, newer_copies, write
 from raftlab.classroom.submissions import fingerprint
 from raftlab.classroom.workers import in_order
-from raftlab.learning.lessons.explain import Result
+from raftlab.learning.lessons.explain import ScenarioResult
 from raftlab.learning.lessons.marks import LessonMarks, marks_of
 from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import PROGRAMS
@@ -150,7 +150,7 @@ def _row(submission: Submission, digest: str, graded: grading.Graded, course: Co
     return row | ({ID: text_cell(printable(submission.id))} if submission.id else {})
 
 
-def _first_problem(results: Sequence[Result], marks: Sequence[LessonMarks], secret: str) -> str:
+def _first_problem(results: Sequence[ScenarioResult], marks: Sequence[LessonMarks], secret: str) -> str:
     for result in results:
         if result.failure and result.failure.attempted:
             reason = (result.failure.rule if secret else "") or result.failure.problem  # a secret hides the problem
@@ -159,7 +159,7 @@ def _first_problem(results: Sequence[Result], marks: Sequence[LessonMarks], secr
     return f"Lessons not attempted: {missing}" if missing else ""
 
 
-def _broken_rules(results: Sequence[Result]) -> str:
+def _broken_rules(results: Sequence[ScenarioResult]) -> str:
     """List the violated rules. Cluster failures after the first are omitted, because they usually share its cause."""
     failures = [(result, result.failure) for result in results if result.failure and result.failure.attempted]
     return " ".join(

@@ -4,14 +4,16 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from raftlab.base.texts import Text, translate
-from raftlab.learning.lessons.explain import HIDDEN, Result
+from raftlab.learning.lessons.explain import HIDDEN, ScenarioResult
 from raftlab.learning.lessons.marks import LessonMarks
 
 TITLE = Text("Automated feedback:")
 PART_CHARACTERS_MAX = 500  # the student's program controls the length of error messages
 
 
-def feedback(marks: Sequence[LessonMarks], results: Sequence[Result], notes: Sequence[str], language: str) -> str:
+def feedback(
+    marks: Sequence[LessonMarks], results: Sequence[ScenarioResult], notes: Sequence[str], language: str
+) -> str:
     """Build the feedback. `notes` say which file was graded, or why grading did not finish."""
     parts = [TITLE, *notes]
     for each in marks if results else ():
@@ -21,7 +23,7 @@ def feedback(marks: Sequence[LessonMarks], results: Sequence[Result], notes: Seq
     return as_paragraph(parts, language)
 
 
-def advice(marks: LessonMarks, results: Sequence[Result]) -> Iterator[str]:
+def advice(marks: LessonMarks, results: Sequence[ScenarioResult]) -> Iterator[str]:
     """Describe the first safety violation in an attempted lesson, or otherwise its first failure."""
     yield marks.warning
     failed = [(each.scenario, each.failure) for each in results if each.lesson == marks.lesson and each.failure]

@@ -18,7 +18,7 @@ from raftlab.classroom.exports import Submission
 from raftlab.classroom.similarity import Runs, runs_of
 from raftlab.classroom.submissions import find_raft, find_service, gather, guess_in
 from raftlab.learning.lessons.child import in_child
-from raftlab.learning.lessons.explain import Result
+from raftlab.learning.lessons.explain import ScenarioResult
 from raftlab.learning.lessons.grade import Lesson, run_all
 from raftlab.learning.mit.solution import defines_make, source_files
 from raftlab.learning.own_copy import OwnCopy
@@ -33,7 +33,7 @@ NOT_MEASURED = re.compile("ModuleNotFoundError|The scenario did not run")
 class Graded(msgspec.Struct):
     """The outcome of grading a submission."""
 
-    results: list[Result] = []
+    results: list[ScenarioResult] = []
     problem: str = ""  # why some scenarios have no result
     guesses: list[str] = []  # the choices between edited files
     runs: Runs = frozenset()  # token runs for the similarity check
@@ -44,7 +44,7 @@ class Graded(msgspec.Struct):
         return not self.problem or (len(results) == lesson.points and not _crashes(results))
 
 
-def _crashes(results: Iterable[Result]) -> list[str]:
+def _crashes(results: Iterable[ScenarioResult]) -> list[str]:
     """The problems of the failures that violate no rule: exceptions, exits and timeouts."""
     failures = (result.failure for result in results if result.failure)
     return [failure.problem for failure in failures if failure.attempted and not failure.rule]
@@ -85,7 +85,7 @@ def grade(submission: Submission, lessons: Sequence[Lesson], secret: str, *, onl
     return graded
 
 
-def _measure(graded: Graded, results: Iterable[Result]) -> None:
+def _measure(graded: Graded, results: Iterable[ScenarioResult]) -> None:
     """Add the results of one file. Raises SettingsError if they show that it did not run."""
     start = len(graded.results)
     graded.results += results  # which keeps those before a timeout
@@ -105,7 +105,7 @@ def _sources(file: Path) -> list[Path]:
     return source_files(file.parent) if defines_make(file) else [file]
 
 
-def run(file: Path, lessons: Sequence[Lesson], secret: str) -> Iterator[Result]:
+def run(file: Path, lessons: Sequence[Lesson], secret: str) -> Iterator[ScenarioResult]:
     """Run the lessons in the file's folder, which is a copy, and delete the build afterwards."""
     program = file if defines_make(file) else built(file)
     try:

@@ -16,7 +16,7 @@ import msgspec
 from raft_zmq.errors import SettingsError
 from raftlab.base.texts import Text
 from raftlab.classroom.feedback import advice, as_paragraph
-from raftlab.learning.lessons.explain import Result
+from raftlab.learning.lessons.explain import ScenarioResult
 from raftlab.learning.lessons.marks import LessonMarks
 from raftlab.learning.lessons.syllabus import Course
 
@@ -26,7 +26,7 @@ class StudentReport(msgspec.Struct, frozen=True):
 
     course: Course
     marks: Sequence[LessonMarks]
-    results: Sequence[Result]
+    results: Sequence[ScenarioResult]
     summary: str
 
     def lessons(self) -> Iterator[tuple[LessonMarks, tuple[float, float], str]]:

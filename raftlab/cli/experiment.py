@@ -23,7 +23,16 @@ from raftlab.experiments.plan.random_steps import drawn
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run_folder import link_to, recorded_experiment
 from raftlab.experiments.runner import Runner, possible_jobs
-from raftlab.experiments.show import Coverage, Row, coverage, exit_code, json_output, overall, show_coverage, show_table
+from raftlab.experiments.show import (
+    ResultRow,
+    SituationCoverage,
+    coverage,
+    exit_code,
+    json_output,
+    overall,
+    show_coverage,
+    show_table,
+)
 from raftlab.learning.lessons.child import check_file
 from raftlab.servers.bug_report import ISSUE, write_bug_report
 from raftlab.servers.own_deployment.run import DeploymentRun
@@ -38,11 +47,11 @@ FILE = click.Path(path_type=Path, exists=True, dir_okay=False)
 class _Results(NamedTuple):
     """The results so far, the reasons why other experiments cannot run, and anything else that is untested."""
 
-    rows: list[Row]
+    rows: list[ResultRow]
     impossible: dict[str, str]
     untested: list[str]
 
-    def coverage(self) -> Coverage:
+    def coverage(self) -> SituationCoverage:
         return coverage(*self)
 
 

@@ -13,7 +13,7 @@ from raftlab.classroom.platforms import StudentReport, write_result
 from raftlab.classroom.submissions import gather, guess_in
 from raftlab.learning.archives import is_archive
 from raftlab.learning.lessons.child import in_child
-from raftlab.learning.lessons.explain import Failure, Result
+from raftlab.learning.lessons.explain import Failure, ScenarioResult
 from raftlab.learning.lessons.grade import Lesson, run_all
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.syllabus import Course
@@ -31,7 +31,7 @@ def grade_single(
 
     With a platform, write the results to its file and return True. Otherwise, return whether all scenarios passed.
     """
-    results: list[Result] = []
+    results: list[ScenarioResult] = []
     problem = ""
     guesses: list[str] = []
     for lessons in by_file(course.lessons):
@@ -85,7 +85,7 @@ def _found(
         yield find(copy.folder, lessons, gather([("", submission)], copy.folder)), copy.folder, copy
 
 
-def _run(file: Path, submission: Path, lessons: Sequence[Lesson], only: str, secret: str) -> Iterator[Result]:
+def _run(file: Path, submission: Path, lessons: Sequence[Lesson], only: str, secret: str) -> Iterator[ScenarioResult]:
     """Run the scenarios in a copy of the file's folder."""
     with (
         copy_around(file, submission) as (copy, program, folder),

@@ -17,21 +17,21 @@ from raftlab.base import steady_clock
 PYTHON = (sys.executable, "-P")  # -P: the user's files may shadow modules
 
 
-def start_process(module: Any, config: object, python: Sequence[str] = PYTHON) -> Connection:
+def start_process(module: Any, config: object, python: Sequence[str] = PYTHON) -> RemoteProcess:
     """Run a module in a new process. `config` is its first input line."""
     return open_calls([*python, "-m", module.__name__], config)
 
 
-def open_calls(command: Sequence[str], config: object) -> Connection:
+def open_calls(command: Sequence[str], config: object) -> RemoteProcess:
     """Start a process that serves calls (calls.py)."""
     text = config if isinstance(config, str) else msgspec.json.encode(config).decode()
-    return Connection(command, text, {})
+    return RemoteProcess(command, text, {})
 
 
 class Broadcast:
     """Broadcasts each call to several processes concurrently. Each handles the part that concerns it."""
 
-    def __init__(self, connections: Sequence[Connection]) -> None:
+    def __init__(self, connections: Sequence[RemoteProcess]) -> None:
         self._connections = connections
 
     def __getattr__(self, name: str) -> Callable[..., Any]:
@@ -52,7 +52,7 @@ def merge(results: Sequence[Any]) -> Any:
     return merged
 
 
-class Connection:
+class RemoteProcess:
     """A child process that serves calls and exits with its parent. Calls from different threads are serialized.
 
     `config` is its first input line. `results` maps method names to their return types.

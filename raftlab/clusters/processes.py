@@ -23,10 +23,10 @@ import msgspec
 from raft_zmq.processes import adopt_orphans
 from raftlab.base import steady_clock
 from raftlab.clusters.calls import open_input, open_pipe, serve
-from raftlab.clusters.linux.disk_faults import Disk, Loss
+from raftlab.clusters.linux.disk_faults import UnsyncedLoss, WatchedDisk
 from raftlab.clusters.linux.own_stalls import Lateness
 from raftlab.clusters.linux.process_tree import MARKER, ProcessTree, kill_children
-from raftlab.clusters.linux.sockets import Connection, connections_of, is_possible
+from raftlab.clusters.linux.sockets import TcpConnection, connections_of, is_possible
 from raftlab.clusters.programs import environment
 from raftlab.verdict.reading.gather import OUTPUT
 from raftlab.verdict.times import to_unix_s
@@ -47,7 +47,7 @@ NO_IO_URING = (
 )
 
 
-class Program(msgspec.Struct, frozen=True):
+class StartCommand(msgspec.Struct, frozen=True):
     """How to start a node: its command, and its data directory, which is also its working directory."""
 
     name: str
@@ -55,17 +55,17 @@ class Program(msgspec.Struct, frozen=True):
     folder: str
 
 
-class Process:
+class NodeProcess:
     """One node. Disk faults can be injected only if it is `watched` (linux/disk_faults.py)."""
 
-    def __init__(self, node: Program, store: Callable[[str, bytes], None], watched: bool) -> None:
+    def __init__(self, node: StartCommand, store: Callable[[str, bytes], None], watched: bool) -> None:
         self.node, self._is_watched = node, watched
         self._store = store  # takes the node's name and an output line
         self._process: subprocess.Popen[bytes] | None = None
         self._tree: ProcessTree | None = None
         self._reader: asyncio.Task[None] | None = None
         self._is_runnable = True
-        self.disk = Disk(Path(node.folder))
+        self.disk = WatchedDisk(Path(node.folder))
 
     async def start(self) -> int:
         """Start the node with its existing data, unless it is running. Returns the PID; 0 if it cannot be executed."""
@@ -156,11 +156,11 @@ def _with_steady_time(line: bytes) -> bytes:
 
 
 class ProcessControl(Protocol):
-    """`Nodes` as the lab sees it through a connection: every call blocks, and structs travel as plain JSON values."""
+    """`NodeProcesses` as the lab sees it from another process: every call blocks, and structs travel as JSON."""
 
     def late_s(self) -> float: ...
     def begin(self, folder: str, names: Sequence[str], ending: str = OUTPUT) -> str: ...
-    def start(self, nodes: Sequence[Program], watched: bool = False) -> dict[str, int]: ...
+    def start(self, nodes: Sequence[StartCommand], watched: bool = False) -> dict[str, int]: ...
     def restart(self, names: Sequence[str]) -> dict[str, int]: ...
     def end(self, names: Sequence[str], clean: bool, delete_data: bool) -> str: ...
     def lose_power(self, names: Sequence[str]) -> dict[str, object]: ...
@@ -173,7 +173,7 @@ class ProcessControl(Protocol):
     def close(self) -> None: ...
 
 
-class Nodes:
+class NodeProcesses:
     """The methods that the lab calls remotely.
 
     Calls for other nodes are ignored, so they can be broadcast to all pods.
@@ -181,7 +181,7 @@ class Nodes:
 
     def __init__(self, folder: Path) -> None:
         self._folder = self._output = folder
-        self._processes: dict[str, Process] = {}
+        self._processes: dict[str, NodeProcess] = {}
         self._ending = OUTPUT
         self._lateness = Lateness()
 
@@ -208,8 +208,8 @@ class Nodes:
 
     async def start(self, nodes: Sequence[dict[str, object]], watched: bool = False) -> dict[str, int]:
         """Start nodes for the first time. Returns their process IDs."""
-        new = msgspec.convert(nodes, list[Program])
-        self._processes |= {node.name: Process(node, self.store, watched) for node in new}
+        new = msgspec.convert(nodes, list[StartCommand])
+        self._processes |= {node.name: NodeProcess(node, self.store, watched) for node in new}
         return await self.restart([node.name for node in new])
 
     async def restart(self, names: Sequence[str]) -> dict[str, int]:
@@ -227,7 +227,7 @@ class Nodes:
                 shutil.rmtree(process.node.folder, ignore_errors=True)
         return ""
 
-    async def lose_power(self, names: Sequence[str]) -> dict[str, Loss]:
+    async def lose_power(self, names: Sequence[str]) -> dict[str, UnsyncedLoss]:
         """Kill nodes and discard their unsynced data.
 
         The disks stop first. Otherwise, the pending syncs would complete while the lab is sending its signals, and hide
@@ -265,7 +265,7 @@ class Nodes:
             self._processes[node].send(signal.Signals[name])
         return ""
 
-    def connections(self) -> dict[str, list[Connection]]:
+    def connections(self) -> dict[str, list[TcpConnection]]:
         """The TCP connections of each running node."""
         running = {name: process.pid for name, process in self._processes.items() if process.exit_code is None}
         return connections_of(running) if is_possible() else {}
@@ -283,7 +283,7 @@ class Nodes:
             self._folder.rmdir()
 
 
-async def main(new_nodes: Callable[[str], Nodes]) -> None:
+async def main(new_nodes: Callable[[str], NodeProcesses]) -> None:
     """Run the nodes until the input closes. `new_nodes` gets the first input line."""
     adopt_orphans()
     first_line, calls = await open_input()
@@ -295,4 +295,4 @@ async def main(new_nodes: Callable[[str], Nodes]) -> None:
 
 
 if __name__ == "__main__":
-    asyncio.run(main(lambda folder: Nodes(Path(folder))))
+    asyncio.run(main(lambda folder: NodeProcesses(Path(folder))))

@@ -6,10 +6,10 @@ from typing import ClassVar, Literal, assert_never, cast, get_args
 
 import msgspec
 
-from raftlab.clusters.linux.disk_faults import Loss
+from raftlab.clusters.linux.disk_faults import UnsyncedLoss
 from raftlab.clusters.processes import ProcessControl
 from raftlab.experiments.plan.experiment_format import Experiment, seconds
-from raftlab.experiments.plan.targets import Effect, Fault, power_lost
+from raftlab.experiments.plan.targets import Effect, TargetedFault, power_lost
 from raftlab.verdict.words import counted, listed
 
 _DID = {"slow_disk": "delayed", "failing_disk": "rejected"}
@@ -29,7 +29,7 @@ class ProcessFaults:
         self._processes = processes
         self._restart = restart
 
-    def begin(self, fault: Fault) -> str:
+    def begin(self, fault: TargetedFault) -> str:
         stopped = _stopped(self._processes, fault.nodes)
         match action := cast(ProcessAction, fault.step.action):
             case "pause":
@@ -40,7 +40,7 @@ class ProcessFaults:
                 assert_never(action)
         return stopped
 
-    def end(self, fault: Fault) -> Effect:
+    def end(self, fault: TargetedFault) -> Effect:
         match action := cast(ProcessAction, fault.step.action):
             case "pause":
                 self._processes.signal(fault.nodes, "SIGCONT")
@@ -66,10 +66,10 @@ class DiskFaults:
     def __init__(self, processes: ProcessControl, restart: Restart) -> None:
         self._processes = processes
         self._restart = restart
-        self._active: list[Fault] = []
+        self._active: list[TargetedFault] = []
         self._syncs: dict[int, int] = {}  # sync count at the start of each fault
 
-    def begin(self, fault: Fault) -> str:
+    def begin(self, fault: TargetedFault) -> str:
         match action := cast(DiskAction, fault.step.action):
             case "power_failure":
                 return self._lose_power(fault)
@@ -80,15 +80,15 @@ class DiskFaults:
             case _:
                 assert_never(action)
 
-    def _lose_power(self, fault: Fault) -> str:
+    def _lose_power(self, fault: TargetedFault) -> str:
         stopped = _stopped(self._processes, set(fault.nodes) - self._nodes("failing_disk"))
-        losses = msgspec.convert(self._processes.lose_power(fault.nodes), dict[str, Loss])
+        losses = msgspec.convert(self._processes.lose_power(fault.nodes), dict[str, UnsyncedLoss])
         fault.unsynced = {name: loss.synced_s for name, loss in losses.items() if loss.files}
         fault.synced_s = {name: loss.synced_s for name, loss in losses.items()}
         fault.effect += effect_of(losses)
         return stopped
 
-    def end(self, fault: Fault) -> Effect:
+    def end(self, fault: TargetedFault) -> Effect:
         """Clear the disk fault, and restart any nodes that have exited."""
         if fault.step.kind.loses_unsynced:
             self._restart(fault.nodes)
@@ -123,7 +123,7 @@ def breaks_disks(experiment: Experiment) -> bool:
     return any(step.action in DiskFaults.actions for step in experiment.steps)
 
 
-def effect_of(losses: Mapping[str, Loss]) -> Effect:
+def effect_of(losses: Mapping[str, UnsyncedLoss]) -> Effect:
     """Describe what the nodes lost in the power failure."""
     if killed := {name: loss.problem for name, loss in losses.items() if loss.problem}:
         were = "was" if len(killed) == 1 else "were"

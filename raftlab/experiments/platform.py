@@ -20,8 +20,8 @@ from raftlab.experiments import run_folder
 from raftlab.experiments.judging.expectations import Evidence, Observed, Result
 from raftlab.experiments.judging.situations import Limits
 from raftlab.experiments.plan.experiment_format import Experiment, Step
-from raftlab.experiments.plan.targets import Effect, Fault
-from raftlab.experiments.steps import Cluster
+from raftlab.experiments.plan.targets import Effect, TargetedFault
+from raftlab.experiments.steps import StepTarget
 from raftlab.verdict.explaining.finding_text import render
 from raftlab.verdict.facts import Histories
 from raftlab.verdict.findings import Finding
@@ -47,14 +47,14 @@ class Injector(Protocol):
 
     actions: ClassVar[frozenset[str]]
 
-    def begin(self, fault: Fault) -> str:
+    def begin(self, fault: TargetedFault) -> str:
         """Apply the fault to all of its nodes at once. Returns an error message, or ""."""
 
-    def end(self, fault: Fault) -> Effect:
+    def end(self, fault: TargetedFault) -> Effect:
         """Clear the fault unless it expires on its own, and report its effect."""
 
 
-class Platform(Cluster):
+class Platform(StepTarget):
     """Provides the nodes, clients and clock for a series of experiments.
 
     The constructor's keyword arguments are the `raftlab experiment run` options that the platform supports.
@@ -113,11 +113,11 @@ class Platform(Cluster):
         self.experiment = experiment
         self.seed = seed
         self.folder = folder
-        self.faults: list[Fault] = []  # all faults started so far
-        self.active: list[Fault] = []
+        self.faults: list[TargetedFault] = []  # all faults started so far
+        self.active: list[TargetedFault] = []
         self.began_s: float | None = None  # when the warm-up ended
 
-    def begin(self, fault: Fault) -> None:
+    def begin(self, fault: TargetedFault) -> None:
         """Apply the fault to its nodes."""
         self.faults.append(fault)
         self.active.append(fault)
@@ -126,7 +126,7 @@ class Platform(Cluster):
         if problem:
             fault.effect += Effect("skipped", problem)
 
-    def end(self, fault: Fault) -> None:
+    def end(self, fault: TargetedFault) -> None:
         """Clear the fault. Leaving the context also clears all active faults."""
         is_restarted_early = not self.starts_nodes and fault.step.kind.ends_process  # by its supervisor
         fault.acted_s = fault.acted_s[0], fault.acted_s[0] if is_restarted_early else self.now_s()
@@ -136,14 +136,14 @@ class Platform(Cluster):
         self.active.remove(fault)
         fault.end_s = self.now_s()
 
-    def can_hold(self, fault: Fault) -> bool:  # noqa: ARG002
+    def can_hold(self, fault: TargetedFault) -> bool:  # noqa: ARG002
         return True
 
     def all_operations(self) -> Sequence[Operation]:
         """The whole history so far."""
         return self.seen().operations
 
-    def _injector(self, fault: Fault) -> Injector:
+    def _injector(self, fault: TargetedFault) -> Injector:
         return next(injector for injector in self.injectors if fault.step.action in injector.actions)
 
     @abstractmethod

@@ -15,10 +15,10 @@ from raft_zmq.errors import InvariantError
 from raftlab.experiments.judging.expectations import HEALTHY_AGAIN, RULES, Observed, Result, expected_values
 from raftlab.experiments.judging.judge import as_observed, check
 from raftlab.experiments.judging.majority import unconfirmed
-from raftlab.experiments.judging.situations import SITUATIONS, Seen, proof
+from raftlab.experiments.judging.situations import SITUATIONS, Observations, proof
 from raftlab.experiments.plan.experiment_format import Experiment, Step, length_s, seconds
 from raftlab.experiments.plan.random_steps import drawn
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.steps import POLL_S, play
 from raftlab.simulation.core.checker import ViolationError
@@ -49,11 +49,11 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
     platform.start_clients()
     began_s = platform.began_s = warm_up(platform)
 
-    def begin(fault: Fault) -> None:
+    def begin(fault: TargetedFault) -> None:
         say(f"{max(0.0, fault.at_s - began_s):5.1f} s  {_describe(fault)}")
         platform.begin(fault)
 
-    def end(fault: Fault) -> None:
+    def end(fault: TargetedFault) -> None:
         platform.end(fault)
         effect = f": {fault.effect}" if fault.effect.what else ""
         say(f"{fault.end_s - began_s:5.1f} s  {fault.step.action} ended{effect}")
@@ -105,7 +105,7 @@ def _step_to_confirm(platform: Platform) -> Step | None:
     """The step during which a node acknowledged writes on its own, if it may have been the only voter then."""
     if platform.formed_s is not None:
         return None
-    seen = Seen(platform.all_operations(), None)
+    seen = Observations(platform.all_operations(), None)
     fault = unconfirmed(seen.operations, [as_observed(fault, seen) for fault in platform.faults], platform.node_ids())
     return replace(fault.step, at=UNSET) if fault else None
 
@@ -122,7 +122,7 @@ def _wait(platform: Platform, is_done: Callable[[], bool], timeout_s: float) -> 
         platform.wait_until(platform.now_s() + POLL_S)
 
 
-def _describe(fault: Fault) -> str:
+def _describe(fault: TargetedFault) -> str:
     step = fault.step
     if not fault.nodes:
         return f"{step.action} found no {step.target}"

@@ -13,7 +13,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.experiments.judging.expectations import PROMISES, RULES, Observed, Result
 from raftlab.experiments.judging.situations import SITUATIONS
 from raftlab.experiments.plan.experiment_format import Experiment
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.verdict.facts import Fault as RecordedFault
 from raftlab.verdict.facts import Histories
 from raftlab.verdict.parsers.lines import write_lines
@@ -59,7 +59,7 @@ def link_to(folder: Path, link: Path | None) -> None:
     link.symlink_to(os.path.relpath(folder.resolve(), link.parent.resolve()))
 
 
-def write_faults(folder: Path, faults: Iterable[Fault], utc_offset_s: float) -> None:
+def write_faults(folder: Path, faults: Iterable[TargetedFault], utc_offset_s: float) -> None:
     """Write faults.jsonl. `utc_offset_s` converts fault times to Unix time."""
     faults = list(faults)
     linked = {node for fault in faults for link in fault.links for node in link}
@@ -82,14 +82,14 @@ def write_faults(folder: Path, faults: Iterable[Fault], utc_offset_s: float) -> 
     write_lines(folder / FAULTS_FILE, lines)
 
 
-def _peers(fault: Fault, nodes: set[str]) -> tuple[str, ...]:
+def _peers(fault: TargetedFault, nodes: set[str]) -> tuple[str, ...]:
     """The nodes from which a partition separates its target; empty if these are all the others."""
     peers = {node for link in fault.links for node in link}.difference(fault.nodes)
     is_partial = fault.step.kind.cuts_links and peers < nodes.difference(fault.nodes)
     return tuple(in_order(peers)) if is_partial else ()
 
 
-def _acted(fault: Fault, utc_offset_s: float) -> tuple[str, str] | None:
+def _acted(fault: TargetedFault, utc_offset_s: float) -> tuple[str, str] | None:
     begin_s, end_s = fault.acted_s
     return (utc(begin_s + utc_offset_s), utc(end_s + utc_offset_s)) if 0 < end_s < math.inf else None
 
@@ -111,7 +111,7 @@ def write_expectations(folder: Path, results: Iterable[Result]) -> None:
     write_lines(folder / EXPECTATIONS_FILE, own)
 
 
-class Record(msgspec.Struct):
+class ObservedFile(msgspec.Struct):
     """The content of observed.json."""
 
     experiment: Experiment
@@ -122,7 +122,7 @@ class Record(msgspec.Struct):
 def write_record(folder: Path, experiment: Experiment, observed: Observed, time_factor: float) -> None:
     """Write observed.json. The history is stored separately."""
     rest = replace(observed, evidence=replace(observed.evidence, histories=Histories()))
-    (folder / RECORD_FILE).write_bytes(msgspec.json.encode(Record(experiment, rest, time_factor), enc_hook=str))
+    (folder / RECORD_FILE).write_bytes(msgspec.json.encode(ObservedFile(experiment, rest, time_factor), enc_hook=str))
 
 
 def recorded_experiment(folder: Path) -> Experiment | None:

@@ -22,7 +22,7 @@ from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.plan.experiment_format import Experiment, length_s
 from raftlab.experiments.platform import Platform, ServerFailedError
 from raftlab.experiments.run import run
-from raftlab.experiments.show import NOT_RUN, Row, code, evidence, explain, fill, show_results, wrapped
+from raftlab.experiments.show import NOT_RUN, ResultRow, code, evidence, explain, fill, show_results, wrapped
 from raftlab.verdict.check import check_run
 from raftlab.verdict.command import write_verdict
 from raftlab.verdict.explaining.finding_text import headline
@@ -45,7 +45,7 @@ class Runner:
     """
 
     def __init__(
-        self, platform: Platform, seed: int, limit_s: float, rows: list[Row], parent: Path | None = None
+        self, platform: Platform, seed: int, limit_s: float, rows: list[ResultRow], parent: Path | None = None
     ) -> None:
         self._platform = platform
         self._parent = parent
@@ -75,7 +75,7 @@ class Runner:
             self._run_side_by_side(waiting, jobs)
 
     def _run_side_by_side(self, experiments: Iterable[tuple[str, Experiment]], jobs: int) -> None:
-        def run_one(repeat: str, experiment: Experiment) -> tuple[Row, str]:
+        def run_one(repeat: str, experiment: Experiment) -> tuple[ResultRow, str]:
             left_out = self._left_out(experiment)
             return (left_out, "") if left_out else run_apart(experiment.name, repeat)
 
@@ -88,16 +88,16 @@ class Runner:
         finally:
             pool.shutdown(cancel_futures=True)
 
-    def _left_out(self, experiment: Experiment) -> Row | None:
+    def _left_out(self, experiment: Experiment) -> ResultRow | None:
         """The result row if the experiment must be skipped."""
         if self._is_broken:
-            return Row(experiment.name, NOT_RUN, "The server fails even when no faults are injected.")
+            return ResultRow(experiment.name, NOT_RUN, "The server fails even when no faults are injected.")
         if self.rows and time.monotonic() + length_s(experiment.steps) + RESERVE * self._overhead_s > self._until_s:
-            return Row(experiment.name, NOT_RUN, "Out of time. Increase --time-limit.")
+            return ResultRow(experiment.name, NOT_RUN, "Out of time. Increase --time-limit.")
         why = next(filter(None, map(self._platform.forbids, experiment.steps)), "")  # may result from an earlier run
-        return Row(experiment.name, NOT_RUN, why) if why else None
+        return ResultRow(experiment.name, NOT_RUN, why) if why else None
 
-    def _try(self, experiment: Experiment, repeat: str) -> Row:
+    def _try(self, experiment: Experiment, repeat: str) -> ResultRow:
         """Run an experiment and return its result row, turning errors into rows too.
 
         An experiment that cannot run is inconclusive. The error is re-raised if the nodes do not work at all.
@@ -108,7 +108,7 @@ class Runner:
             self._console.print(Text(str(error)))
             self._console.print(Text(f"FAILED  {experiment.name}\n", RESULT_STYLES["failed"]))
             self._is_broken = not any(row.folder for row in self.rows)
-            return Row(
+            return ResultRow(
                 experiment.name,
                 "failed",
                 headline(error.finding),
@@ -121,9 +121,9 @@ class Runner:
                 raise
             self._console.print(Text(f"  {error}"))
             self._console.print(Text(f"INCONCLUSIVE  {experiment.name}\n", RESULT_STYLES["inconclusive"]))
-            return Row(experiment.name, "inconclusive", str(error))
+            return ResultRow(experiment.name, "inconclusive", str(error))
 
-    def _run(self, experiment: Experiment, repeat: str) -> Row:
+    def _run(self, experiment: Experiment, repeat: str) -> ResultRow:
         """Run one experiment, and explain what went wrong."""
         console = self._console
         platform = self._platform
@@ -165,7 +165,7 @@ class Runner:
 
         text = evidence(files, found.violations) if is_of_server else ""
         findings = [violation.finding for violation in found.violations if violation.finding]
-        return Row(experiment.name, status, why, str(folder), text, findings, reached, missed)
+        return ResultRow(experiment.name, status, why, str(folder), text, findings, reached, missed)
 
     def _show_unchecked(self, experiment: Experiment, results: Sequence[Result]) -> None:
         shown = {result.kind for result in results}
@@ -201,15 +201,15 @@ def possible_jobs(cores: int) -> int:
     return max(1, min(JOBS_MAX, idle // cores))
 
 
-def run_apart(name: str, command: str) -> tuple[Row, str]:
+def run_apart(name: str, command: str) -> tuple[ResultRow, str]:
     """Run one experiment in a `raftlab` subprocess. Returns its result and output."""
     words = [sys.executable, "-P", "-m", "raftlab", *shlex.split(command)[1:], "--json"]
     done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     try:
         found = msgspec.json.decode(done.stdout)
     except msgspec.DecodeError:
-        return Row(name, "inconclusive", f"The lab exited with code {done.returncode}."), done.stderr
+        return ResultRow(name, "inconclusive", f"The lab exited with code {done.returncode}."), done.stderr
 
-    rows = [Row(**row) for row in found["experiments"]]
-    row = rows[0] if rows else Row(name, "inconclusive", found["error"])
+    rows = [ResultRow(**row) for row in found["experiments"]]
+    row = rows[0] if rows else ResultRow(name, "inconclusive", found["error"])
     return row, done.stderr

@@ -32,7 +32,7 @@ FENCE = "```"
 INTERRUPTED = "The run was interrupted."
 
 
-class Row(NamedTuple):
+class ResultRow(NamedTuple):
     """An experiment's result, its directory, and the evidence for a failure as Markdown.
 
     `findings` are defined in raftlab/verdict/findings.py. `reached` and `missed` list situations or phases.
@@ -48,14 +48,14 @@ class Row(NamedTuple):
     missed: Sequence[str] = ()
 
 
-class Coverage(NamedTuple):
+class SituationCoverage(NamedTuple):
     """The situations that were reached, and a sentence for each gap in coverage."""
 
     covered: list[str]
     not_covered: list[str]
 
 
-def coverage(rows: Sequence[Row], impossible: Mapping[str, str], untested: Sequence[str]) -> Coverage:
+def coverage(rows: Sequence[ResultRow], impossible: Mapping[str, str], untested: Sequence[str]) -> SituationCoverage:
     """Summarize which situations the experiments reached, and what remained untested.
 
     `impossible` maps each skipped experiment to the reason. An inconclusive run covers nothing.
@@ -72,7 +72,7 @@ def coverage(rows: Sequence[Row], impossible: Mapping[str, str], untested: Seque
         by_reason.setdefault(reason, []).append(name)
 
     gaps = [f"{', '.join(names)}: {why}" for why, names in by_reason.items()]
-    return Coverage(sorted(covered), [*gaps, *untested])
+    return SituationCoverage(sorted(covered), [*gaps, *untested])
 
 
 def wrapped(head: str, text: str, indent: int) -> str:
@@ -96,7 +96,7 @@ def show_results(results: Sequence[Result], console: Console) -> None:
         console.print(line)
 
 
-def show_table(rows: Sequence[Row], place: str) -> None:
+def show_table(rows: Sequence[ResultRow], place: str) -> None:
     for row in rows:
         click.echo(wrapped(f"{row.status:<13}{row.name:<32}", row.why, indent=15))
 
@@ -107,7 +107,7 @@ def show_table(rows: Sequence[Row], place: str) -> None:
         click.echo("Most experiments did not run. Allow more time: --time-limit 20m")
 
 
-def show_coverage(found: Coverage) -> None:
+def show_coverage(found: SituationCoverage) -> None:
     click.echo(f"\n{fill(', '.join(found.covered) or 'nothing', 'Covered: ')}")
     if found.not_covered:
         click.echo("Not covered:")
@@ -115,7 +115,7 @@ def show_coverage(found: Coverage) -> None:
         click.echo(fill(text, "  - "))
 
 
-def overall(rows: Sequence[Row]) -> str:
+def overall(rows: Sequence[ResultRow]) -> str:
     """The overall result: a pass if at least half of the experiments ran and all of those passed."""
     found = {row.status for row in rows}
     if "failed" in found:
@@ -125,12 +125,12 @@ def overall(rows: Sequence[Row]) -> str:
     return "inconclusive"
 
 
-def exit_code(rows: Sequence[Row]) -> int:
+def exit_code(rows: Sequence[ResultRow]) -> int:
     """0 if the experiments passed."""
     return 0 if overall(rows) == "passed" else 1
 
 
-def _mostly_not_run(rows: Sequence[Row]) -> bool:
+def _mostly_not_run(rows: Sequence[ResultRow]) -> bool:
     return 2 * sum(row.status == NOT_RUN for row in rows) > len(rows)
 
 
@@ -211,7 +211,9 @@ def table(titles: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
 
 
 @contextlib.contextmanager
-def json_output(rows: Sequence[Row], cover: Callable[[], Coverage] = lambda: Coverage([], [])) -> Iterator[None]:
+def json_output(
+    rows: Sequence[ResultRow], cover: Callable[[], SituationCoverage] = lambda: SituationCoverage([], [])
+) -> Iterator[None]:
     """Print the rows as one JSON object at the end, even after an error. All other output goes to standard error."""
     output = sys.stdout
     problem = INTERRUPTED
@@ -239,7 +241,7 @@ def json_output(rows: Sequence[Row], cover: Callable[[], Coverage] = lambda: Cov
         click.echo(msgspec.json.format(msgspec.json.encode(found, enc_hook=str)), file=output)
 
 
-def _as_markdown(result: str, problem: str, rows: Sequence[Row], coverage: Coverage) -> str:
+def _as_markdown(result: str, problem: str, rows: Sequence[ResultRow], coverage: SituationCoverage) -> str:
     """The results as Markdown: either the error, or a table and the evidence for each failure."""
     return paragraphs(
         f"### Experiments: {result}",

@@ -6,20 +6,20 @@ from abc import abstractmethod
 from collections.abc import Callable, Generator, Iterator, Sequence
 from typing import Protocol
 
-from raftlab.experiments.judging.situations import Seen, proof
+from raftlab.experiments.judging.situations import Observations, proof
 from raftlab.experiments.plan import targets
 from raftlab.experiments.plan.experiment_format import GROUPS, RANDOM_GROUPS, Step, schedule, seconds
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 
 TARGET_S = 10.0  # how long a step waits for a leader to target
 POLL_S = 0.1
 LINGER_S = 1.0  # a held fault continues this long, so that more than one operation encounters the situation
 PROBE_S = 0.3  # time for a read to reach a stopped node
 
-Act = Callable[[Fault], None]
+Act = Callable[[TargetedFault], None]
 
 
-class Cluster(Protocol):
+class StepTarget(Protocol):
     """A step's view of the cluster."""
 
     @abstractmethod
@@ -39,11 +39,11 @@ class Cluster(Protocol):
         return self.leader()
 
     @abstractmethod
-    def seen(self) -> Seen:
+    def seen(self) -> Observations:
         """The evidence so far, going back at least to the oldest active fault."""
 
     @abstractmethod
-    def can_hold(self, fault: Fault) -> bool:
+    def can_hold(self, fault: TargetedFault) -> bool:
         """Whether the fault lasts until the lab clears it."""
 
     @abstractmethod
@@ -52,14 +52,14 @@ class Cluster(Protocol):
 
 
 def play(
-    steps: Sequence[Step], cluster: Cluster, began_s: float, rng: random.Random, begin: Act, end: Act
+    steps: Sequence[Step], cluster: StepTarget, began_s: float, rng: random.Random, begin: Act, end: Act
 ) -> Iterator[float]:
     """Start and end each step on schedule. Yields the number of seconds to wait.
 
     A step whose target does not exist gets a fault with no nodes, which is never applied.
     """
-    active: dict[int, Fault] = {}
-    begun: list[Fault] = []
+    active: dict[int, TargetedFault] = {}
+    begun: list[TargetedFault] = []
     futile: set[str] = set()  # situations that a step has already timed out on
     for at_s, begins, number in schedule(steps):
         step = steps[number]
@@ -83,7 +83,7 @@ def play(
         begin(fault)
 
 
-def _choose(step: Step, cluster: Cluster, spared: Sequence[Fault], rng: random.Random) -> Fault:
+def _choose(step: Step, cluster: StepTarget, spared: Sequence[TargetedFault], rng: random.Random) -> TargetedFault:
     if step.target in (*targets.EVERY_NODE, *RANDOM_GROUPS):
         leader = ""
     elif step.target in GROUPS:
@@ -93,7 +93,7 @@ def _choose(step: Step, cluster: Cluster, spared: Sequence[Fault], rng: random.R
     return targets.choose(step, cluster.node_ids(), leader, spared, cluster.now_s(), rng)
 
 
-def _last(fault: Fault, cluster: Cluster, due_s: float, futile: set[str]) -> Iterator[float]:
+def _last(fault: TargetedFault, cluster: StepTarget, due_s: float, futile: set[str]) -> Iterator[float]:
     """Wait until the step is due to end and its situation has occurred."""
     until = fault.step.until
     probes = until == "old_leader_read"
@@ -118,7 +118,7 @@ def _last(fault: Fault, cluster: Cluster, due_s: float, futile: set[str]) -> Ite
     fault.held_s = max(0.0, fault.end_s - due_s) if waits else 0.0
 
 
-def _await(situation: str, fault: Fault, cluster: Cluster) -> Generator[float, None, bool]:
+def _await(situation: str, fault: TargetedFault, cluster: StepTarget) -> Generator[float, None, bool]:
     """Wait for the situation. Returns whether it occurred before the timeout."""
     until_s = cluster.now_s() + cluster.seen().limits.timeout_s(situation)
     while cluster.now_s() < until_s:

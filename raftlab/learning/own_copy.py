@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from raft_zmq.errors import RaftLabError
 from raftlab.base.texts import changed, said
 from raftlab.learning.archives import BYTES_MAX, is_useless
-from raftlab.learning.lessons.explain import Result
+from raftlab.learning.lessons.explain import ScenarioResult
 from raftlab.learning.runtime.languages import PROGRAMS
 from raftlab.learning.runtime.sources import sources_of
 
@@ -35,7 +35,7 @@ class OwnCopy:
             text, lambda part: part.replace(f"{self.folder}/", prefix).replace(str(self.folder), str(self.original))
         )
 
-    def in_result(self, result: Result) -> Result:
+    def in_result(self, result: ScenarioResult) -> ScenarioResult:
         """The result with the original paths."""
         failure = result.failure
         if failure:

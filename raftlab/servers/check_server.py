@@ -7,7 +7,7 @@ import click
 from raft_zmq.client import command_line
 from raftlab.experiments.plan import catalog
 from raftlab.servers.own_deployment.folder_checks import read_deployment
-from raftlab.servers.pods.image import LAB_REGISTRY_INSIDE, NAME, Registry, provide
+from raftlab.servers.pods.image import LAB_REGISTRY_INSIDE, NAME, ImageRegistry, provide
 from raftlab.servers.pods.kind_cluster import build_image
 from raftlab.servers.server_yaml.reading import describes_pods, read_running, read_server
 
@@ -24,7 +24,7 @@ def check_server(file: Path, registry: str, experiment: str) -> None:
     if not describes_pods(file):
         server = read_server(file, runs_here=False)
         if registry:
-            provide(server, file.parent, Registry(registry, LAB_REGISTRY_INSIDE))
+            provide(server, file.parent, ImageRegistry(registry, LAB_REGISTRY_INSIDE))
     elif read_running(file).manifests:
         images = read_deployment(file).server.images
         if registry:

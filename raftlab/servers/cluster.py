@@ -8,7 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from raftlab.clusters import processes
-from raftlab.clusters.connection import PYTHON, Broadcast, Connection, start_process
+from raftlab.clusters.connection import PYTHON, Broadcast, RemoteProcess, start_process
 from raftlab.clusters.linux import sockets
 from raftlab.clusters.linux.namespaces import HUB
 from raftlab.clusters.processes import ProcessControl
@@ -26,7 +26,7 @@ from raftlab.servers.server_yaml.server_format import Behavior, ServerDescriptio
 from raftlab.verdict.reading.gather import HISTORY, OUTPUT
 
 
-class Cluster:
+class ServerCluster:
     """A cluster that consecutive experiments can share. Its helpers are already running, but the server is not."""
 
     behavior = Behavior()
@@ -39,8 +39,8 @@ class Cluster:
         self,
         nodes: Sequence[NodeProgram],
         control: ProcessControl,
-        proxy: Connection | Broadcast | None,
-        clients: Connection,
+        proxy: RemoteProcess | Broadcast | None,
+        clients: RemoteProcess,
     ) -> None:
         self.nodes = self._programs = nodes
         self.names = [node.name for node in nodes]
@@ -52,7 +52,7 @@ class Cluster:
         self._processes: dict[str, int] = {}
         self.start_s = 0.0  # the server's startup time
 
-    def __enter__(self) -> Cluster:
+    def __enter__(self) -> ServerCluster:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -96,11 +96,11 @@ class Cluster:
         """The connections between nodes that bypass the proxy."""
         if self.has_namespaces:
             return []
-        connections = msgspec.convert(self.control.connections(), dict[str, list[sockets.Connection]])
+        connections = msgspec.convert(self.control.connections(), dict[str, list[sockets.TcpConnection]])
         return find_shortcuts(self.nodes, connections)
 
 
-class LocalCluster(Cluster):
+class ProcessCluster(ServerCluster):
     """Local processes. `home` is the directory that contains server.yaml, and `folder` holds all data."""
 
     network: NetworkChoice
@@ -133,6 +133,6 @@ class LocalCluster(Cluster):
 
 def local_cluster(
     server: ServerDescription, home: Path, count: int, folder: Path, network: NetworkChoice | None = None
-) -> Cluster:
+) -> ServerCluster:
     """Start a local cluster. The clusters of one command share `network`."""
-    return LocalCluster(server, home, count, folder, network or NetworkChoice(server, home))
+    return ProcessCluster(server, home, count, folder, network or NetworkChoice(server, home))

@@ -10,7 +10,7 @@ from raftlab.simulation.core import command as core_command
 from raftlab.simulation.core.trace import as_text
 from raftlab.simulation.nodes.faults import KINDS
 from raftlab.simulation.nodes.minority import LASTING_KINDS
-from raftlab.simulation.nodes.run import Result, draw, run_plan, run_seed
+from raftlab.simulation.nodes.run import NodesResult, draw, run_plan, run_seed
 from raftlab.simulation.nodes.situations import SITUATIONS
 
 LAST_EVENTS = 40  # printed for a failed seed
@@ -61,7 +61,7 @@ def simulate(seeds: int, first_seed: int, jobs: int, core: bool) -> None:
         raise SystemExit(1)
 
 
-def _replay(seed: int) -> list[Result]:
+def _replay(seed: int) -> list[NodesResult]:
     plan = draw(seed)
     result, trace = run_plan(plan)
     click.echo("\n".join([str(plan), *as_text(trace), ""]))
@@ -84,7 +84,7 @@ def _show_counts(counts: Counter[str]) -> list[str]:
     return [name for table in tables.values() for name, count in table.items() if not count]
 
 
-def _explain(result: Result, shows_events: bool) -> None:
+def _explain(result: NodesResult, shows_events: bool) -> None:
     if shows_events:
         click.echo(f"\nLast events for seed {result.seed}:")
         _, trace = run_plan(draw(result.seed))

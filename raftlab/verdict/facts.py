@@ -158,7 +158,7 @@ class Fault(msgspec.Struct, frozen=True):
     acted: tuple[str, str] | None = None
 
 
-class RaftLog(msgspec.Struct, frozen=True):
+class RecentLog(msgspec.Struct, frozen=True):
     """A simulated node's most recent entries, starting at `first_index`, as (index, term, command)."""
 
     node: str
@@ -178,7 +178,7 @@ class Simulated(msgspec.Struct, frozen=True):
     steps: int
     violation: Violation | None = None
     smallest_faults: tuple[str, ...] | None = None
-    logs: tuple[RaftLog, ...] = ()  # at the violation
+    logs: tuple[RecentLog, ...] = ()  # at the violation
     crashes: tuple[tuple[str, str], ...] = ()  # node and time, which no log shows
 
 

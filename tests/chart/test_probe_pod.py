@@ -6,7 +6,7 @@ import pytest
 
 from raft_zmq.errors import SettingsError
 from raftlab.clusters.evidence import probe_pod
-from raftlab.clusters.evidence.probe_pod import Report, describe_pod, run_probe, with_missing_members
+from raftlab.clusters.evidence.probe_pod import ProbeReport, describe_pod, run_probe, with_missing_members
 from raftlab.clusters.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.clusters.kubernetes.pods import client_image, pod_beside
 from raftlab.clusters.kubernetes.release import Release
@@ -79,7 +79,7 @@ def test_full_quota_is_a_finding(kubectl, render):
 
 
 def test_pod_that_has_not_joined_is_a_problem(render):
-    report = Report(Period(begin="", members=("raft-0", "raft-1")))
+    report = ProbeReport(Period(begin="", members=("raft-0", "raft-1")))
     problems = with_missing_members(report, render()["StatefulSet", "raft"]).period.problems
     assert problems == ("raft-2 should run, but is not a member of the cluster.",)
 

@@ -149,6 +149,6 @@ def test_progress_is_served_during_the_run(run, config, monkeypatch):
                 pages.append(json.load(response))
             return True
 
-    monkeypatch.setattr("client.cli.Scenario", Reader)
+    monkeypatch.setattr("client.cli.ClientScenario", Reader)
     assert run("run", "--config", config, "--name", "c7")[0] == 0
     assert (pages[0]["name"], pages[0]["state"], pages[0]["steps"]) == ("c7", "running", [])

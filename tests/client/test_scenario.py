@@ -7,8 +7,8 @@ import msgspec
 import pytest
 
 from client import cluster_steps
-from client.scenario import Plan, Scenario
-from client.scenario_log import ScenarioLog, Step
+from client.scenario import ClientPlan, ClientScenario
+from client.scenario_log import LoggedStep, ScenarioLog
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.survey import Surveyed
 from raft_zmq.errors import RaftLabError
@@ -21,11 +21,11 @@ from tests.raft_zmq.client.fake_nodes import FakeNode, Follower, Leader, config
 from tests.raft_zmq.node_status import STATUS
 
 
-def run_scenario(tmp_path, node: FakeNode, kill_leader: str = "") -> tuple[bool, list[Step]]:
+def run_scenario(tmp_path, node: FakeNode, kill_leader: str = "") -> tuple[bool, list[LoggedStep]]:
     log = ScenarioLog("client", "http://client:1", node.address)
-    plan = Plan(tag="t", writes=3, burst_clients=2, burst_s=0.1, kill_leader=kill_leader, deadline_s=20)
+    plan = ClientPlan(tag="t", writes=3, burst_clients=2, burst_s=0.1, kill_leader=kill_leader, deadline_s=20)
     with HistoryWriter(tmp_path / "history.jsonl") as history, RaftClient(config(node)) as client:
-        return Scenario(client, plan, log, history).run(), log.steps
+        return ClientScenario(client, plan, log, history).run(), log.steps
 
 
 def test_every_step_passes_with_a_correct_node(node, tmp_path, capsys):
@@ -86,7 +86,7 @@ def test_operation_is_unknown_after_ctrl_c(tmp_path):
 
     log = ScenarioLog("client", "", "")
     with pytest.raises(KeyboardInterrupt), HistoryWriter(tmp_path / "h") as history:
-        Scenario(SimpleNamespace(query=interrupted, host=REAL_HOST), Plan(tag="t"), log, history)._execute(
+        ClientScenario(SimpleNamespace(query=interrupted, host=REAL_HOST), ClientPlan(tag="t"), log, history)._execute(
             Invocation("get", "n")
         )
     (line,) = map(json.loads, (tmp_path / "h").read_text().splitlines())

@@ -15,7 +15,7 @@ from raftlab.experiments.our_nodes.simulated_faults import SimulatedFaults
 from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Step
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.experiments.run import run
 from raftlab.servers.network.injector import NetworkFaults
 from raftlab.servers.platforms.running_pods import PodFaults
@@ -45,7 +45,7 @@ def test_unimplemented_action_does_not_pass(melt, tmp_path):
 def test_injector_does_not_substitute_another_action(melt, injector):
     parts = [MagicMock()] * (1 if injector is PodFaults else 2)
     with pytest.raises(AssertionError, match="unreachable, but got: 'melt'"):
-        injector(*parts).begin(Fault(melt, ("n1",), frozenset(), False, False, 0.0))
+        injector(*parts).begin(TargetedFault(melt, ("n1",), frozenset(), False, False, 0.0))
 
 
 @pytest.mark.parametrize(

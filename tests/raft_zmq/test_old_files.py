@@ -9,7 +9,7 @@ from raft_zmq import old_files
 from raft_zmq.client import config
 from raft_zmq.errors import SettingsError
 from raft_zmq.keys import key_folder
-from raft_zmq.keys.pairs import Role
+from raft_zmq.keys.pairs import ClientRole
 from raft_zmq.old_files import RETIRED_SETTINGS
 from raft_zmq.settings import load
 from tests.raft_zmq.lone_node import lone_node
@@ -48,7 +48,7 @@ def test_variable_of_a_retired_setting_is_unknown(tmp_path):
 
 
 def test_client_file_may_name_a_keys_directory(tmp_path):
-    key_folder.generate(tmp_path / "keys", {"lab": Role.ADMIN})
+    key_folder.generate(tmp_path / "keys", {"lab": ClientRole.ADMIN})
     file = tmp_path / "client.yaml"
     file.write_text("endpoints: ['h:1']\nkeys_dir: keys\nclient_name: lab\n")
 

@@ -9,7 +9,7 @@ from typing import NamedTuple
 import pytest
 from click.testing import CliRunner
 
-from raft_zmq.cli.context import Control
+from raft_zmq.cli.context import GlobalOptions
 from raft_zmq.cli.ctl import raftctl
 from raft_zmq.client.config import to_yaml
 from raft_zmq.errors import RaftLabError
@@ -31,7 +31,7 @@ class Ran(NamedTuple):
         return self.exit_code == exit_code and text in self.error and "\n" not in self.error
 
 
-class Cluster(SimulatedCluster):
+class AdministeredCluster(SimulatedCluster):
     """A cluster with the commands of an administrator."""
 
     folder: Path
@@ -40,7 +40,7 @@ class Cluster(SimulatedCluster):
         """Run raftctl in simulated time. Its configuration has the nodes `knows`, by default all."""
         file = self.folder / "client.yaml"
         file.write_text(to_yaml(self.client_config(*knows)))
-        control = Control(self.client_host())
+        control = GlobalOptions(self.client_host())
         result = CliRunner().invoke(raftctl, [f"--config={file}", *arguments], obj=control, standalone_mode=False)
         if isinstance(result.exception, RaftLabError):
             return Ran(result.exception.exit_code, result.stdout, str(result.exception))
@@ -83,13 +83,13 @@ class Cluster(SimulatedCluster):
 
 
 @pytest.fixture
-def simulate(tmp_path: Path) -> Iterator[Callable[..., Cluster]]:
+def simulate(tmp_path: Path) -> Iterator[Callable[..., AdministeredCluster]]:
     """Create a cluster with the arguments of SimulatedCluster. A test that fails shows its last events."""
-    clusters: list[Cluster] = []
+    clusters: list[AdministeredCluster] = []
     with contextlib.ExitStack() as stack:
 
-        def new(nodes: int = 3, seed: int = 1, start: bool = True, **options) -> Cluster:
-            cluster = Cluster(
+        def new(nodes: int = 3, seed: int = 1, start: bool = True, **options) -> AdministeredCluster:
+            cluster = AdministeredCluster(
                 int(os.environ.get("RAFT_SEED", seed)) + 1000 * len(clusters), nodes, start=False, **options
             )
             cluster.folder = tmp_path

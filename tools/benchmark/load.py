@@ -11,7 +11,7 @@ from raft_zmq.client import config
 from raft_zmq.client.engine import Engine
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wire.commands import Put
-from raftlab.clusters.workload.loop import Loop, Requests, Steps
+from raftlab.clusters.workload.loop import ClientRequests, Loop, Steps
 
 FILL_WRITERS = 256
 FILL_WRITE_S = 60.0
@@ -22,7 +22,7 @@ def fill(config_file: Path, keys: int, value_bytes: int) -> None:
     engine = Engine(config.load(config_file))
 
     def write(first: int) -> Steps[None]:
-        requests = Requests(engine, FILL_WRITE_S)
+        requests = ClientRequests(engine, FILL_WRITE_S)
         for number in range(first, keys, FILL_WRITERS):
             yield from requests.execute(Put(b"key-%07d" % number, os.urandom(value_bytes)))
 

@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import Any
 
 from raft_zmq.core.interface import Role
-from raftlab.browser.playground.run import AGREEMENT_S, Run
+from raftlab.browser.playground.run import AGREEMENT_S, QuestionRun
 from raftlab.browser.playground.situations import QuizQuestion
 
 QUESTIONS = {  # by class attribute: the question, and the rule behind its answer
@@ -30,7 +30,7 @@ class CodeLine(QuizQuestion):
     A new leader has been elected and has committed a command. The servers run the class in `file`.
     """
 
-    def __init__(self, run: Run, file: Path) -> None:
+    def __init__(self, run: QuestionRun, file: Path) -> None:
         super().__init__(run)
         self.file = file
 

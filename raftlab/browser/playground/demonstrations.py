@@ -6,15 +6,15 @@ With a correct Raft, the same actions are harmless.
 from collections.abc import Callable
 from contextlib import suppress
 
-from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.plan import PlaygroundPlan
 from raftlab.browser.playground.recording import Playground
-from raftlab.browser.playground.run import AGREEMENT_S, ELECTION_S, NoLeaderError, Run
+from raftlab.browser.playground.run import AGREEMENT_S, ELECTION_S, NoLeaderError, QuestionRun
 from raftlab.browser.playground.situations import Figure8
 
-Script = Callable[[Run], None]
+Script = Callable[[QuestionRun], None]
 
 
-def two_candidates(run: Run) -> None:
+def two_candidates(run: QuestionRun) -> None:
     """Two servers that are partitioned from each other request votes in the same term."""
     run.cluster.act("cut", "n1", "n2")
     run.wait(0.1)
@@ -22,7 +22,7 @@ def two_candidates(run: Run) -> None:
     run.end_timer("n2")
 
 
-def old_leader_returns(run: Run) -> None:
+def old_leader_returns(run: QuestionRun) -> None:
     """The first message that an isolated leader gets from its successor is a heartbeat."""
     old = run.elect()
     run.cluster.act("cut", old)
@@ -34,7 +34,7 @@ def old_leader_returns(run: Run) -> None:
     run.cluster.act("resume", old)
 
 
-def figure_8(run: Run) -> None:
+def figure_8(run: QuestionRun) -> None:
     """An entry from an earlier term reaches a majority, and then a server without it wins an election."""
     figure_8 = Figure8(run)
     run.wait_for(lambda: run.server("n1").core.status().commit_index >= 2)
@@ -44,7 +44,7 @@ def figure_8(run: Run) -> None:
     figure_8.let_n5_win(run)
 
 
-def crash_during_the_sync(run: Run) -> None:
+def crash_during_the_sync(run: QuestionRun) -> None:
     """The two followers that complete the majority for a write crash before their slow disks have synced it."""
     leader = run.elect()
     others = run.others(leader)
@@ -60,7 +60,7 @@ def crash_during_the_sync(run: Run) -> None:
     run.end_timer(behind[0])
 
 
-def stale_suffix(run: Run) -> None:
+def stale_suffix(run: QuestionRun) -> None:
     """An old leader with unreplicated writes learns that the new leader has committed up to their indexes."""
     old = run.elect()
     run.cluster.act("cut", old)
@@ -71,7 +71,7 @@ def stale_suffix(run: Run) -> None:
     run.cluster.act("heal")
 
 
-def read_after_a_failover(run: Run) -> None:
+def read_after_a_failover(run: QuestionRun) -> None:
     """The leader crashes right after a commit, before the followers know. Its successor immediately gets a read."""
     old = run.elect()
     run.cut(old, run.others(old)[2:])  # so that the successor confirms the read before it can commit
@@ -92,9 +92,9 @@ SCRIPTS: dict[str, Script] = {
 }
 
 
-def demonstration(bug: str) -> Plan:
+def demonstration(bug: str) -> PlaygroundPlan:
     """Return a run that shows this bug's impact."""
-    cluster = Playground(Plan(bug=bug))
+    cluster = Playground(PlaygroundPlan(bug=bug))
     with suppress(NoLeaderError):  # raised once the impact is visible
-        SCRIPTS[bug](Run(cluster))
+        SCRIPTS[bug](QuestionRun(cluster))
     return cluster.plan

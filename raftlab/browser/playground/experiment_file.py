@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.plan import PlaygroundPlan
 
 SECONDS_MIN = 0.1  # shorter steps would have no effect on real nodes
 EMPTY_DISK_S = 1.0  # downtime before a server restarts with an empty disk
@@ -18,7 +18,7 @@ ENDS = {
 }
 
 
-def experiment_file(plan: Plan, end_s: float, leaders: Sequence[str]) -> str:
+def experiment_file(plan: PlaygroundPlan, end_s: float, leaders: Sequence[str]) -> str:
     """The file's contents. Actions that no step can reproduce become comments.
 
     `leaders` holds the leader at the time of each action, because a different server may be leader when the file is
@@ -60,7 +60,7 @@ def experiment_file(plan: Plan, end_s: float, leaders: Sequence[str]) -> str:
     )
 
 
-def _end(plan: Plan, number: int) -> int:
+def _end(plan: PlaygroundPlan, number: int) -> int:
     """The index of the later action that ends this one, or 0 if there is none."""
     begun = plan.actions[number]
     end = ENDS[begun.name][1]

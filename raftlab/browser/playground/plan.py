@@ -30,7 +30,7 @@ ActionName = Literal[
 ]
 
 
-class Action(msgspec.Struct, frozen=True, array_like=True):
+class VisitorAction(msgspec.Struct, frozen=True, array_like=True):
     """An action on the cluster at a given time."""
 
     at_s: Annotated[float, Meta(ge=0, le=TIME_S_MAX)]
@@ -49,7 +49,7 @@ def find_bug(name: str) -> Any:
     raise ValueError(f"bug: there is no {name!r}")
 
 
-class Plan(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+class PlaygroundPlan(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """A run. `bug` is one of docs/develop/known-bugs.md. An experiment overrides `servers` and `clients`."""
 
     seed: Annotated[int, Meta(ge=0, le=2**31)] = 1
@@ -57,7 +57,7 @@ class Plan(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_default
     clients: Annotated[int, Meta(ge=0, le=4)] = 0
     bug: str = ""
     experiment: Experiment | None = None
-    actions: Annotated[tuple[Action, ...], Meta(max_length=ACTIONS_MAX)] = ()
+    actions: Annotated[tuple[VisitorAction, ...], Meta(max_length=ACTIONS_MAX)] = ()
 
     def __post_init__(self) -> None:
         if self.bug:

@@ -11,7 +11,7 @@ import click
 from raft_zmq.errors import SettingsError
 from raftlab.base.texts import LANGUAGES, Text, for_terminal, language_of_terminal, said
 from raftlab.browser.playground.code_line import CodeLine
-from raftlab.browser.playground.run import NoLeaderError, Run
+from raftlab.browser.playground.run import NoLeaderError, QuestionRun
 from raftlab.browser.playground.sheet import sheet
 from raftlab.browser.playground.situations import SHEET, QuizQuestion
 from raftlab.learning.runtime.bootstrap import factory
@@ -86,9 +86,9 @@ def draw(file: Path, seed: int = 0) -> Iterator[QuizQuestion]:
     make_raft = factory(new_raft)
     random = Random(f"{seed} {zlib.crc32(file.read_bytes())}")
     for question in random.sample(SHEET, QUESTIONS - has_lines):
-        yield question(Run.start(random, make_raft))
+        yield question(QuestionRun.start(random, make_raft))
     if has_lines:
-        yield CodeLine(Run.start(random, factory(new_raft.with_record(watched=True))), file)
+        yield CodeLine(QuestionRun.start(random, factory(new_raft.with_record(watched=True))), file)
 
 
 def _load_class(file: Path) -> Any:

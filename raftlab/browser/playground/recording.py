@@ -25,13 +25,13 @@ from raftlab.base.texts import Text, said
 from raftlab.browser.playground import own_raft
 from raftlab.browser.playground.happened import done
 from raftlab.browser.playground.harm import FirstViolation, Harm, HarmError
-from raftlab.browser.playground.plan import Action, ActionName, Plan, find_bug
-from raftlab.browser.playground.story import Story, is_stale, tell
+from raftlab.browser.playground.plan import ActionName, PlaygroundPlan, VisitorAction, find_bug
+from raftlab.browser.playground.story import StorySentence, is_stale, tell
 from raftlab.experiments.judging.expectations import Observed, Status
 from raftlab.experiments.judging.judge import check, verdict
 from raftlab.experiments.our_nodes.simulated_faults import SimulatedFaults, evidence_of
 from raftlab.experiments.plan.experiment_format import Experiment, Step
-from raftlab.experiments.plan.targets import Effect, Fault, Link
+from raftlab.experiments.plan.targets import Effect, Link, TargetedFault
 from raftlab.experiments.steps import play
 from raftlab.simulation.core.checker import ViolationError
 from raftlab.simulation.core.failure import explain, sentence
@@ -98,7 +98,7 @@ class ServerState(msgspec.Struct, frozen=True, omit_defaults=True):
     followers: tuple[tuple[str, int, int], ...] = ()  # leaders only: name, next index, match index
 
 
-class Verdict(msgspec.Struct, frozen=True):
+class ExperimentOutcome(msgspec.Struct, frozen=True):
     """How an experiment has turned out. After a violation, nothing else is checked, so there are no results."""
 
     at_s: float
@@ -113,14 +113,16 @@ class Records(msgspec.Struct):
     states: list[tuple[float, str, ServerState]] = []
     messages: list[tuple[float, float | None, str, str, str, int]] = []  # sent, received, from, to, kind, entries
     events: list[tuple[float, str, str, Text]] = []  # time, server, name, sentence after the name of the server
-    stories: list[tuple[float, Story]] = []
+    stories: list[tuple[float, StorySentence]] = []
     cuts: list[tuple[float, list[tuple[str, str]]]] = []  # all links that are cut from then on
     violation: Violation | None = None  # the violation that ended the run
     cause: tuple[float, Violation] | None = None  # an injected bug's first violation; the run continues
-    verdicts: list[Verdict] = []  # at the end of an experiment, and at its first violation, even after the end
+    verdicts: list[
+        ExperimentOutcome
+    ] = []  # at the end of an experiment, and at its first violation, even after the end
 
 
-def _options(plan: Plan) -> Options:
+def _options(plan: PlaygroundPlan) -> Options:
     servers, clients, more = plan.servers, plan.clients, {}
     if plan.experiment is not None:
         servers, clients = plan.experiment.nodes, plan.experiment.workload.clients
@@ -132,7 +134,7 @@ def _options(plan: Plan) -> Options:
 class Playground:
     """One run. A given plan always produces the same run, however it is split into calls to `advance`."""
 
-    def __init__(self, plan: Plan, make_raft: RaftFactory = Raft) -> None:
+    def __init__(self, plan: PlaygroundPlan, make_raft: RaftFactory = Raft) -> None:
         self.plan = msgspec.structs.replace(plan, actions=())
         self.make_raft = make_raft
         self.leaders: list[str] = []  # at each action, "" if there was none
@@ -148,9 +150,9 @@ class Playground:
         self._timers: dict[str, tuple[float, float]] = {}
         self._links: list[Link] = []  # currently cut
         self._leader_term = 0  # the highest term that has had a leader
-        self._story: Story | None = None
+        self._story: StorySentence | None = None
         self._traced = 0
-        self._acted: Action | None = None  # in progress
+        self._acted: VisitorAction | None = None  # in progress
         self._texts: dict[bytes, str] = {}  # display text, by command
         self.world.network.on_send = self._sent
         if plan.bug:
@@ -208,7 +210,7 @@ class Playground:
 
     def _fail_experiment(self) -> None:
         if self.plan.experiment is not None:
-            self._records.verdicts.append(Verdict(self.now_s, "failed"))
+            self._records.verdicts.append(ExperimentOutcome(self.now_s, "failed"))
 
     # -- actions -------------------------------------------------------------------------------------------------------
 
@@ -216,7 +218,7 @@ class Playground:
         """Perform an action on the cluster now, and record it in the plan."""
         if self.violation is not None:
             return
-        action = Action(self.now_s, name, servers)
+        action = VisitorAction(self.now_s, name, servers)
         self.plan = msgspec.structs.replace(self.plan, actions=(*self.plan.actions, action))
         leader = self.world.leader()
         self.leaders.append(leader.node_id if leader else "")
@@ -373,15 +375,15 @@ class Playground:
             yield POLL_S
         rng = random.Random(f"{self.world.seed}/experiment")
         began_s = self.now_s + WARM_UP_S
-        faults: list[Fault] = []
+        faults: list[TargetedFault] = []
 
-        def begin(fault: Fault) -> None:
+        def begin(fault: TargetedFault) -> None:
             faults.append(fault)
             if problem := self._faults.begin(fault):
                 fault.effect = Effect("skipped", problem)
             self._step_changed("step_begins", fault, Text("begins: {action}, {duration}", **_words(fault.step)))
 
-        def end(fault: Fault) -> None:
+        def end(fault: TargetedFault) -> None:
             fault.effect += self._faults.end(fault)
             self._step_changed("step_ends", fault, Text("ends: {action}", **_words(fault.step)))
 
@@ -394,13 +396,13 @@ class Playground:
                 break
         if self.cause is None:
             recorded = [result.recorded() for result in results]
-            self._records.verdicts.append(Verdict(self.now_s, verdict(results), recorded))
+            self._records.verdicts.append(ExperimentOutcome(self.now_s, verdict(results), recorded))
 
     def _note(self, server: str, event: str, sentence: Text) -> None:
         """Record an event that the servers do not log."""
         self._records.events.append((self.now_s, server, event, sentence))
 
-    def _step_changed(self, event: str, fault: Fault, sentence: Text) -> None:
+    def _step_changed(self, event: str, fault: TargetedFault, sentence: Text) -> None:
         self._note(", ".join(fault.nodes), event, sentence)
         self._changed()
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from raft_zmq.core.interface import RaftFactory, Role
 from raft_zmq.core.raft import Raft
-from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.plan import PlaygroundPlan
 from raftlab.browser.playground.recording import Playground
 from raftlab.simulation.core.server import Server
 
@@ -21,7 +21,7 @@ class NoLeaderError(Exception):
     """This Raft elected no leader. The argument, if any, is the violation or exception that stopped it."""
 
 
-class Run:
+class QuestionRun:
     """One run. Without a random generator, `choose` always picks the first option."""
 
     def __init__(self, cluster: Playground, random: Random | None = None) -> None:
@@ -29,12 +29,12 @@ class Run:
         self._random = random
 
     @classmethod
-    def start(cls, random: Random, make_raft: RaftFactory = Raft) -> Run:
+    def start(cls, random: Random, make_raft: RaftFactory = Raft) -> QuestionRun:
         """Start a cluster with a random seed."""
-        return cls(Playground(Plan(seed=random.randrange(1 << 30)), make_raft), random)
+        return cls(Playground(PlaygroundPlan(seed=random.randrange(1 << 30)), make_raft), random)
 
-    def copy(self) -> Run:
-        return Run(self.cluster.copy(), self._random)
+    def copy(self) -> QuestionRun:
+        return QuestionRun(self.cluster.copy(), self._random)
 
     def choose[Choice](self, *choices: Choice) -> Choice:
         """Pick one of the choices."""

@@ -5,7 +5,7 @@ from functools import partial
 
 from raftlab.base.texts import Text, translate
 from raftlab.browser.playground.code_line import CodeLine
-from raftlab.browser.playground.run import Run
+from raftlab.browser.playground.run import QuestionRun
 from raftlab.browser.playground.situations import QuizQuestion
 from raftlab.experiments.show import table
 
@@ -46,7 +46,7 @@ def _answer(question: QuizQuestion, answer: list[str], say: Say) -> str:
     return ", ".join(map(say, answer)) or say(Text("none"))
 
 
-def _row(run: Run, name: str, say: Say) -> list[str]:
+def _row(run: QuestionRun, name: str, say: Say) -> list[str]:
     server = run.server(name)
     status, log = server.core.status(), server.core.log
     entries = " ".join(
@@ -63,7 +63,7 @@ def _row(run: Run, name: str, say: Say) -> list[str]:
     ]
 
 
-def _cut_links(run: Run) -> list[str]:
+def _cut_links(run: QuestionRun) -> list[str]:
     """The pairs of running servers that cannot reach each other."""
     running = run.running()
     return [

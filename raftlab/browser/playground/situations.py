@@ -6,9 +6,9 @@ The web page asks the questions in `COURSE`, in order. `raftlab questions` sampl
 from collections.abc import Iterator, Sequence
 
 from raftlab.base.texts import Text
-from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.plan import PlaygroundPlan
 from raftlab.browser.playground.recording import Playground
-from raftlab.browser.playground.run import AGREEMENT_S, ELECTION_S, STEP_S, Run
+from raftlab.browser.playground.run import AGREEMENT_S, ELECTION_S, STEP_S, QuestionRun
 
 LATER_S = 2.0  # "two seconds later" in the questions
 YES, NO = Text("yes"), Text("no")
@@ -23,7 +23,7 @@ class QuizQuestion:
     many = False  # whether several choices can be right
     servers = 5
 
-    def __init__(self, run: Run) -> None:
+    def __init__(self, run: QuestionRun) -> None:
         """Prepare the question in `run`, which has just started."""
         self.run = run
         self.parts: dict[str, str] = {}
@@ -32,7 +32,7 @@ class QuizQuestion:
     @classmethod
     def for_course(cls) -> QuizQuestion:
         """The question with the built-in Raft, which is deterministic."""
-        return cls(Run(Playground(Plan(servers=cls.servers))))
+        return cls(QuestionRun(Playground(PlaygroundPlan(servers=cls.servers))))
 
     def prepare(self) -> None:
         """Drive the cluster into the state that the question is about."""
@@ -41,7 +41,7 @@ class QuizQuestion:
     def choices(self) -> Sequence[str]:
         return self.run.running()
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         """Run the copy forward, and return the answer."""
         raise NotImplementedError
 
@@ -75,7 +75,7 @@ class FirstLeader(QuizQuestion):
     def prepare(self) -> None:
         self.run.wait(0.1)
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         return [copy.leader()]
 
 
@@ -98,7 +98,7 @@ class Votes(QuizQuestion):
     def choices(self) -> Sequence[str]:
         return "1", "2", "3", "4", "5"
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         copy.leader()
         return [str(len(copy.events("became_leader")[-1][1]["votes"]))]
 
@@ -168,7 +168,7 @@ class WhoCanWin(ShorterLogs):
     )
     many = True
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         return [name for name in copy.running() if copy.can_win(name)]
 
 
@@ -185,7 +185,7 @@ class WhoVotes(ShorterLogs):
         super().prepare()
         self.parts["candidate"] = self.run.choose(*self.run.running())
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         candidate = self.parts["candidate"]
         copy.end_timer(candidate)
         copy.wait(ELECTION_S)
@@ -216,7 +216,7 @@ class IsCommitted(QuizQuestion):
     def choices(self) -> Sequence[str]:
         return YES, NO
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         """Run the copy forward, and answer whether the leader commits its last entry.
 
         Only a commit as the leader counts. Its successor may commit the entry later, or replace it.
@@ -295,7 +295,7 @@ class MayBeLost(QuizQuestion):
         run.cluster.act("heal")
         self.parts = {"failed": leader}
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         kept = [copy.commands(name) for name in copy.running() if copy.can_win(name)]
         return [text for text in copy.commands(self.parts["failed"]) if not all(text in each for each in kept)]
 
@@ -325,7 +325,7 @@ class TwoLeaders(QuizQuestion):
     def choices(self) -> Sequence[str]:
         return "0", "1", "2"
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         copy.wait(LATER_S)
         return [str(sum(map(copy.leads, copy.running())))]
 
@@ -379,7 +379,7 @@ class TwoLogs(QuizQuestion):
     def choices(self) -> Sequence[str]:
         return self.parts["lost"], self.parts["kept"], Text("both")
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         copy.cluster.act("heal")
         copy.wait(2 * AGREEMENT_S)
         return copy.commands(self.parts["old"])
@@ -402,7 +402,7 @@ class OldRead(TwoLogs):
     def choices(self) -> Sequence[str]:
         return Text("its value of x"), Text("nothing")
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         copy.cluster.act("read", self.parts["old"])
         copy.wait(AGREEMENT_S)
         names = {name for _, _, name, _ in copy.cluster.take_records().events}
@@ -454,12 +454,12 @@ class Figure8(QuizQuestion):
         run.wait_for(lambda: run.server("n3").core.log.term_at(2) == 1)
 
     @staticmethod
-    def win_next_term(run: Run, name: str) -> None:
+    def win_next_term(run: QuestionRun, name: str) -> None:
         """Time out twice, because the others have already voted in the first term that a restarted server tries."""
         run.end_timer(name)
         run.end_timer(name)
 
-    def let_n5_win(self, run: Run) -> None:
+    def let_n5_win(self, run: QuestionRun) -> None:
         """Kill n1, heal the network, and restart n5 so that it times out first."""
         run.cluster.act("kill", "n1")
         run.cluster.act("heal")
@@ -469,7 +469,7 @@ class Figure8(QuizQuestion):
     def choices(self) -> Sequence[str]:
         return Text("it stays"), Text("it is replaced")
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         self.let_n5_win(copy)
         copy.wait(2 * AGREEMENT_S)
         return [self.choices()[copy.server("n2").core.log.term_at(2) != 1]]
@@ -497,7 +497,7 @@ class Figure8Safe(Figure8):
     def choices(self) -> Sequence[str]:
         return YES, NO
 
-    def answer_from(self, copy: Run) -> list[str]:
+    def answer_from(self, copy: QuestionRun) -> list[str]:
         self.let_n5_win(copy)
         copy.wait(ELECTION_S)
         return [YES if copy.leads("n5") else NO]

@@ -15,7 +15,7 @@ from raftlab.simulation.core.world import World
 Links = Collection[tuple[str, str]]
 
 
-class Story(msgspec.Struct, frozen=True, array_like=True):
+class StorySentence(msgspec.Struct, frozen=True, array_like=True):
     """A sentence: its key in english.js, and the values for its placeholders."""
 
     name: str
@@ -71,13 +71,13 @@ def is_stale(status: Status, leader_term: int) -> bool:
     return status.role is Role.LEADER and status.term < leader_term
 
 
-def tell(world: World, cut: Links, leader_term: int) -> Story:
+def tell(world: World, cut: Links, leader_term: int) -> StorySentence:
     """Describe the most important fact about the current state."""
     servers, count = running(world), len(voters(world))
     if not count:
-        return Story("all_disks_lost")
+        return StorySentence("all_disks_lost")
     if 2 * len(without_disk(world)) >= count:
-        return Story("majority_lost")
+        return StorySentence("majority_lost")
     leaders = [server for server in servers if server.core.status().role is Role.LEADER]
     if not leaders:
         return _without_leader(world, cut, servers)
@@ -86,16 +86,16 @@ def tell(world: World, cut: Links, leader_term: int) -> Story:
     oldest, newest = leaders[0], leaders[-1]
     has_current = not is_stale(newest.core.status(), leader_term)
     if has_current and not _reaches_majority(world, cut, newest):
-        return Story("leader_alone", _reach(world, cut, newest))
+        return StorySentence("leader_alone", _reach(world, cut, newest))
     if not is_stale(oldest.core.status(), leader_term):
         return _with_leader(world, newest, count)
 
     parts = _reach(world, cut, oldest)
     if not has_current or _reaches_majority(world, cut, oldest):
-        return Story("stale_leader", {**parts, "new_term": leader_term})
+        return StorySentence("stale_leader", {**parts, "new_term": leader_term})
     if lost := _conflicting(oldest, newest):
-        return Story("old_leader_loses", {**parts, "new": newest.node_id, "index": lost})
-    return Story("old_leader", {**parts, "new": newest.node_id})
+        return StorySentence("old_leader_loses", {**parts, "new": newest.node_id, "index": lost})
+    return StorySentence("old_leader", {**parts, "new": newest.node_id})
 
 
 def _reaches_majority(world: World, cut: Links, server: Server) -> bool:
@@ -122,41 +122,41 @@ def _conflicting(old: Server, leader: Server) -> int:
     return 0
 
 
-def _without_leader(world: World, cut: Links, servers: list[Server]) -> Story:
+def _without_leader(world: World, cut: Links, servers: list[Server]) -> StorySentence:
     """Describe a cluster without a leader: its election, or why there is none."""
     names = voters(world)
     members = [server for server in servers if server.node_id in names]
     majority = len(names) // 2 + 1
     if len(members) < majority:
-        return Story("majority_down", {"running": len(members), "count": len(names), "majority": majority})
+        return StorySentence("majority_down", {"running": len(members), "count": len(names), "majority": majority})
     if not any(len(reached_by(world, cut, server)) >= majority for server in members):
-        return Story("majority_cut", {"majority": majority, "count": len(names)})
+        return StorySentence("majority_cut", {"majority": majority, "count": len(names)})
     able = [server.node_id for server in members if may_win(world, cut, server)]
     unable = [server.node_id for server in members if server.node_id not in able]
     candidates = [server for server in members if server.core.status().role is Role.CANDIDATE]
     if able and unable and any(_is_behind(server, members) for server in members if server.node_id in unable):
-        return Story("older_log", {"able": able, "unable": unable})
+        return StorySentence("older_log", {"able": able, "unable": unable})
     if candidates:
         newest = max(candidates, key=lambda server: server.core.status().term)
         parts = {"candidate": newest.node_id, "term": newest.core.status().term, "majority": majority}
-        return Story("election", parts)
-    return Story("no_leader", {"majority": majority})
+        return StorySentence("election", parts)
+    return StorySentence("no_leader", {"majority": majority})
 
 
 def _is_behind(server: Server, members: list[Server]) -> bool:
     return any(_end_of_log(other) > _end_of_log(server) for other in members)
 
 
-def _with_leader(world: World, leader: Server, count: int) -> Story:
+def _with_leader(world: World, leader: Server, count: int) -> StorySentence:
     """Describe what a leader that reaches a majority is doing."""
     status, log = leader.core.status(), leader.core.log
     parts: dict[str, Any] = {"leader": leader.node_id, "term": status.term}
     index = status.commit_index + 1
     if index > log.last_index:
-        return Story("steady", parts)
+        return StorySentence("steady", parts)
     entry_term = log.term_at(index)
     holders = [name for name in voters(world) if world.servers[name].core.log.term_at(index) == entry_term]
     parts |= {"index": index, "holders": len(holders), "majority": count // 2 + 1, "count": count}
     if entry_term != status.term and 2 * len(holders) > count:
-        return Story("earlier_term", {**parts, "entry_term": entry_term})
-    return Story("replicating", parts)
+        return StorySentence("earlier_term", {**parts, "entry_term": entry_term})
+    return StorySentence("replicating", parts)

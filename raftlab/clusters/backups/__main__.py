@@ -40,7 +40,7 @@ class Saver:
         raftctl = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={directory / 'client.yaml'}"]
         with suppress(RaftLabError):
             file = Path(f"{self.prefix}-local.backup")
-            self._announce(online.back_up(online.Nodes([raftctl], self.timeout_s), file), file)
+            self._announce(online.back_up(online.OnlineNodes([raftctl], self.timeout_s), file), file)
             return
 
         file = Path(f"{self.prefix}-local{volumes.SUFFIX}")
@@ -89,10 +89,10 @@ class Saver:
             settled |= its_volumes
         _check_the_rest(objects, settled)
 
-    def _pods(self, scope: Release, statefulset: Object) -> online.Nodes:
+    def _pods(self, scope: Release, statefulset: Object) -> online.OnlineNodes:
         release = Release(scope.context, statefulset["metadata"]["namespace"])
         pods = [f"{name_of(statefulset)}-{number}" for number in range(statefulset["spec"]["replicas"])]
-        return online.Nodes.in_pods(release, pods, self.timeout_s)
+        return online.OnlineNodes.in_pods(release, pods, self.timeout_s)
 
     def _backup_file(self, statefulset: Object) -> Path:
         stem = f"{self.prefix}-{statefulset['metadata']['namespace']}.{name_of_release(statefulset)}"

@@ -19,7 +19,7 @@ Status = Mapping[str, Any]  # as JSON, because the nodes may be of an earlier ve
 PAUSE_S = 1.0
 
 
-class Nodes:
+class OnlineNodes:
     """The nodes of one cluster. Each of the commands runs `raftctl`, which reaches all of them."""
 
     def __init__(self, commands: Sequence[Sequence[str]], timeout_s: float) -> None:
@@ -53,7 +53,7 @@ class Nodes:
             check_file(new)
 
 
-def back_up(nodes: Nodes, file: Path, wait_s: float = 0) -> str:
+def back_up(nodes: OnlineNodes, file: Path, wait_s: float = 0) -> str:
     """Save all acknowledged writes, and say so. Raises RaftLabError if there is no leader within `wait_s`."""
     if not wait(lambda: any(status["role"] == "leader" for status in nodes.statuses()), wait_s, PAUSE_S):
         raise RaftLabError("The cluster has no leader.")
@@ -62,7 +62,7 @@ def back_up(nodes: Nodes, file: Path, wait_s: float = 0) -> str:
     return "Saved a backup."
 
 
-def back_up_any_node(nodes: Nodes, file: Path) -> str:
+def back_up_any_node(nodes: OnlineNodes, file: Path) -> str:
     """Save a backup from the cluster, or else from the most up-to-date node that can provide one (§5.4.1).
 
     This is for volumes that cannot be copied. Returns a message for the user, or raises RaftLabError.
@@ -84,6 +84,6 @@ def back_up_any_node(nodes: Nodes, file: Path) -> str:
     raise RaftLabError("\n".join(problems))
 
 
-def are_empty(nodes: Nodes, count: int) -> bool:
+def are_empty(nodes: OnlineNodes, count: int) -> bool:
     """Whether this many nodes respond, and none has ever been part of a cluster."""
     return [status["last_log_index"] for status in nodes.statuses()] == [0] * count

@@ -23,7 +23,7 @@ _NO_SUCH_PATH = re.compile("Could not find the file|No such container:path")  # 
 
 
 @dataclass
-class Copy:
+class VolumeCopy:
     """The volumes of one StatefulSet, or a single other volume."""
 
     file: Path
@@ -38,12 +38,12 @@ def node_states(cluster: str) -> dict[str, str]:
     return dict(line.split() for line in listed.splitlines())
 
 
-def copy_volumes(states: dict[str, str], is_needed: Callable[[str], bool], prefix: Path) -> list[Copy]:
+def copy_volumes(states: dict[str, str], is_needed: Callable[[str], bool], prefix: Path) -> list[VolumeCopy]:
     """Copy the volumes as they are at one instant. Raises RaftLabError and OSError, and then leaves no file."""
     if all(state == "running" and _has_nothing_needed(node, is_needed) for node, state in states.items()):
         return []  # some engines cannot pause a container
 
-    copies: dict[Path, Copy] = {}
+    copies: dict[Path, VolumeCopy] = {}
     with ExitStack() as stack:
         for node, state in states.items():
             if state == "running":
@@ -57,7 +57,7 @@ def copy_volumes(states: dict[str, str], is_needed: Callable[[str], bool], prefi
 
             file = Path(f"{prefix}-{place['namespace']}.{statefulset_of(place['claim']) or place['claim']}{SUFFIX}")
             if file not in copies:
-                copies[file] = Copy(file, stack.enter_context(new_archive(file)))
+                copies[file] = VolumeCopy(file, stack.enter_context(new_archive(file)))
 
             copy = copies[file]
             copy.archive.addfile(member, content)

@@ -9,7 +9,7 @@ import click
 
 from raft_zmq.client import command_line
 from raftlab.clusters.evidence.collect import collect
-from raftlab.clusters.evidence.probe_pod import Report, run_probe
+from raftlab.clusters.evidence.probe_pod import ProbeReport, run_probe
 from raftlab.clusters.evidence.progress import progress_option, show_progress
 from raftlab.clusters.evidence.settling import ROLLOUT_S
 from raftlab.clusters.kubernetes.diagnosis.volumes import NO_VOLUME
@@ -57,7 +57,7 @@ def _check(release: Release, folder: Path, removed: Path, show: Callable[[str], 
         report = run_probe(release, release.name, show)
         cause = _explain(release, report.period)
     except DeploymentError as error:
-        report, cause = Report(Period(begin=begin, problems=("The client did not run.",))), error
+        report, cause = ProbeReport(Period(begin=begin, problems=("The client did not run.",))), error
 
     manifest = collect(release, release.name, folder, removed, report.period, cause)
     repeat = check_command(release.context, release.namespace, release.name)

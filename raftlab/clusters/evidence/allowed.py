@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from raft_zmq.settings import Settings
 from raftlab.clusters.kubernetes.diagnosis.finding import Finding
-from raftlab.clusters.kubernetes.diagnosis.objects import Event
+from raftlab.clusters.kubernetes.diagnosis.objects import KubernetesEvent
 from raftlab.clusters.kubernetes.objects import Object
 
 HIDDEN = "(not collected)"
@@ -122,10 +122,10 @@ def allowed_values(values: Object) -> Object:
     return dict(_pick(values, VALUES.split()))
 
 
-def allowed_event(event: Event) -> Event:
+def allowed_event(event: KubernetesEvent) -> KubernetesEvent:
     if event.reason in WHOLE_EVENTS.split():
         return event
-    return Event(event.reason, allowed_phrases(event.message))
+    return KubernetesEvent(event.reason, allowed_phrases(event.message))
 
 
 def allowed_finding(finding: Finding) -> Finding:

@@ -12,7 +12,7 @@ from raftlab.base import portable_yaml
 from raftlab.clusters import programs
 from raftlab.clusters.evidence.allowed import allowed_event, allowed_fields, allowed_values
 from raftlab.clusters.kubernetes import helm
-from raftlab.clusters.kubernetes.diagnosis.objects import Event
+from raftlab.clusters.kubernetes.diagnosis.objects import KubernetesEvent
 from raftlab.clusters.kubernetes.objects import Object, name_of
 from raftlab.clusters.kubernetes.release import Release
 
@@ -63,7 +63,7 @@ def _own_events(objects: list[Object], listed: str) -> str:
         about = event["involvedObject"]
         if about.get("name") in names:
             seen = event.get("lastTimestamp") or event.get("eventTime")
-            reason, message = allowed_event(Event(event["reason"], event.get("message", "")))
+            reason, message = allowed_event(KubernetesEvent(event["reason"], event.get("message", "")))
             lines.append(f"{seen}  {event['type']:<8} {reason:<24} {about['name']}: {message}\n")
     return "".join(lines)
 

@@ -19,7 +19,7 @@ from raftlab.clusters.evidence.stretches import (
     merge,
     since,
 )
-from raftlab.clusters.kubernetes.pod_logs import Log, read_log, read_runs
+from raftlab.clusters.kubernetes.pod_logs import PodLog, read_log, read_runs
 from raftlab.clusters.kubernetes.release import Release
 from raftlab.verdict.parsers.lines import once, read_lines
 
@@ -52,7 +52,7 @@ def text_of(*stretches: Stretch) -> str:
     return "".join(f"{line}\n" for line in chain(*stretches))
 
 
-def _whole_lines(log: Log) -> Stretch:
+def _whole_lines(log: PodLog) -> Stretch:
     """Split a log into lines, leaving out blank ones and an unfinished last one."""
     return [line.rstrip() for line in log.text.split("\n")[:-1] if line.strip()]
 

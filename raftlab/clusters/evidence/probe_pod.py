@@ -43,14 +43,14 @@ CLIENT_PORT = 6000
 RESOURCES = {"requests": {"cpu": "10m", "memory": "64Mi"}, "limits": {"cpu": "1", "memory": "128Mi"}}
 
 
-class Report(msgspec.Struct):
+class ProbeReport(msgspec.Struct):
     """The output of probe.py."""
 
     period: Period
     history: str = ""
 
 
-def run_probe(release: Release, name: str, show: Callable[[str], None] = click.echo) -> Report:
+def run_probe(release: Release, name: str, show: Callable[[str], None] = click.echo) -> ProbeReport:
     """Run the check's client in a temporary pod beside the release `name`, and return its report.
 
     Raises DeploymentError if the deployment cannot work, and SettingsError if the release cannot be checked at all.
@@ -73,7 +73,7 @@ def run_probe(release: Release, name: str, show: Callable[[str], None] = click.e
     except DeploymentError:
         raise
     except RaftLabError as error:
-        return Report(Period(begin=begin, problems=(f"The client did not finish: {error}",)))
+        return ProbeReport(Period(begin=begin, problems=(f"The client did not finish: {error}",)))
 
 
 def _wait_for_rollout(release: Release, nodes: Object, show: Callable[[str], None]) -> None:
@@ -107,7 +107,7 @@ def _prefer_working_machines(responding: list[Object]) -> Object:
     return {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": terms}}
 
 
-def with_missing_members(report: Report, nodes: Object) -> Report:
+def with_missing_members(report: ProbeReport, nodes: Object) -> ProbeReport:
     """Add a problem for each pod that should run but has not joined, because the client knows only the members."""
     period = report.period
     if not period.members:
@@ -115,7 +115,7 @@ def with_missing_members(report: Report, nodes: Object) -> Report:
 
     wanted = (f"{nodes['metadata']['name']}-{number}" for number in range(nodes["spec"]["replicas"]))
     missing = [f"{pod} should run, but is not a member of the cluster." for pod in wanted if pod not in period.members]
-    return Report(msgspec.structs.replace(period, problems=(*period.problems, *missing)), report.history)
+    return ProbeReport(msgspec.structs.replace(period, problems=(*period.problems, *missing)), report.history)
 
 
 def _check_settings(release: Release, nodes: Object) -> None:
@@ -183,9 +183,9 @@ def _run_pod(release: Release, pod: Object) -> str:
             release.kubectl("delete", "pod", name, "--ignore-not-found")
 
 
-def read_report(output: str) -> Report:
+def read_report(output: str) -> ProbeReport:
     last_line = output.strip().rpartition("\n")[2]
     try:
-        return msgspec.json.decode(last_line, type=Report)
+        return msgspec.json.decode(last_line, type=ProbeReport)
     except msgspec.DecodeError:
         raise RaftLabError(output.strip() or "it exited without output.") from None

@@ -16,20 +16,20 @@ KUBELET_ERRORS = ("unable to retrieve container logs", "failed to try resolving 
 RETRY_S = 1.0
 
 
-class Log(NamedTuple):
+class PodLog(NamedTuple):
     """The output of one run of a container, and the error if it could not be read to its end."""
 
     text: str
     error: str = ""
 
 
-def read_log(release: Release, pod: str, container: str = "", *options: str) -> Log:
+def read_log(release: Release, pod: str, container: str = "", *options: str) -> PodLog:
     """Read a container's log. Without a container, kubectl takes the pod's default one."""
     text = release.proxy.log(pod, container) if release.proxy and container and not options else None
     error = ""
     if text is None:
         text, error = release.capture("logs", pod, *([f"--container={container}"] if container else []), *options)
-    return Log("", text.strip()) if text.startswith(KUBELET_ERRORS) else Log(text, error)
+    return PodLog("", text.strip()) if text.startswith(KUBELET_ERRORS) else PodLog(text, error)
 
 
 def log_text(release: Release, pod: str, container: str = "", *options: str) -> str:
@@ -40,7 +40,7 @@ def log_text(release: Release, pod: str, container: str = "", *options: str) -> 
     return text
 
 
-def read_runs(release: Release, pod: str, container: str, *options: str, has_previous: bool = True) -> list[Log]:
+def read_runs(release: Release, pod: str, container: str, *options: str, has_previous: bool = True) -> list[PodLog]:
     """The logs of a container's previous and current run, in this order."""
     current = read_log(release, pod, container, *options)
     if not has_previous:
@@ -48,7 +48,7 @@ def read_runs(release: Release, pod: str, container: str, *options: str, has_pre
     return _distinct(read_log(release, pod, container, "--previous", *options), current)
 
 
-def _distinct(previous: Log, current: Log) -> list[Log]:
+def _distinct(previous: PodLog, current: PodLog) -> list[PodLog]:
     """Return both logs, or only the longer one if they are of the same run.
 
     From a container's exit until its restart, both logs are those of its last run.

@@ -25,7 +25,7 @@ SANDBOX = "pause"  # the process that holds a pod's network namespace
 MONITOR = "crio-conmon-"  # CRI-O can run its own processes in a pod's cgroup, but in the host's network
 
 
-class Machine:
+class PodMachine:
     """The methods that the lab calls remotely. `pod` is a pod's UID."""
 
     def __init__(self) -> None:
@@ -143,7 +143,7 @@ async def main() -> None:
     """Serve calls until the input closes."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())  # this also clears the faults
     _, calls = await open_input()
-    machine = Machine()
+    machine = PodMachine()
     try:
         await serve(calls, machine)
     finally:

@@ -23,7 +23,7 @@ import msgspec
 from raftlab.base import steady_clock
 from raftlab.clusters.linux import system_calls
 from raftlab.clusters.linux.synced_file import SyncedFile
-from raftlab.clusters.linux.system_calls import Call, Condition, NotAllowedError
+from raftlab.clusters.linux.system_calls import BlockedCall, Condition, NotAllowedError
 
 SYNCS = ("fsync", "fdatasync", "sync_file_range", "msync", "sync", "syncfs")
 EACH_WRITE_SYNCS = 0x1000  # O_DSYNC, which is also part of O_SYNC
@@ -48,7 +48,7 @@ PATH_BYTES_MAX = 4096
 ENDED_S = 5.0  # timeout for a killed server's processes to exit
 
 
-class Loss(msgspec.Struct):
+class UnsyncedLoss(msgspec.Struct):
     """The bytes per file that a node lost in a power failure. If unsynced data was kept, `problem` says why.
 
     `synced_s` is when the node itself last synced a file in its data directory, 0 if it never did.
@@ -59,7 +59,7 @@ class Loss(msgspec.Struct):
     problem: str = ""
 
 
-class Disk:
+class WatchedDisk:
     """The files of one node."""
 
     def __init__(self, folder: Path) -> None:
@@ -104,7 +104,7 @@ class Disk:
         """Let no more syncs complete. They block until the node has been killed, so it sees no error."""
         self._outage = Event()
 
-    def lose_unsynced(self) -> Loss:
+    def lose_unsynced(self) -> UnsyncedLoss:
         """Discard the node's unsynced data. Its processes must already have been killed."""
         if self._outage:
             self._outage.set()
@@ -119,15 +119,17 @@ class Disk:
             paths = [*self._paths()]
             problem = self.problem or ("" if paths else "it has no files in its data directory")
             if problem:
-                return Loss(problem=problem)
+                return UnsyncedLoss(problem=problem)
             try:
                 if problem := self._unknown_durability(paths):
-                    return Loss(problem=problem)
+                    return UnsyncedLoss(problem=problem)
                 lost = {str(path.relative_to(self._folder)): self._file(path).lose_unsynced(path) for path in paths}
             except OSError as error:
-                return Loss(problem=f"a file cannot be rolled back: {error}")
+                return UnsyncedLoss(problem=f"a file cannot be rolled back: {error}")
             written_s = [file.written_s for file in self._files.values() if file.syncs_itself]
-            return Loss({name: count for name, count in lost.items() if count}, max(self._synced_s, *written_s, 0.0))
+            return UnsyncedLoss(
+                {name: count for name, count in lost.items() if count}, max(self._synced_s, *written_s, 0.0)
+            )
 
     def _unknown_durability(self, paths: list[Path]) -> str:
         """Explain why the lab cannot tell which writes to these files are durable; "" if it can.
@@ -145,7 +147,7 @@ class Disk:
 
     # -- the system calls of the node ----------------------------------------------------------------------------------
 
-    def _answer(self, call: Call) -> int | None:
+    def _answer(self, call: BlockedCall) -> int | None:
         """Handle an intercepted system call."""
         if not call.name:
             self.problem = "it runs a 32-bit program, whose syncs the lab cannot see"
@@ -176,7 +178,7 @@ class Disk:
                 return None
         return 0 if is_sync else None
 
-    def _apply(self, call: Call) -> None:
+    def _apply(self, call: BlockedCall) -> None:
         self._find_opened()
         file = Path(f"/proc/{call.thread}/fd/{call.arguments[0] & DESCRIPTOR}")
         match call.name:
@@ -251,7 +253,7 @@ def _allow_descriptors() -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (min(DESCRIPTORS, most) if most > 0 else DESCRIPTORS, most))
 
 
-def _path(call: Call) -> Path:
+def _path(call: BlockedCall) -> Path:
     """The path argument of a system call, which may be relative to a directory descriptor."""
     folder, address = (AT_WORKING_FOLDER, call.arguments[0]) if call.name in ("open", "rename") else call.arguments[:2]
     with Path(f"/proc/{call.thread}/mem").open("rb", buffering=0) as memory:
@@ -273,7 +275,7 @@ def _has_plain_writer(thread: int, path: Path) -> bool:
     return False
 
 
-def _mapped_files(call: Call) -> Iterator[Path]:
+def _mapped_files(call: BlockedCall) -> Iterator[Path]:
     """The files mapped in the memory range that is being synced."""
     begin, length = call.arguments[:2]
     for line in Path(f"/proc/{call.thread}/maps").read_text(encoding="utf-8", errors="surrogateescape").splitlines():

@@ -33,7 +33,7 @@ SENT_AT = 156  # tcpi_data_segs_out in linux/tcp.h
 Address = tuple[str, int]
 
 
-class Connection(NamedTuple):
+class TcpConnection(NamedTuple):
     """One end of a connection. `accepted` means that this is the listening side."""
 
     local: str
@@ -137,17 +137,17 @@ def sockets_of(pid: int) -> set[int]:
     return inodes
 
 
-def connections_of(sessions: Mapping[str, int]) -> dict[str, list[Connection]]:
+def connections_of(sessions: Mapping[str, int]) -> dict[str, list[TcpConnection]]:
     """The connections of all processes in each of these sessions."""
     names = {session: name for name, session in sessions.items()}
     owners = {inode: names[session] for session, pid in processes_of(names) for inode in sockets_of(pid)}
     rows = _rows()
     listening = {row[LOCAL].rpartition(":")[2] for row in rows if row[STATE] == LISTENS and int(row[INODE]) in owners}
-    found: dict[str, list[Connection]] = {name: [] for name in sessions}
+    found: dict[str, list[TcpConnection]] = {name: [] for name in sessions}
     for row in rows:
         if row[STATE] == ESTABLISHED and (owner := owners.get(int(row[INODE]))):
             accepted = row[LOCAL].rpartition(":")[2] in listening
-            found[owner].append(Connection(_address(row[LOCAL]), _address(row[REMOTE]), accepted))
+            found[owner].append(TcpConnection(_address(row[LOCAL]), _address(row[REMOTE]), accepted))
     return found
 
 

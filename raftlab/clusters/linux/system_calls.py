@@ -35,7 +35,7 @@ class Condition(NamedTuple):
     bits: int
 
 
-class Call(NamedTuple):
+class BlockedCall(NamedTuple):
     """A system call in which a thread is blocked. The name is empty if the program is for another architecture."""
 
     name: str
@@ -44,7 +44,7 @@ class Call(NamedTuple):
 
 
 # Decides a system call's result: an errno, 0 to succeed without executing it, or None to let the kernel execute it.
-Answer = Callable[[Call], int | None]
+Answer = Callable[[BlockedCall], int | None]
 
 PROCESSORS = {
     "x86_64": Processor(
@@ -208,7 +208,7 @@ def _answer_all(listener: int, processor: int, names: Mapping[int, str], answer:
                 notification = ioctl(listener, NEXT, bytes(NOTIFICATION.size))
                 identity, thread, _, number, found, _, *arguments = NOTIFICATION.unpack(notification)
                 name = names[number] if found == processor else ""
-                error = answer(Call(name, thread, tuple(arguments)))
+                error = answer(BlockedCall(name, thread, tuple(arguments)))
                 response = (0, EXECUTE) if error is None else (-error, 0)
                 ioctl(listener, REPLY, RESPONSE.pack(identity, 0, *response))
     finally:

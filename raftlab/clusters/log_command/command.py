@@ -13,7 +13,7 @@ from click.core import ParameterSource
 from raft_zmq.errors import SettingsError
 from raftlab.clusters.kubernetes.release import Release, release_name_option, release_options
 from raftlab.clusters.log_command import columns, sources
-from raftlab.clusters.log_command.selection import Selection, check_key, check_nodes, find_situation, listing, span
+from raftlab.clusters.log_command.selection import EventFilter, check_key, check_nodes, find_situation, listing, span
 from raftlab.clusters.log_command.sources import Event
 from raftlab.verdict.explaining.fault_words import faults_of
 from raftlab.verdict.explaining.situations import Chapter, situations_of, zero_ts
@@ -69,7 +69,7 @@ def log(
     if not (folder or follow or _names_a_release()):
         raise click.UsageError("Specify a run directory, or --namespace for the nodes on Kubernetes.")
 
-    selection = Selection(nodes, key or "", elections)
+    selection = EventFilter(nodes, key or "", elections)
     pods = Release(context, namespace, release)
     if follow:
         _follow(folder, pods, selection)
@@ -83,7 +83,7 @@ def _names_a_release() -> bool:
     return any(source_of(name) != ParameterSource.DEFAULT for name in ("namespace", "context", "release"))
 
 
-def _follow(folder: Path | None, pods: Release, selection: Selection) -> None:
+def _follow(folder: Path | None, pods: Release, selection: EventFilter) -> None:
     if folder:
         _read_events(folder)
     commands = sources.file_commands(folder) if folder else sources.pod_commands(pods)
@@ -127,7 +127,7 @@ def _read_pods(pods: Release) -> tuple[Run, list[Event]]:
         return _read_run(Path(name))
 
 
-def _lines(run: Run, events: list[Event], selection: Selection, wanted: str, since: str, until: str) -> Iterator[str]:
+def _lines(run: Run, events: list[Event], selection: EventFilter, wanted: str, since: str, until: str) -> Iterator[str]:
     """The text of a selection. Raises SettingsError at once, before a pager can start."""
     nodes = in_order({*sources.names_of(events), *run.outputs})  # a system under test may print nothing
     check_nodes(selection.nodes, nodes)

@@ -39,7 +39,7 @@ _COMMANDS = (  # as raft_zmq.wire.commands.describe writes them, such as "put co
 )
 
 
-class Selection(NamedTuple):
+class EventFilter(NamedTuple):
     """An event must meet all conditions. The defaults select everything."""
 
     nodes: Sequence[str] = ()

@@ -12,7 +12,7 @@ from raft_zmq.client.engine import Engine
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wire.invocations import Invocation, OperationName, Result, to_wire
 from raftlab.clusters.workload.history import HistoryOutput, HistoryWriter, to_history
-from raftlab.clusters.workload.loop import Loop, Requests, Steps, is_permanent
+from raftlab.clusters.workload.loop import ClientRequests, Loop, Steps, is_permanent
 
 # Operation weights for keys that hold strings, and for keys that hold numbers.
 TEXT_WEIGHTS: dict[OperationName, int] = {"get": 40, "put": 20, "cas": 20, "append": 12, "delete": 8}
@@ -89,7 +89,7 @@ def run(
                 yield invocation
 
     def execute(name: str, invocations: Iterable[Invocation]) -> Steps[None]:
-        requests = Requests(engine, workload.timeout_s)
+        requests = ClientRequests(engine, workload.timeout_s)
         for invocation in invocations:
             try:
                 with history.record(name, invocation) as record:

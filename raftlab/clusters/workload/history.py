@@ -27,7 +27,7 @@ FOLLOW_START_S_MAX = 60.0  # for the writer to open the file; after that, it may
 HistoryOutput = str | int | bool | None
 
 
-class Record(msgspec.Struct):
+class OperationRecord(msgspec.Struct):
     """The result of one operation. It stays unknown after Ctrl-C."""
 
     result: Result = "unknown"
@@ -63,11 +63,11 @@ class HistoryWriter:
             self._file.close()
 
     @contextmanager
-    def record(self, client: str, invocation: Invocation) -> Iterator[Record]:
+    def record(self, client: str, invocation: Invocation) -> Iterator[OperationRecord]:
         """Record the operation that the body executes. The body sets its output."""
         self._numbers[client] += 1
         begun = begin(client, self._numbers[client], invocation, self._now_ns())
-        record = Record()
+        record = OperationRecord()
         try:
             yield record
             record.result = "ok"

@@ -13,7 +13,7 @@ import msgspec
 from raft_zmq.client.calls import Call
 from raft_zmq.client.client import output_of
 from raft_zmq.client.engine import Engine, OnEnd
-from raft_zmq.client.session import Session, opening
+from raft_zmq.client.session import ClientSession, opening
 from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RaftLabError, RejectedError
 from raft_zmq.wire.commands import Operation, Query
 
@@ -22,13 +22,13 @@ type Steps[T] = Generator[Callable[[OnEnd], object] | float, Any, T]
 _encode = msgspec.msgpack.Encoder().encode
 
 
-class Requests:
+class ClientRequests:
     """Sends one client's requests. Each returns the output or raises the error."""
 
     def __init__(self, engine: Engine, timeout_s: float) -> None:
         self._engine = engine
         self._timeout_s = timeout_s
-        self._session: Session | None = None
+        self._session: ClientSession | None = None
 
     def execute(self, request: Operation | Query) -> Steps[Any]:
         """Execute a read, or a write in the client's session."""
@@ -38,7 +38,7 @@ class Requests:
             call = yield partial(self._engine.write, opening(), self._timeout_s)
             if isinstance(call.error, OutcomeUnknownError):
                 raise NotDoneError(f"No session could be opened, so nothing was written. {call.error}")
-            self._session = Session(output_of_call(call))
+            self._session = ClientSession(output_of_call(call))
         call = yield partial(self._engine.write, self._session.next_command(request), self._timeout_s)
         expired = isinstance(call.error, RejectedError) and call.error.kind == "session_expired"
         if expired or isinstance(call.error, OutcomeUnknownError):

@@ -14,7 +14,7 @@ from raft_zmq.client.client import RaftClient
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.core.membership import Member
 from raft_zmq.keys import key_folder
-from raft_zmq.keys.pairs import Role
+from raft_zmq.keys.pairs import ClientRole
 from raft_zmq.local import cluster as local
 from raft_zmq.local import folder
 from raft_zmq.local.ports import HOST
@@ -98,7 +98,7 @@ class LocalDrillCluster(DrillCluster):
         """Reinstall a node with new keys."""
         local.stop(self.directory, name)
         keys = self.directory / f"{name}-keys"
-        key_folder.generate(keys, {"admin": Role.ADMIN})
+        key_folder.generate(keys, {"admin": ClientRole.ADMIN})
         cluster = folder.load(self.directory)
         cluster.settings_of[name] = {"keys_dir": str(keys.resolve())}
         folder.save(self.directory, cluster)

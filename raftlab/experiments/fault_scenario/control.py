@@ -17,7 +17,7 @@ import msgspec
 
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.engine import Engine
-from raft_zmq.client.session import Session, opening
+from raft_zmq.client.session import ClientSession, opening
 from raft_zmq.errors import RaftLabError
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire.client_messages import NodeStatus, Read, Status, Write
@@ -26,7 +26,7 @@ from raft_zmq.wire.invocations import Invocation, to_wire
 from raftlab.base import steady_clock
 from raftlab.base.history import PROBE
 from raftlab.clusters.workload.history import to_history
-from raftlab.clusters.workload.loop import Loop, Requests, Steps, output_of_call
+from raftlab.clusters.workload.loop import ClientRequests, Loop, Steps, output_of_call
 from raftlab.experiments.background import Background
 from raftlab.experiments.control import OPERATION_S, Control, main
 
@@ -49,7 +49,7 @@ class ScriptedControl(Control):
         self._keys: list[str] = []
         # For requests that must not follow the leader, and for concurrent ones
         self._direct = Engine(self._client.config, host)
-        self._session = Session(0)  # until `connect_to_leader`
+        self._session = ClientSession(0)  # until `connect_to_leader`
         self._sending = Background(host)
 
     def close(self) -> None:
@@ -82,7 +82,7 @@ class ScriptedControl(Control):
         get = Invocation("get", key)
         try:
             with self._writer.record(f"{self._name}-reader", get) as record:
-                record.output = to_history((yield from Requests(self._direct, OPERATION_S).execute(to_wire(get))))
+                record.output = to_history((yield from ClientRequests(self._direct, OPERATION_S).execute(to_wire(get))))
         except RaftLabError as error:
             errors.append(str(error))
 
@@ -94,7 +94,7 @@ class ScriptedControl(Control):
         if call.error:
             return str(call.error)
 
-        self._session = Session(output_of_call(call))
+        self._session = ClientSession(output_of_call(call))
         return None
 
     def write_to(self, node_id: str, count: int) -> None:

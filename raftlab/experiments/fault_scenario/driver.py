@@ -14,13 +14,13 @@ from raftlab.base.actions import ActionName
 from raftlab.base.rules import Rule
 from raftlab.experiments.fault_scenario import proofs
 from raftlab.experiments.fault_scenario.clusters import LabCluster
-from raftlab.experiments.fault_scenario.situations import Situation
+from raftlab.experiments.fault_scenario.situations import LabSituation
 from raftlab.experiments.fault_scenario.stall import Statuses, find_stall
-from raftlab.experiments.fault_scenario.watch import BrokenError, Watch
-from raftlab.experiments.judging.situations import Seen, proof
+from raftlab.experiments.fault_scenario.watch import BrokenError, LogWatch
+from raftlab.experiments.judging.situations import Observations, proof
 from raftlab.experiments.our_nodes.raft_nodes import leader_of
 from raftlab.experiments.plan.experiment_format import Step, seconds
-from raftlab.experiments.plan.targets import Fault, links
+from raftlab.experiments.plan.targets import TargetedFault, links
 from raftlab.verdict.facts import FaultScenario, Note, Reached
 from raftlab.verdict.verdict import Violation, of
 from raftlab.verdict.words import listed, utc
@@ -47,7 +47,7 @@ class _TimedOutError(BrokenError):
     """The cluster did not do it in time."""
 
 
-class Driver:
+class ScenarioDriver:
     """Acts on the cluster, and records the outcome in `scenario`.
 
     `slowdown` grows with each attempt of a phase, for slow machines. `election_timeout_s` is the median of those that
@@ -61,7 +61,7 @@ class Driver:
         self.scenario = scenario
         self.slowdown = 1
         self.election_timeout_s = ELECTION_TIMEOUT_S_MAX
-        self.watch = Watch(cluster, scenario)
+        self.watch = LogWatch(cluster, scenario)
         self._before_stop: proofs.Positions = {}  # before the latest fault that ended processes
         self._say = say
         self._situation: Reached | None = None  # the one that the lab is causing or has just reached
@@ -83,13 +83,15 @@ class Driver:
 
     # -- faults --------------------------------------------------------------------------------------------------------
 
-    def inject(self, action: ActionName, nodes: Sequence[str], peers: Sequence[str] = (), **options: Any) -> Fault:
+    def inject(
+        self, action: ActionName, nodes: Sequence[str], peers: Sequence[str] = (), **options: Any
+    ) -> TargetedFault:
         """Start a step on these nodes, and wait until it acts. `options` are the other fields of the step.
 
         A partition separates the nodes from their `peers`, by default from all other nodes.
         """
         step = Step(action=action, target=self._target(nodes), **options)
-        fault = Fault(step, tuple(nodes), links(step, nodes, peers or self.nodes), at_s=self.cluster.now_s())
+        fault = TargetedFault(step, tuple(nodes), links(step, nodes, peers or self.nodes), at_s=self.cluster.now_s())
         if step.kind.ends_process:
             self._before_stop = self.watch.positions
 
@@ -104,16 +106,16 @@ class Driver:
     def _target(self, nodes: Sequence[str]) -> str:
         return "all" if len(nodes) == len(self.nodes) else ",".join(nodes)
 
-    def hold(self, action: ActionName, nodes: Sequence[str], **options: Any) -> Fault:
+    def hold(self, action: ActionName, nodes: Sequence[str], **options: Any) -> TargetedFault:
         """Start a fault that lasts until `end`. If the lab is killed, the nodes clear it after its duration."""
         duration_s = RECOVERY_S + self._situation_s
         return self.inject(action, nodes, duration=f"{duration_s:g}s", until="the scenario ends it", **options)
 
-    def end(self, *faults: Fault) -> None:
+    def end(self, *faults: TargetedFault) -> None:
         for fault in faults:
             self.cluster.end(fault)
 
-    def wait_for_restart(self, fault: Fault) -> proofs.Proof:
+    def wait_for_restart(self, fault: TargetedFault) -> proofs.Proof:
         """End a fault that has stopped processes. Returns the proof that they have restarted."""
         self.cluster.wait_until(fault.at_s + seconds(fault.step.duration))
         self.end(fault)
@@ -129,7 +131,7 @@ class Driver:
         entries = listed(start.event.last_log_index for start in starts)
         return proofs.Proof(f"{listed(fault.nodes)} restarted with {entries} entries", starts)
 
-    def _restarted_s(self, fault: Fault) -> float:
+    def _restarted_s(self, fault: TargetedFault) -> float:
         """When the last of the nodes started. Clients take longer to notice."""
         statuses = self.control.statuses()
         since_s = self.cluster.now_s() - fault.at_s
@@ -206,16 +208,16 @@ class Driver:
     def note(self, text: str) -> Note:
         return Note(utc(self.cluster.now_s()), "lab", text)
 
-    def in_history(self, situation: str, fault: Fault) -> str:
+    def in_history(self, situation: str, fault: TargetedFault) -> str:
         """The proof of one of the experiments' situations; "" if it has not occurred."""
         return proof(situation, self._seen(), [fault])
 
-    def _seen(self) -> Seen:
-        return Seen(self.cluster.recent_operations(), None)
+    def _seen(self) -> Observations:
+        return Observations(self.cluster.recent_operations(), None)
 
     # -- situations ----------------------------------------------------------------------------------------------------
 
-    def begin(self, situation: Situation) -> None:
+    def begin(self, situation: LabSituation) -> None:
         """Start causing a situation, which ends the previous one."""
         self.end_situation()
         self._situation = Reached(

@@ -10,11 +10,11 @@ from raft_zmq.wire.client_messages import NodeStatus
 from raftlab.base import rules
 from raftlab.base.history import PROBE
 from raftlab.experiments.fault_scenario import proofs, situations
-from raftlab.experiments.fault_scenario.driver import SITUATION_S, Driver, MissedError
+from raftlab.experiments.fault_scenario.driver import SITUATION_S, MissedError, ScenarioDriver
 from raftlab.experiments.fault_scenario.proofs import Proof
-from raftlab.experiments.fault_scenario.situations import Situation
+from raftlab.experiments.fault_scenario.situations import LabSituation
 from raftlab.experiments.judging.majority import check_majority
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.verdict.words import listed
 
 PAUSE_S = 1.2  # at least, so that a client also finds the new leader
@@ -28,14 +28,14 @@ UNCOMMITTED_WRITES = 12  # more than the majority commits meanwhile, so that the
 MISSED_WRITES = 3  # few, because a leader may go back only one entry with each heartbeat (§5.3)
 
 
-def delete_all_pods(lab: Driver) -> None:
+def delete_all_pods(lab: ScenarioDriver) -> None:
     """Delete all pods at once, and wait until they have restarted. Each pod must return with its own volume."""
     lab.begin(situations.PODS_DELETED)
     deletion = lab.inject("delete_pod", lab.nodes, duration="0s")
     lab.reached(lab.wait_for_restart(deletion))
 
 
-def diverge_and_repair(lab: Driver) -> None:
+def diverge_and_repair(lab: ScenarioDriver) -> None:
     """Write to an isolated leader, let it stand for election after the failover, and wait until its log is repaired.
 
     Entries without a majority must not be committed, must not win an election, and must be replaced (§5.3, §5.4).
@@ -64,7 +64,7 @@ def diverge_and_repair(lab: Driver) -> None:
     lab.reached(lab.wait_for("no entry was deleted", lambda: proofs.truncation(lab.logs()[old_leader], before.term)))
 
 
-def _appended_alone(lab: Driver, before: NodeStatus) -> Proof:
+def _appended_alone(lab: ScenarioDriver, before: NodeStatus) -> Proof:
     """Return proof that the isolated leader appended the writes without a majority.
 
     Raises MissedError. A leader that syncs the writes only after it has stepped down could not have acknowledged them
@@ -85,7 +85,7 @@ def _appended_alone(lab: Driver, before: NodeStatus) -> Proof:
     return Proof(text, [*proofs.last_fault(lines, "partition"), *write], [status])
 
 
-def _check_acknowledgments(lab: Driver, isolation: Fault) -> None:
+def _check_acknowledgments(lab: ScenarioDriver, isolation: TargetedFault) -> None:
     direct = [
         replace(operation, node=str(operation.client).removeprefix(PROBE))
         for operation in lab.cluster.recent_operations()
@@ -97,7 +97,7 @@ def _check_acknowledgments(lab: Driver, isolation: Fault) -> None:
         lab.violated(rules.ACKNOWLEDGED_BY_A_MAJORITY, isolation.nodes[0], result.detail, acknowledged_s)
 
 
-def read_from_deposed_leader(lab: Driver) -> None:
+def read_from_deposed_leader(lab: ScenarioDriver) -> None:
     """Pause the leader until it has been replaced, and send it a read of a key that its successor has written.
 
     A leader must confirm its role before it serves a read (§8), and its old term must be rejected (§5.1).
@@ -126,7 +126,7 @@ def read_from_deposed_leader(lab: Driver) -> None:
     lab.reached(Proof(f"{leader} was asked for a key that its successor had written", written))
 
 
-def fall_behind(lab: Driver) -> None:
+def fall_behind(lab: ScenarioDriver) -> None:
     """Kill a follower, write without it, and then let it stand for election with its shorter log.
 
     A node that has missed committed entries must not be elected (§5.4.1), and must catch up.
@@ -154,7 +154,7 @@ def fall_behind(lab: Driver) -> None:
     lab.write()
 
 
-def _stand_for_election(lab: Driver, stale: str, isolation: Fault) -> Proof:
+def _stand_for_election(lab: ScenarioDriver, stale: str, isolation: TargetedFault) -> Proof:
     """Isolate the leader instead of the stale node, and let only that node request votes.
 
     Without pre-votes, the voters start terms too, and vote for themselves. The stale node therefore gets a head start.
@@ -180,7 +180,7 @@ def _stand_for_election(lab: Driver, stale: str, isolation: Fault) -> Proof:
     return candidacy
 
 
-def compete_for_votes(lab: Driver) -> None:
+def compete_for_votes(lab: ScenarioDriver) -> None:
     """Make two candidates request the same node's vote in one term. A node votes only once in a term (§5.2).
 
     The followers lose the leader's heartbeats together. On a slow network, each of them is a candidate before it hears
@@ -201,7 +201,7 @@ def compete_for_votes(lab: Driver) -> None:
     lab.reached(lab.wait_for("no term had two candidates", rivals))
 
 
-def delay_syncs(lab: Driver) -> None:
+def delay_syncs(lab: ScenarioDriver) -> None:
     """Slow down the disks of enough followers that every majority includes one, and time some writes.
 
     A node replies only after its sync (Figure 2), so no write can be faster than the syncs of a majority.
@@ -224,13 +224,13 @@ def delay_syncs(lab: Driver) -> None:
         lab.violated(rules.ACKNOWLEDGED_BY_A_MAJORITY, leader, f"A write was {times}.", lab.cluster.now_s())
 
 
-def _time_write(lab: Driver) -> float:
+def _time_write(lab: ScenarioDriver) -> float:
     began_s = lab.cluster.now_s()
     lab.write()
     return lab.cluster.now_s() - began_s
 
 
-def cut_power(lab: Driver) -> None:
+def cut_power(lab: ScenarioDriver) -> None:
     """Simulate a power failure of all nodes under load, and wait until they accept a write again.
 
     Terms, votes and entries must be on disk (Figure 2). The nodes restart from a snapshot and the log after it.
@@ -248,8 +248,8 @@ def cut_power(lab: Driver) -> None:
 class Phase(NamedTuple):
     """A part of the scenario, the situations that it must reach, and what it needs."""
 
-    run: Callable[[Driver], None]
-    situations: Sequence[Situation]
+    run: Callable[[ScenarioDriver], None]
+    situations: Sequence[LabSituation]
     needs_failover: bool = False
     needs_pods: bool = False
     may_lose_data: bool = False

@@ -6,9 +6,9 @@ from collections.abc import Callable, Sequence
 
 from raft_zmq.errors import RaftLabError
 from raftlab.experiments.fault_scenario.clusters import LabCluster
-from raftlab.experiments.fault_scenario.driver import Driver, MissedError
+from raftlab.experiments.fault_scenario.driver import MissedError, ScenarioDriver
 from raftlab.experiments.fault_scenario.phases import PHASES, Phase
-from raftlab.experiments.fault_scenario.situations import Situation
+from raftlab.experiments.fault_scenario.situations import LabSituation
 from raftlab.experiments.fault_scenario.watch import BrokenError
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment
 from raftlab.experiments.run_folder import write_faults
@@ -41,7 +41,7 @@ def run(cluster: LabCluster, is_new: bool, say: Callable[[Reached], None]) -> Fa
     cluster.prepare(Experiment(name="lab", lesson="", nodes=nodes, steps=(), expect=Expectations()), 0, folder)
     cluster.synchronize_clock()
     scenario.begin = utc(cluster.now_s())
-    lab = Driver(cluster, scenario, say)
+    lab = ScenarioDriver(cluster, scenario, say)
     try:
         lab.watch.begin()
         run_phases(lab, phases)
@@ -60,7 +60,7 @@ def run(cluster: LabCluster, is_new: bool, say: Callable[[Reached], None]) -> Fa
 def plan(nodes: int, has_pods: bool, is_new: bool) -> tuple[list[Phase], list[str]]:
     """The phases to run, and a sentence for each reason why others cannot."""
     possible = []
-    impossible: dict[str, list[Situation]] = defaultdict(list)
+    impossible: dict[str, list[LabSituation]] = defaultdict(list)
     for phase in PHASES:
         if phase.needs_pods and not has_pods:
             impossible["this lab runs without Kubernetes"] += phase.situations
@@ -75,7 +75,7 @@ def plan(nodes: int, has_pods: bool, is_new: bool) -> tuple[list[Phase], list[st
     return possible, not_tested
 
 
-def run_phases(lab: Driver, phases: Sequence[Phase]) -> None:
+def run_phases(lab: ScenarioDriver, phases: Sequence[Phase]) -> None:
     """Run the phases in order. Stop once a violation is known, because whatever follows may only be its consequence.
 
     Each reading of the logs checks all that they hold. The phases read them for their proofs, so they are not read
@@ -96,7 +96,7 @@ def has_stopped_early(scenario: FaultScenario) -> bool:
     return any(reason.startswith(STOPPED_EARLY) for reason in scenario.missed)
 
 
-def _attempt(lab: Driver, phase: Phase) -> None:
+def _attempt(lab: ScenarioDriver, phase: Phase) -> None:
     for slowdown in SLOWDOWNS:
         lab.slowdown = slowdown
         miss = _run_once(lab, phase)
@@ -108,7 +108,7 @@ def _attempt(lab: Driver, phase: Phase) -> None:
     lab.scenario.missed.append(f"{attempts}; {miss}.")
 
 
-def _run_once(lab: Driver, phase: Phase) -> MissedError | None:
+def _run_once(lab: ScenarioDriver, phase: Phase) -> MissedError | None:
     """Run a phase, clear its faults, and wait until the cluster has settled.
 
     Returns the miss if a situation did not occur. Raises BrokenError.
@@ -131,7 +131,7 @@ def _run_once(lab: Driver, phase: Phase) -> MissedError | None:
     return miss
 
 
-def _named(situations: Sequence[Situation]) -> str:
+def _named(situations: Sequence[LabSituation]) -> str:
     """Name situations in a sentence. A bare title, such as "all pods deleted", would read like an event."""
     titles = listed(f'"{situation.title}"' for situation in situations)
     return f"situations {titles}" if situations[1:] else f"situation {titles}"

@@ -15,7 +15,7 @@ from raft_zmq.events import (
 )
 from raft_zmq.wire.client_messages import NodeStatus
 from raftlab.experiments.fault_scenario.proofs import Logs
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.verdict.explaining.stall import Elections, Position, explain_stall
 from raftlab.verdict.verdict import Violation
 from raftlab.verdict.words import listed
@@ -26,7 +26,7 @@ SYNCS_PER_ELECTION = 2  # the candidate's and then the voter's; both must fit in
 
 
 def find_stall(
-    samples: Sequence[Statuses], before: Logs, after: Logs, faults: Sequence[Fault], election_timeout_s: float
+    samples: Sequence[Statuses], before: Logs, after: Logs, faults: Sequence[TargetedFault], election_timeout_s: float
 ) -> Violation | None:
     """Return a violation if a healthy, connected majority provably committed nothing during the samples; else None.
 
@@ -77,12 +77,12 @@ def _was_healthy(node: str, samples: Sequence[Statuses]) -> bool:
     return is_able and uptimes_s == sorted(uptimes_s)
 
 
-def _has_fault(node: str, faults: Sequence[Fault]) -> bool:
+def _has_fault(node: str, faults: Sequence[TargetedFault]) -> bool:
     """Whether a fault affects the node itself. A partition affects only its links."""
     return any(node in fault.nodes and not fault.links for fault in faults)
 
 
-def _stopped(samples: Sequence[Statuses], faults: Sequence[Fault]) -> set[str]:
+def _stopped(samples: Sequence[Statuses], faults: Sequence[TargetedFault]) -> set[str]:
     """The nodes that a fault has stopped for the whole wait. A pause may end before it."""
     targets = {node for fault in faults if fault.step.kind.stops for node in fault.nodes}
     return targets.difference(*samples)

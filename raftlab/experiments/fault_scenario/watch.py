@@ -22,7 +22,7 @@ class BrokenError(Exception):
     """The cluster has violated a rule or has stopped working, so further faults would prove nothing."""
 
 
-class Watch:
+class LogWatch:
     """Reads the nodes' logs during the scenario, and checks them for violations and crashes.
 
     It tells the scenario's lines from earlier ones by their position, because the nodes' clocks may step.

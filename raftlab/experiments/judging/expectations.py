@@ -8,9 +8,9 @@ from typing import Any, Literal, Self
 import msgspec
 
 from raftlab.experiments.judging.majority import check_majority
-from raftlab.experiments.judging.situations import Election, Install, Limits, Seen
+from raftlab.experiments.judging.situations import Election, Install, Limits, Observations
 from raftlab.experiments.plan.experiment_format import Experiment, seconds
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.verdict import findings as checker
 from raftlab.verdict.checks import clients
 from raftlab.verdict.facts import Expectation, Histories, Primary, Run
@@ -91,18 +91,18 @@ class Observed(msgspec.Struct):
     """
 
     evidence: Evidence
-    faults: Sequence[Fault]
+    faults: Sequence[TargetedFault]
     began_s: float
     ended_s: float
     late_s: Mapping[str, float] = {}
     limits: Limits | None = None
 
     @property
-    def seen(self) -> Seen:
+    def seen(self) -> Observations:
         """The part of the evidence that is needed to detect situations."""
         evidence = self.evidence
         elections = evidence.elections if evidence.logs_events else None
-        return Seen(evidence.histories.operations, elections, evidence.installs, self.limits or Limits())
+        return Observations(evidence.histories.operations, elections, evidence.installs, self.limits or Limits())
 
 
 def compare(experiment: Experiment, observed: Observed, time_factor: float) -> list[Result]:

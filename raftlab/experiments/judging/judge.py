@@ -18,9 +18,9 @@ from raftlab.experiments.judging.expectations import (
     Status,
     compare,
 )
-from raftlab.experiments.judging.situations import SITUATIONS, Seen, primaries, proof
+from raftlab.experiments.judging.situations import SITUATIONS, Observations, primaries, proof
 from raftlab.experiments.plan.experiment_format import HOLDS, RANDOM_GROUPS, Experiment, length_s
-from raftlab.experiments.plan.targets import Effect, Fault
+from raftlab.experiments.plan.targets import Effect, TargetedFault
 from raftlab.verdict.ambiguous_responses import STATUS
 from raftlab.verdict.findings import NodeCrashed, WritesUnavailable
 from raftlab.verdict.linearizability.final_state import CONVERGED_NS
@@ -104,7 +104,7 @@ def _check_reach(experiment: Experiment, observed: Observed) -> list[Result]:
     return [Result.of(REACH, name, "passed" if met else "inconclusive", why) for name, met, why in found]
 
 
-def as_observed(fault: Fault, seen: Seen) -> Fault:
+def as_observed(fault: TargetedFault, seen: Observations) -> TargetedFault:
     """Mark the fault as ineffective if the history contradicts it: a stopped node cannot execute operations."""
     begin_s, end_s = fault.acted_s
     if not fault.step.kind.stops:
@@ -125,7 +125,7 @@ def as_observed(fault: Fault, seen: Seen) -> Fault:
     return replace(fault, effect=Effect("skipped", what))
 
 
-def without_effect(faults: Sequence[Fault]) -> list[str]:
+def without_effect(faults: Sequence[TargetedFault]) -> list[str]:
     """Describe the steps that never took effect. If several steps are identical, only one needs to."""
     acted = {(fault.step.action, fault.step.target) for fault in faults if fault.effect.state == "installed"}
     missed = [fault for fault in faults if (fault.step.action, fault.step.target) not in acted]
@@ -135,11 +135,11 @@ def without_effect(faults: Sequence[Fault]) -> list[str]:
     return [*dict.fromkeys(f"{fault.step.action}: {fault.effect.what}" for fault in missed)]
 
 
-def _are_random(faults: Sequence[Fault]) -> bool:
+def _are_random(faults: Sequence[TargetedFault]) -> bool:
     return any(fault.step.target in RANDOM_GROUPS for fault in faults)
 
 
-def _is_masked(fault: Fault, faults: Sequence[Fault]) -> bool:
+def _is_masked(fault: TargetedFault, faults: Sequence[TargetedFault]) -> bool:
     """Whether a random fault may have had no effect because of another one: a stopped node sends no messages to drop.
 
     Some other fault of its stream must have taken effect. Nothing can mask a fault that stops a node.
@@ -151,7 +151,9 @@ def _is_masked(fault: Fault, faults: Sequence[Fault]) -> bool:
     return overlaps and has_substitute and not fault.step.kind.stops
 
 
-def declared(experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> Iterator[tuple[str, bool, str]]:
+def declared(
+    experiment: Experiment, seen: Observations, faults: Sequence[TargetedFault]
+) -> Iterator[tuple[str, bool, str]]:
     """For each of the experiment's situations, yield its name, whether it was reached, and the proof or a fix."""
     for name in experiment.situations:
         # Each kind of step that waits for the situation must reach it. Among identical steps, one is enough.
@@ -162,11 +164,11 @@ def declared(experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> Ite
         yield name, bool(found), found or _why_not(name, experiment, seen, faults)
 
 
-def _why_not(name: str, experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> str:
+def _why_not(name: str, experiment: Experiment, seen: Observations, faults: Sequence[TargetedFault]) -> str:
     return f"Not reached: {SITUATIONS[name].meaning} {_fix(name, experiment, seen, faults)}".strip()
 
 
-def _fix(name: str, experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> str:
+def _fix(name: str, experiment: Experiment, seen: Observations, faults: Sequence[TargetedFault]) -> str:
     if without_effect(faults):
         is_skipped = any(fault.effect.state == "skipped" for fault in faults)
         return "A fault had no effect." if is_skipped else "A fault may have missed its target."
@@ -179,7 +181,7 @@ def _fix(name: str, experiment: Experiment, seen: Seen, faults: Sequence[Fault])
     return "Increase the step's `duration`." if name in HOLDS else ""
 
 
-def incomplete_phases(seen: Seen, began_s: float, ended_s: float, forwards: bool) -> Iterator[tuple[str, str]]:
+def incomplete_phases(seen: Observations, began_s: float, ended_s: float, forwards: bool) -> Iterator[tuple[str, str]]:
     """Yield the phases that timed out, and why. `forwards` means that every node accepts writes."""
     is_foreign = seen.elections is None
     warm_up = [*seen.acknowledged(end_s=began_s)]
@@ -200,7 +202,7 @@ def incomplete_phases(seen: Seen, began_s: float, ended_s: float, forwards: bool
         yield "final_reads", f"{len(unread):,} of {counted(len(written), 'written key')} could not be read at the end."
 
 
-def divergence(seen: Seen, ended_s: float) -> Iterator[tuple[str, str]]:
+def divergence(seen: Observations, ended_s: float) -> Iterator[tuple[str, str]]:
     """The result if nodes still disagree long after the last write. Permitted stale reads would hide such a loss."""
     since_ns = max([ended_s * 1e9, *(write.end for write in seen.acknowledged())]) + CONVERGED_S * 1e9
     values: dict[str, dict[str, object]] = defaultdict(dict)
@@ -213,5 +215,5 @@ def divergence(seen: Seen, ended_s: float) -> Iterator[tuple[str, str]]:
         yield "convergence", f"{what}. A node has lost data or is lagging badly. {fix}"
 
 
-def _reads(seen: Seen, since_ns: float) -> Iterator[Operation]:
+def _reads(seen: Observations, since_ns: float) -> Iterator[Operation]:
     return (read for read in seen.operations if read.op == "get" and read.result == "ok" and read.call >= since_ns)

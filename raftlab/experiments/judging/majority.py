@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterator, Sequence
 from typing import Literal, NamedTuple
 
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.verdict.explaining.finding_text import headline
 from raftlab.verdict.findings import WriteWithoutQuorum
 from raftlab.verdict.linearizability import Operation
@@ -27,13 +27,16 @@ class Separation(NamedTuple):
     violation no matter which nodes vote.
     """
 
-    fault: Fault
+    fault: TargetedFault
     writes: list[Operation]
     has_rival: bool
 
 
 def check_majority(
-    operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str], formed_s: float | None = 0.0
+    operations: Sequence[Operation],
+    faults: Sequence[TargetedFault],
+    nodes: Collection[str],
+    formed_s: float | None = 0.0,
 ) -> MajorityCheck | None:
     """Find writes that were acknowledged without a quorum. Returns None if no fault has tested this.
 
@@ -65,7 +68,9 @@ def check_majority(
     return MajorityCheck("inconclusive", f"{what}, which may not have been voters yet. Set `ready` in server.yaml.")
 
 
-def unconfirmed(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> Fault | None:
+def unconfirmed(
+    operations: Sequence[Operation], faults: Sequence[TargetedFault], nodes: Collection[str]
+) -> TargetedFault | None:
     """The fault to repeat on the fully formed cluster, if the result depends on which nodes were voters."""
     outcome = check_majority(operations, faults, nodes, None)
     if not outcome or outcome.status != "inconclusive":
@@ -77,7 +82,9 @@ def _acknowledged_by(writes: Sequence[Operation]) -> tuple[str, ...]:
     return tuple(sorted({write.node for write in writes}))
 
 
-def _separations(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> list[Separation]:
+def _separations(
+    operations: Sequence[Operation], faults: Sequence[TargetedFault], nodes: Collection[str]
+) -> list[Separation]:
     """Find the faults that cut nodes off from every majority, with the writes that these nodes acknowledged meanwhile.
 
     The result is empty if writes reached the other side anyway, for example because the client program contacts another
@@ -108,14 +115,14 @@ def _were_read_at(nodes: Collection[str], writes: Sequence[Operation], operation
     return any(read.op == "get" and read.node in nodes and read.output in values for read in operations)
 
 
-def _unreachable(node: str, fault: Fault) -> set[str]:
+def _unreachable(node: str, fault: TargetedFault) -> set[str]:
     """The peers that cannot respond to this node during the fault."""
     if fault.step.kind.stops and node not in fault.nodes:
         return set(fault.nodes)
     return {peer for link in fault.links if node in link for peer in link} - {node}
 
 
-def _during(fault: Fault, operations: Sequence[Operation]) -> Iterator[Operation]:
+def _during(fault: TargetedFault, operations: Sequence[Operation]) -> Iterator[Operation]:
     """The operations that started and finished while the fault was definitely active."""
     begin_s, end_s = fault.acted_s
     succeeded = (operation for operation in operations if operation.result == "ok")

@@ -8,7 +8,7 @@ from raftlab.verdict.findings import Finding, NodeCrashed, NodeUnresponsive, Spl
 from raftlab.verdict.words import listed
 
 
-class Responses(NamedTuple):
+class NodeResponses(NamedTuple):
     """The state of the nodes at `now_s`. The last fault ended at `ended_s`; only responses after `asked_s` count."""
 
     now_s: float
@@ -41,7 +41,7 @@ class Recovery(NamedTuple):
     broken: Sequence[str] = ()
 
 
-def of_processes(seen: Responses) -> Recovery:
+def of_processes(seen: NodeResponses) -> Recovery:
     """Decide whether the server has recovered, judging by its responses and by the exits of its processes.
 
     It must have acknowledged a write, and all nodes must be running and responsive, unless they restarted without data.
@@ -69,7 +69,7 @@ def of_processes(seen: Responses) -> Recovery:
     return Recovery("passed", "; ".join([f"all nodes responded at the end{but}", *problems]), (), broken)
 
 
-def of_pods(seen: Responses) -> Recovery:
+def of_pods(seen: NodeResponses) -> Recovery:
     """Decide whether a server in pods has recovered: it has acknowledged a write, and its pods respond.
 
     A slow replica is never a failure, because its recovery time depends on Kubernetes and on the data size.
@@ -97,20 +97,20 @@ def with_primaries(result: Recovery, primaries: Sequence[str], have_diverged: bo
     return Recovery("failed", f"{detail} (split brain)", (SplitBrain(tuple(primaries), int(at_s * 1e9)),))
 
 
-def damage(seen: Responses) -> str:
+def damage(seen: NodeResponses) -> str:
     """Describe any damage that the user must repair; "" if there is none."""
     lost = seen.not_rejoined
     return f"{listed(lost)} did not rejoin after losing its volume, and may need manual repair." if lost else ""
 
 
-def _crashed(seen: Responses, name: str) -> NodeCrashed:
+def _crashed(seen: NodeResponses, name: str) -> NodeCrashed:
     at_s = seen.exited_s.get(name, seen.now_s)
     return NodeCrashed(name, seen.exit_codes[name], at_ns=int(at_s * 1e9))
 
 
-def _unavailable(seen: Responses) -> WritesUnavailable:
+def _unavailable(seen: NodeResponses) -> WritesUnavailable:
     return WritesUnavailable(seen.now_s - seen.ended_s, int(seen.now_s * 1e9))
 
 
-def _no_write(seen: Responses) -> str:
+def _no_write(seen: NodeResponses) -> str:
     return f"no write was acknowledged for {seen.now_s - seen.ended_s:.0f} s at the end of the run"

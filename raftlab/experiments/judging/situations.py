@@ -15,7 +15,7 @@ import msgspec
 
 from raftlab.base.history import PROBE, SERVICE, Operation
 from raftlab.experiments.plan.experiment_format import SHAPES
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.verdict.reading.gather import read_output
 from raftlab.verdict.times import to_unix_s
 from raftlab.verdict.words import counted, listed, shortened
@@ -61,7 +61,7 @@ class Limits(msgspec.Struct, frozen=True, kw_only=True):
         return self.hold_s + (self.backlog_writes / BACKLOG_WRITES_PER_S_MIN if situation == "backlog" else 0.0)
 
 
-class Seen(NamedTuple):
+class Observations(NamedTuple):
     """The evidence from a run, or its most recent part. `elections` is None if the nodes do not log them."""
 
     operations: Sequence[Operation]
@@ -77,7 +77,7 @@ class Seen(NamedTuple):
         return (write for write in writes if begin_s <= write.call / 1e9 and write.end / 1e9 <= end_s)
 
 
-def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str] | None:
+def _first_write_of_successor(seen: Observations, fault: TargetedFault) -> tuple[Operation, str] | None:
     """The first write that proves a failover, and the node that was elected or acknowledged it."""
     begin_s, end_s = fault.window_s
     if not fault.can_cause_failover:
@@ -106,7 +106,7 @@ def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str]
     return (first, first.node) if first else None
 
 
-def _outage(seen: Seen, fault: Fault) -> Iterator[tuple[float, float]]:
+def _outage(seen: Observations, fault: TargetedFault) -> Iterator[tuple[float, float]]:
     """The first interval in which the fault's nodes executed nothing. A deleted pod keeps running for a while."""
     asked = [
         operation
@@ -122,14 +122,14 @@ def _outage(seen: Seen, fault: Fault) -> Iterator[tuple[float, float]]:
         yield down / 1e9, min(executed, default=math.inf) / 1e9
 
 
-def _failover(seen: Seen, fault: Fault) -> str:
+def _failover(seen: Observations, fault: TargetedFault) -> str:
     if not (found := _first_write_of_successor(seen, fault)):
         return ""
     write, node = found
     return f"{node} acknowledged a write after {write.end / 1e9 - fault.at_s:.1f} s"
 
 
-def _old_leader_read(seen: Seen, fault: Fault) -> str:
+def _old_leader_read(seen: Observations, fault: TargetedFault) -> str:
     """Describe the reads that the old leader received after a failover; "" if there were none.
 
     The read must be pending when the fault ends, because the old leader learns of its successor soon after.
@@ -150,17 +150,17 @@ def _old_leader_read(seen: Seen, fault: Fault) -> str:
     return f"{listed(fault.nodes)} received {counted(count, 'read')} after the failover" if count else ""
 
 
-def _write_during_fault(seen: Seen, fault: Fault) -> str:
+def _write_during_fault(seen: Observations, fault: TargetedFault) -> str:
     count = sum(1 for _ in seen.acknowledged(*fault.window_s))
     return f"{counted(count, 'write')} acknowledged" if count else ""
 
 
-def _write_after_fault(seen: Seen, fault: Fault) -> str:
+def _write_after_fault(seen: Observations, fault: TargetedFault) -> str:
     count = sum(1 for _ in seen.acknowledged(fault.window_s[1]))
     return f"{counted(count, 'write')} acknowledged" if count else ""
 
 
-def _write_without_quorum(seen: Seen, fault: Fault) -> str:
+def _write_without_quorum(seen: Observations, fault: TargetedFault) -> str:
     """Say how many writes were attempted without a quorum during the fault; "" if there were none.
 
     A write that started just before the fault counts if the fault blocked it.
@@ -184,7 +184,7 @@ def _write_without_quorum(seen: Seen, fault: Fault) -> str:
     return f"{counted(count, 'write')} attempted" if count else ""
 
 
-def _rollback(seen: Seen, fault: Fault) -> str:
+def _rollback(seen: Observations, fault: TargetedFault) -> str:
     """Say which nodes lost unsynced data in a power failure, or had synced everything; "" without proof.
 
     A power failure counts only if the lab watched the nodes' data files, as recent syncs or lost writes prove.
@@ -197,7 +197,7 @@ def _rollback(seen: Seen, fault: Fault) -> str:
     return f"{listed(fault.nodes)} had synced everything" if is_watched else ""
 
 
-def _all_writes_survived(seen: Seen, fault: Fault) -> bool:
+def _all_writes_survived(seen: Observations, fault: TargetedFault) -> bool:
     """Whether reads found every earlier key, although the fault hit a majority."""
     written = {write.key for write in seen.acknowledged(end_s=fault.at_s)}
     reads = (
@@ -209,12 +209,12 @@ def _all_writes_survived(seen: Seen, fault: Fault) -> bool:
     return fault.stops_majority and bool(found) and all(found)
 
 
-def _backlog(seen: Seen, fault: Fault) -> str:
+def _backlog(seen: Observations, fault: TargetedFault) -> str:
     count = sum(1 for _ in seen.acknowledged(*fault.window_s))
     return f"{listed(fault.nodes)} missed {counted(count, 'write')}" if count >= seen.limits.backlog_writes else ""
 
 
-def _snapshot_catch_up(seen: Seen, fault: Fault) -> str:
+def _snapshot_catch_up(seen: Observations, fault: TargetedFault) -> str:
     """Describe a node that installed a snapshot after the fault, and then led or served reads; "" if none did.
 
     Only reads served from the node's own state can show what the snapshot contained.
@@ -234,20 +234,20 @@ def _snapshot_catch_up(seen: Seen, fault: Fault) -> str:
     return ""
 
 
-def _concurrent_writes(seen: Seen, _: Fault | None) -> str:
+def _concurrent_writes(seen: Observations, _: TargetedFault | None) -> str:
     writes = sorted(seen.acknowledged(), key=lambda write: (write.key, write.call))
     count = sum(first.key == second.key and second.call < first.end for first, second in pairwise(writes))
     return f"{counted(count, 'pair')} of writes to one key overlapped" if count else ""
 
 
-def _read_after_write(seen: Seen, _: Fault | None) -> str:
+def _read_after_write(seen: Observations, _: TargetedFault | None) -> str:
     written = {write.key: write.end for write in sorted(seen.acknowledged(), key=lambda write: -write.end)}
     reads = (operation for operation in seen.operations if operation.op == "get" and operation.result == "ok")
     count = sum(read.call > written.get(read.key, math.inf) for read in reads)
     return f"{counted(count, 'read')} of written keys" if count else ""
 
 
-def _read_elsewhere(seen: Seen, _: Fault | None) -> str:
+def _read_elsewhere(seen: Observations, _: TargetedFault | None) -> str:
     """Count reads right after a write, including rejected ones. It takes many, as a replica may lag for only 1 ms."""
     places = {op.node for op in seen.operations if not str(op.client).startswith(PROBE)}
     has_nodes = sum(not place.startswith(SERVICE) for place in places) > 1
@@ -322,7 +322,7 @@ SITUATIONS = {
 }
 
 
-def proof(name: str, seen: Seen, faults: Sequence[Fault]) -> str:
+def proof(name: str, seen: Observations, faults: Sequence[TargetedFault]) -> str:
     """Describe how the run reached the situation under any of these faults; "" if it did not."""
     situation = SITUATIONS[name]
     if not situation.needs_fault:
@@ -331,7 +331,7 @@ def proof(name: str, seen: Seen, faults: Sequence[Fault]) -> str:
     return next(filter(None, (situation.proof(seen, fault) for fault in acted)), "")
 
 
-def primaries(seen: Seen, since_s: float) -> list[str]:
+def primaries(seen: Observations, since_s: float) -> list[str]:
     """The nodes that acknowledged their most recent write, among writes sent since `since_s`."""
     writes = (
         operation for operation in seen.operations if not operation.changed_nothing and operation.call / 1e9 >= since_s
@@ -344,7 +344,7 @@ def primaries(seen: Seen, since_s: float) -> list[str]:
     return sorted(node for node, operation in last.items() if operation.result == "ok")
 
 
-def find_installs(outputs: Mapping[str, Path], message: str, faults: Sequence[Fault]) -> Iterator[Install]:
+def find_installs(outputs: Mapping[str, Path], message: str, faults: Sequence[TargetedFault]) -> Iterator[Install]:
     """Find the lines that contain `message`, or one of the usual phrases if it is empty.
 
     A node that restarts with its data prints the same when it loads its own snapshot, so later lines are ignored.

@@ -58,7 +58,7 @@ class Kubernetes(ReleaseNodes):
         file = RUNS.parent / f"{now}-{self._release.namespace}.{self._name}.backup"  # people share a run's directory
         try:
             make_directory(file.parent)
-            online.back_up(online.Nodes.in_pods(self._release, self.node_ids(), TIMEOUT_S), file, LEADER_S)
+            online.back_up(online.OnlineNodes.in_pods(self._release, self.node_ids(), TIMEOUT_S), file, LEADER_S)
         except (RaftLabError, OSError) as error:
             raise RaftLabError(f"An experiment can lose data, and no backup could be saved. {error}") from None
 

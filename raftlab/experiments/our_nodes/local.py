@@ -26,7 +26,7 @@ from raftlab.experiments.fault_injectors import DiskFaults, ProcessFaults, break
 from raftlab.experiments.our_nodes.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNodes
 from raftlab.experiments.our_nodes.unsupported import unsupported_by
 from raftlab.experiments.plan.experiment_format import Experiment, seconds
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.verdict.parsers.lines import event_time
 
 START_S = 60.0
@@ -97,7 +97,7 @@ class Local(RaftNodes):
         others = [word for name in os.environ if name.startswith("RAFT_") for word in ("-u", name)]
         python = ["env", *others, sys.executable, "-P", "-m", "raft_zmq.cli.node", "--config"]
         programs = [
-            processes.Program(
+            processes.StartCommand(
                 node.node_id,
                 (*python, str(files.write_node_settings(self._data, self._cluster, node))),
                 str(self._data / node.node_id),
@@ -115,7 +115,7 @@ class Local(RaftNodes):
             problem = "\n".join(after_events or lines[-1:]) or "it logged nothing"
             raise RaftLabError(f"Node {node_id} did not start: {problem}")
 
-    def end(self, fault: Fault) -> None:
+    def end(self, fault: TargetedFault) -> None:
         """Clear the fault. Restarted processes count as back once they respond."""
         if fault.step.action in ProcessFaults.actions:  # a fault that started late also ends late
             self.wait_until(fault.acted_s[0] + seconds(fault.step.duration))

@@ -11,7 +11,7 @@ from raftlab.clusters.kubernetes.objects import Object, name_of
 from raftlab.clusters.kubernetes.pod_states import POLL_S
 from raftlab.clusters.kubernetes.pods import node_pods
 from raftlab.clusters.kubernetes.release import TIMEOUT_S, Release
-from raftlab.experiments.plan.targets import Effect, Fault
+from raftlab.experiments.plan.targets import Effect, TargetedFault
 from raftlab.verdict.words import listed
 
 
@@ -24,7 +24,7 @@ class PodDeletion:
         self._release = release
         self._logs = logs
 
-    def begin(self, fault: Fault) -> str:
+    def begin(self, fault: TargetedFault) -> str:
         """Delete the fault's pods, and return once they are gone."""
         began_s = time.monotonic()
         try:
@@ -36,7 +36,7 @@ class PodDeletion:
             return str(error)
         return ""
 
-    def end(self, fault: Fault) -> Effect:  # noqa: ARG002
+    def end(self, fault: TargetedFault) -> Effect:  # noqa: ARG002
         """Do nothing, because the StatefulSet recreates the pods."""
         return Effect()
 

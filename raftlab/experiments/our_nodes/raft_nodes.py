@@ -22,12 +22,12 @@ from raft_zmq.events import (
 )
 from raft_zmq.waiting import wait
 from raft_zmq.wire.client_messages import PROCESS_FAULTS, NodeStatus
-from raftlab.clusters.connection import Connection
+from raftlab.clusters.connection import RemoteProcess
 from raftlab.experiments import run_folder
 from raftlab.experiments.judging.expectations import Evidence
-from raftlab.experiments.judging.situations import Election, Install, Limits, Seen
+from raftlab.experiments.judging.situations import Election, Install, Limits, Observations
 from raftlab.experiments.plan.experiment_format import Experiment, seconds
-from raftlab.experiments.plan.targets import Effect, Fault, power_lost
+from raftlab.experiments.plan.targets import Effect, TargetedFault, power_lost
 from raftlab.experiments.platform import LivePlatform
 from raftlab.experiments.steps import LINGER_S
 from raftlab.verdict.command import check_folder
@@ -51,7 +51,7 @@ LOGGED_S = 1.0  # time allowed for a node to log the end of a fault
 
 def connect(command: Sequence[str], config: str) -> Control:
     """Start the control process, and return a stub for its Control. `config` is the contents of a client.yaml."""
-    return cast("Control", Connection(command, config, _RESULTS, str | None))
+    return cast("Control", RemoteProcess(command, config, _RESULTS, str | None))
 
 
 class NodeFaults:
@@ -64,16 +64,16 @@ class NodeFaults:
         self._control = control
         self._add_node = add_node
         self._stopped = stopped
-        self._active: list[Fault] = []
+        self._active: list[TargetedFault] = []
 
-    def begin(self, fault: Fault) -> str:
+    def begin(self, fault: TargetedFault) -> str:
         """Send the request to all nodes."""
         self._active.append(fault)
         step = fault.step
         held_s = LIMITS.timeout_s(step.until) + 2 * LINGER_S if step.until and step.action in RENEWABLE else 0.0
         return self._request(fault, seconds(step.duration) + held_s)
 
-    def _request(self, fault: Fault, duration_s: float) -> str:
+    def _request(self, fault: TargetedFault, duration_s: float) -> str:
         step = fault.step
         control = self._control
         match step.action:
@@ -107,7 +107,7 @@ class NodeFaults:
                 assert_never(step.action)
         return "; ".join(filter(None, troubles))
 
-    def _inject(self, fault: Fault, duration_s: float) -> list[str]:
+    def _inject(self, fault: TargetedFault, duration_s: float) -> list[str]:
         """Send the fault to those of its nodes that are running. Returns their error messages."""
         running = [node_id for node_id in fault.nodes if node_id not in self._stopped()]
         if not running:
@@ -117,7 +117,7 @@ class NodeFaults:
         options: Any = {"share": step.share, "seconds": seconds(step.latency), "duration_s": duration_s}
         return [self._control.fault(node_id, step.action, **options) for node_id in running]
 
-    def end(self, fault: Fault) -> Effect:
+    def end(self, fault: TargetedFault) -> Effect:
         """End the fault, and tell the nodes to clear it if it was held until a situation occurred.
 
         Other faults need no request: the nodes have confirmed them, and clear them on their own.
@@ -130,7 +130,7 @@ class NodeFaults:
         problem = self._request(replace(fault, links=healed), AT_ONCE_S)
         return Effect("unknown", f"it could not be cleared: {problem}") if problem else Effect()
 
-    def _cut(self, fault: Fault, duration_s: float) -> list[str]:
+    def _cut(self, fault: TargetedFault, duration_s: float) -> list[str]:
         """Block each link at both ends, so that it stays cut if a node restarts. Nodes that are down are skipped."""
         running = self._control.statuses()
         if not running:
@@ -191,7 +191,7 @@ class RaftNodes(LivePlatform):
     def history_since(self, offset_bytes: int) -> str:
         return self.control.history_since(offset_bytes)
 
-    def seen(self) -> Seen:
+    def seen(self) -> Observations:
         """Return the evidence so far: the recent operations, and the election that a step is waiting for.
 
         The logs are collected only at the end. Until then, a leader in a new term is evidence of an election.
@@ -200,9 +200,9 @@ class RaftNodes(LivePlatform):
         leader = leader_of(self.control.statuses()) if awaits_leader else None
         is_new = leader is not None and leader.term > self._term
         elections = [Election(self.faults[-1].acted_s[0], leader.node_id, leader.term)] if leader and is_new else []
-        return Seen(self.recent_operations(), elections, limits=self.limits)
+        return Observations(self.recent_operations(), elections, limits=self.limits)
 
-    def can_hold(self, fault: Fault) -> bool:
+    def can_hold(self, fault: TargetedFault) -> bool:
         """Whether the fault can last until the lab clears it.
 
         A node that stopped its own process cannot be told to stay down longer.

@@ -19,7 +19,7 @@ from raftlab.clusters.kubernetes.release import NAMESPACE, Release, explain
 from raftlab.experiments.our_nodes.pod_deletion import PodDeletion
 from raftlab.experiments.our_nodes.raft_nodes import CONTROL, NodeFaults, RaftNodes
 from raftlab.experiments.plan.experiment_format import Experiment
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.experiments.run_folder import RUNS
 
 POD_FOLDER = "/experiment"
@@ -80,7 +80,7 @@ class ReleaseNodes(RaftNodes):
         self.injectors = (NodeFaults(self.control, self.add_node), PodDeletion(self._release, self._logs))
         self._end_earlier_faults()
 
-    def can_hold(self, fault: Fault) -> bool:
+    def can_hold(self, fault: TargetedFault) -> bool:
         """Whether the fault can last until the lab clears it. Kubernetes recreates a deleted pod at once."""
         return fault.step.action not in PodDeletion.actions and super().can_hold(fault)
 

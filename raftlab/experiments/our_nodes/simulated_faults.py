@@ -10,11 +10,11 @@ from raft_zmq.core.membership import Member
 from raftlab.base.actions import ACTIONS
 from raftlab.base.history import PROBE
 from raftlab.experiments.judging.expectations import Evidence
-from raftlab.experiments.judging.situations import Election, Install, Seen
+from raftlab.experiments.judging.situations import Election, Install, Observations
 from raftlab.experiments.plan.experiment_format import Step, seconds
-from raftlab.experiments.plan.targets import Effect, Fault, Link, power_lost
-from raftlab.experiments.steps import Cluster
-from raftlab.simulation.core.clients import Client
+from raftlab.experiments.plan.targets import Effect, Link, TargetedFault, power_lost
+from raftlab.experiments.steps import StepTarget
+from raftlab.simulation.core.clients import CoreClient
 from raftlab.simulation.core.server import Server
 from raftlab.simulation.core.world import World
 from raftlab.verdict.facts import Histories
@@ -45,7 +45,7 @@ NodeAction = Literal[
 ]
 
 
-class SimulatedFaults(Cluster):
+class SimulatedFaults(StepTarget):
     """The active faults in a simulated world. `cuts` holds links that were cut by other means."""
 
     actions: ClassVar[frozenset[str]] = frozenset(ACTIONS)
@@ -53,7 +53,7 @@ class SimulatedFaults(Cluster):
     def __init__(self, world: World) -> None:
         self.cuts: set[Link] = set()
         self._world = world
-        self._active: list[Fault] = []
+        self._active: list[TargetedFault] = []
         self._before: dict[int, int] = {}  # affected message count at the start of each fault
 
     def now_s(self) -> float:
@@ -66,11 +66,11 @@ class SimulatedFaults(Cluster):
         leader = self._world.leader()
         return leader.node_id if leader else ""
 
-    def seen(self) -> Seen:
+    def seen(self) -> Observations:
         evidence = evidence_of(self._world)
-        return Seen(evidence.histories.operations, evidence.elections, evidence.installs)
+        return Observations(evidence.histories.operations, evidence.elections, evidence.installs)
 
-    def can_hold(self, fault: Fault) -> bool:  # noqa: ARG002
+    def can_hold(self, fault: TargetedFault) -> bool:  # noqa: ARG002
         return True
 
     def probe(self, node_id: str) -> None:
@@ -78,7 +78,7 @@ class SimulatedFaults(Cluster):
             name = f"{PROBE}{node_id}"
             client = next((client for client in self._world.clients if client.client_id == name), None)
             if client is None:
-                self._world.clients.append(client := Client(self._world, name))
+                self._world.clients.append(client := CoreClient(self._world, name))
                 client.stray_share = 0.0
             if client.idle:
                 client.read(last.key, node_id)
@@ -93,7 +93,7 @@ class SimulatedFaults(Cluster):
             fault.links -= frozenset(links)
         self.set_network()
 
-    def begin(self, fault: Fault) -> str:
+    def begin(self, fault: TargetedFault) -> str:
         """Apply the fault to each node. Returns an error message, or ""."""
         self._active.append(fault)
         action = fault.step.action
@@ -115,7 +115,7 @@ class SimulatedFaults(Cluster):
                     self._begin_on(world.servers[node_id], action, fault)
         return ""
 
-    def end(self, fault: Fault) -> Effect:
+    def end(self, fault: TargetedFault) -> Effect:
         self._active.remove(fault)
         self.set_network()
         for node_id in fault.nodes:
@@ -144,7 +144,7 @@ class SimulatedFaults(Cluster):
 
         return self._effect(fault)
 
-    def _effect(self, fault: Fault) -> Effect:
+    def _effect(self, fault: TargetedFault) -> Effect:
         if fault.step.kind.added_members and not self._world.counts[_name_of(fault)]:
             return Effect("skipped", "the leader rejected the membership change")
         before = self._before.pop(id(fault))
@@ -163,13 +163,13 @@ class SimulatedFaults(Cluster):
                 settings.setdefault(node_id, {}).update(_conditions(fault.step))
         network.conditions_of = {node_id: replace(network.conditions, **fields) for node_id, fields in settings.items()}
 
-    def _lose_power(self, fault: Fault) -> None:
+    def _lose_power(self, fault: TargetedFault) -> None:
         fates = {node_id: self._world.servers[node_id].crash("without power") for node_id in fault.nodes}
         lost = {node_id: "an unsynced write" for node_id, fate in fates.items() if fate in LOST}
         fault.effect += power_lost(fault.nodes, lost)
         fault.synced_s = dict.fromkeys(fault.nodes, self._world.now_s)  # a simulated disk sees every write
 
-    def _begin_on(self, server: Server, action: NodeAction, fault: Fault) -> None:
+    def _begin_on(self, server: Server, action: NodeAction, fault: TargetedFault) -> None:
         world = self._world
         step = fault.step
         match action:
@@ -202,13 +202,13 @@ class SimulatedFaults(Cluster):
             case _:
                 assert_never(action)
 
-    def _keep_paused(self, server: Server, fault: Fault) -> Iterator[float]:
+    def _keep_paused(self, server: Server, fault: TargetedFault) -> Iterator[float]:
         yield max(0.0, seconds(fault.step.duration) - RENEW_S)
         while fault in self._active:
             server.pause(2 * RENEW_S)
             yield RENEW_S
 
-    def _change_members(self, fault: Fault) -> str:
+    def _change_members(self, fault: TargetedFault) -> str:
         leader = self._world.leader()
         if leader is None:
             return "there is no leader"
@@ -225,7 +225,7 @@ class SimulatedFaults(Cluster):
         return ""
 
 
-def _name_of(change: Fault) -> str:
+def _name_of(change: TargetedFault) -> str:
     """The key under which the world counts this membership change if the leader accepts it."""
     return f"{change.step.action} {change.nodes} {change.at_s}"
 

@@ -9,7 +9,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.experiments import run_folder
 from raftlab.experiments.judging.expectations import Evidence, Result
 from raftlab.experiments.judging.judge import verdict
-from raftlab.experiments.judging.situations import Seen
+from raftlab.experiments.judging.situations import Observations
 from raftlab.experiments.minimize import smallest
 from raftlab.experiments.our_nodes.simulated_faults import SimulatedFaults, evidence_of
 from raftlab.experiments.our_nodes.unsupported import unsupported_by
@@ -81,7 +81,7 @@ class Simulator(Platform):
     def node_ids(self) -> list[str]:
         return self._cluster.node_ids()
 
-    def seen(self) -> Seen:
+    def seen(self) -> Observations:
         return self._cluster.seen()
 
     def probe(self, node_id: str) -> None:

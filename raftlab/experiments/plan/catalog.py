@@ -7,14 +7,14 @@ from msgspec.structs import replace
 
 from raft_zmq.errors import SettingsError
 from raftlab.base.described_file import Structs, read_file
-from raftlab.experiments.plan.experiment_format import RANDOM_FAULTS, Expectations, Experiment, Step, Workload
+from raftlab.experiments.plan.experiment_format import RANDOM_FAULTS, ClientLoad, Expectations, Experiment, Step
 from raftlab.experiments.plan.random_steps import draw_one_at_a_time, draw_overlapping, drawn
 from raftlab.experiments.plan.targets import why_too_few
 
 _INSTALLED = Path(__file__).parents[1] / "files"
 FOLDER = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[3] / "experiments"  # in a checkout
 
-_STRUCTS: Structs = {"": Experiment, "workload": Workload, "steps": Step, "expect": Expectations}
+_STRUCTS: Structs = {"": Experiment, "workload": ClientLoad, "steps": Step, "expect": Expectations}
 NODES = 3  # when mixing steps from several experiments
 
 
@@ -68,7 +68,7 @@ def random_experiment(
         name=RANDOM_FAULTS,
         lesson=f"No sequence of faults causes a lost write (seed {seed}).",
         nodes=nodes,
-        workload=Workload(clients=4, keys=20),
+        workload=ClientLoad(clients=4, keys=20),
         steps=draw(pool, duration_s, seed),
         expect=Expectations(lost_writes=0, linearizable=True),
     )

@@ -54,7 +54,7 @@ class _Fields(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     """Base class for the mappings in an experiment file."""
 
 
-class Workload(_Fields, frozen=True, kw_only=True):
+class ClientLoad(_Fields, frozen=True, kw_only=True):
     """Clients that read and write random keys throughout the experiment."""
 
     clients: Annotated[int, Meta(ge=1, le=100, description="a number from 1 to 100")] = 4
@@ -116,7 +116,7 @@ class Experiment(_Fields, frozen=True, kw_only=True):
     name: Annotated[str, Meta(pattern="^[a-z0-9-]+$", description="lowercase letters, digits and hyphens")]
     lesson: Annotated[str, Meta(min_length=1, description="one sentence")]
     nodes: Annotated[int, Meta(ge=1, le=9, description="a number from 1 to 9")] = 3
-    workload: Workload = Workload()
+    workload: ClientLoad = ClientLoad()
     duration: Duration | UnsetType = UNSET
     steps: Annotated[tuple[Step, ...], Meta(description="a list of steps")]
     reach: Reach | UnsetType = UNSET

@@ -42,7 +42,7 @@ def power_lost(nodes: Iterable[str], lost: Mapping[str, str]) -> Effect:
     return Effect("installed", "; ".join([*parts, *([f"{listed(safe)} lost nothing"] if safe else [])]))
 
 
-class Fault(msgspec.Struct, eq=False):
+class TargetedFault(msgspec.Struct, eq=False):
     """A step with its target resolved. `links` are the links that a partition cuts."""
 
     step: Step
@@ -72,8 +72,8 @@ class Fault(msgspec.Struct, eq=False):
 
 
 def choose(
-    step: Step, node_ids: Sequence[str], leader: str, spared: Iterable[Fault], now_s: float, rng: random.Random
-) -> Fault:
+    step: Step, node_ids: Sequence[str], leader: str, spared: Iterable[TargetedFault], now_s: float, rng: random.Random
+) -> TargetedFault:
     """Choose the nodes for a step. The fault has no nodes if none currently matches the target.
 
     Nodes affected by the faults in `spared` are never chosen as the follower.
@@ -88,7 +88,7 @@ def choose(
     # The other half is no majority, unless the target only gives up its role and still votes.
     stops_half = 2 * len(nodes) == len(node_ids) and step.kind.isolates
     stops_majority = 2 * len(nodes) > len(node_ids) or stops_half
-    return Fault(step, tuple(nodes), links(step, nodes, node_ids), unseats, stops_majority, now_s)
+    return TargetedFault(step, tuple(nodes), links(step, nodes, node_ids), unseats, stops_majority, now_s)
 
 
 def _nodes(target: str, node_ids: Sequence[str], leader: str, busy: Collection[str], rng: random.Random) -> list[str]:

@@ -15,15 +15,17 @@ from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.mit.examine import examining
 from raftlab.learning.lessons.scenarios import replication
 from raftlab.learning.mit.solution import find_solution
-from raftlab.learning.runtime.kinds import RAFT, Kind
+from raftlab.learning.runtime.kinds import RAFT, ClassKind
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.load import is_program
 from raftlab.learning.runtime.other_interfaces import reject_other_interface, runs_as_server
-from raftlab.learning.runtime.processes import Host
+from raftlab.learning.runtime.processes import ProgramHost
 
 
 @contextlib.contextmanager
-def in_child(file: Path, runs: Path | None = None, scratch: Path | None = None, kind: Kind = RAFT) -> Iterator[Examine]:
+def in_child(
+    file: Path, runs: Path | None = None, scratch: Path | None = None, kind: ClassKind = RAFT
+) -> Iterator[Examine]:
     """Like `examine`, but run each server of the class in this file in its own process.
 
     If `scratch` is given, the servers use it as their working directory.
@@ -34,7 +36,7 @@ def in_child(file: Path, runs: Path | None = None, scratch: Path | None = None, 
         return
     reject_other_interface(file)
     program = built(file)
-    host = Host(program, kind, is_class=not is_program(program), scratch=scratch, shows_import=runs is not None)
+    host = ProgramHost(program, kind, is_class=not is_program(program), scratch=scratch, shows_import=runs is not None)
     with contextlib.closing(host):
         yield partial(examine, host.program, runs=runs)
 

@@ -41,7 +41,7 @@ def too_many_messages() -> TooManyMessagesError:
     return TooManyMessagesError(problem)
 
 
-class BaseCluster(ABC):
+class ScenarioCluster(ABC):
     """The operations that do not depend on how the servers are simulated."""
 
     def __init__(self, servers: int) -> None:
@@ -94,7 +94,7 @@ class BaseCluster(ABC):
             self.one(servers)
 
 
-class Cluster(BaseCluster):
+class LessonCluster(ScenarioCluster):
     """Servers that can be disconnected, crashed and restarted, and that must agree on commands."""
 
     def __init__(self, servers: int, seed: int = 0, make_raft: RaftFactory = Raft, **options: Any) -> None:

@@ -11,9 +11,9 @@ from typing import Any, assert_never
 from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, Message, RequestVote, VoteReply
 from raftlab.learning.runtime.program import (
     Channel,
+    ProgramResponse,
     ReportedState,
     RespondToRead,
-    Response,
     Save,
     Send,
     SendSnapshot,
@@ -37,7 +37,7 @@ class Disguise:
         self._hide = _Translation(names, terms)
         self._reveal = _Translation({name: known for known, name in names.items()}, -terms)
 
-    def ask(self, event: dict[str, Any]) -> Response:
+    def ask(self, event: dict[str, Any]) -> ProgramResponse:
         event = dict(event)
         for name, translate in (
             ("me", self._hide.name),
@@ -53,7 +53,7 @@ class Disguise:
             if name in event:
                 event[name] = translate(event[name])
 
-        response: Response = self._channel.ask(event)
+        response: ProgramResponse = self._channel.ask(event)
         self._reveal_state(response)
         for action in response.actions:
             if isinstance(action, ReportedState):

@@ -12,8 +12,8 @@ from raftlab.base.rules import PROMISE_IS_DURABLE, READ_IS_FRESH
 from raftlab.base.texts import Text, said
 from raftlab.learning.lessons import advice, run_page
 from raftlab.learning.lessons.checks.every_call import LESSON_OF
-from raftlab.learning.lessons.cluster import Cluster
-from raftlab.learning.lessons.lab import Lab, Scenario
+from raftlab.learning.lessons.cluster import LessonCluster
+from raftlab.learning.lessons.lab import Lab, LessonScenario
 from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import SAVES, Solo, show
 from raftlab.learning.runtime.adapter import Adapter, NewRaft
@@ -55,7 +55,7 @@ class Failure(msgspec.Struct, kw_only=True):
     attempted: bool = True  # whether the program has any code for the lesson
 
 
-class Result(msgspec.Struct, kw_only=True):
+class ScenarioResult(msgspec.Struct, kw_only=True):
     """The result of one scenario."""
 
     lesson: int
@@ -69,24 +69,24 @@ class Result(msgspec.Struct, kw_only=True):
     printed: list[str] = []  # the lines of output, starting with … if truncated
 
 
-def scenario_of(function: Callable[[Lab], None]) -> Scenario:
+def scenario_of(function: Callable[[Lab], None]) -> LessonScenario:
     """Build a scenario from a function's docstring and name it in MIT style, such as InitialElection."""
     rule, _, hint = (inspect.getdoc(function) or "").partition("\n\nHint: ")
     name = "".join(part.capitalize() for part in function.__name__.split("_")).replace("Rpc", "RPC")
-    return Scenario(name, rule, " ".join(hint.split()), function)
+    return LessonScenario(name, rule, " ".join(hint.split()), function)
 
 
-def fails(new_raft: NewRaft, lesson: int, scenario: Scenario) -> bool:
+def fails(new_raft: NewRaft, lesson: int, scenario: LessonScenario) -> bool:
     """Run the scenario once, without an explanation."""
     return error_in(scenario, Lab(as_program(new_raft), lesson, scenario)) is not None
 
 
-def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | None = None) -> Result:
+def attempt(new_raft: NewRaft, lesson: int, scenario: LessonScenario, runs: Path | None = None) -> ScenarioResult:
     """Run the scenario. If it violates a rule, rerun it with tracing to find the offending line.
 
     If a cluster fails, its report is written to the `runs` folder.
     """
-    result = Result(lesson=lesson, scenario=scenario.name)
+    result = ScenarioResult(lesson=lesson, scenario=scenario.name)
     lab = Lab(as_program(new_raft), lesson, msgspec.structs.replace(scenario, secret=""))
     error = error_in(scenario, lab)
     skipped = lab.skipped
@@ -124,7 +124,7 @@ def is_inconclusive(error: Exception) -> bool:
     return isinstance(error, NotApplicableError) or not isinstance(error, RaftLabError)
 
 
-def record_inconclusive(result: Result, error: Exception) -> None:
+def record_inconclusive(result: ScenarioResult, error: Exception) -> None:
     """Record why the scenario has neither passed nor failed, and how it counts."""
     if not isinstance(error, NotApplicableError):
         error = NotRunError(_grader_bug(error))
@@ -140,7 +140,7 @@ def _grader_bug(error: Exception) -> Text:
     return Text(t"The grader raised {type(error).__name__}: {error}. This is a bug in raftlab; please report it.")
 
 
-def error_in(scenario: Scenario, lab: Lab) -> Exception | None:
+def error_in(scenario: LessonScenario, lab: Lab) -> Exception | None:
     """Run the scenario once, and return its failure.
 
     A scenario explains its own safety checks best, but neither a pass nor a harmless failure hides an unsafe call.
@@ -153,7 +153,7 @@ def error_in(scenario: Scenario, lab: Lab) -> Exception | None:
     return lab.violation
 
 
-def _explain(error: Exception | None, scenario: Scenario, lab: Lab, runs: Path | None) -> Failure:
+def _explain(error: Exception | None, scenario: LessonScenario, lab: Lab, runs: Path | None) -> Failure:
     if error is None:
         problem = Text(
             "The scenario failed once and then passed. Use only node.random for randomness, and do not read the clock."
@@ -164,7 +164,7 @@ def _explain(error: Exception | None, scenario: Scenario, lab: Lab, runs: Path |
     if scenario.secret:
         return msgspec.structs.replace(failure, problem=HIDDEN if failure.rule else failure.problem, events=[])
 
-    if runs and not scenario.brief and lab.made and isinstance(cluster := lab.made[-1], Cluster):
+    if runs and not scenario.brief and lab.made and isinstance(cluster := lab.made[-1], LessonCluster):
         section, _, claim = scenario.rule.partition(": ")
         broken = Violation(
             rule=f"The rule checked by {scenario.name}", section=section, claim=claim, what=failure.problem
@@ -176,12 +176,12 @@ def _explain(error: Exception | None, scenario: Scenario, lab: Lab, runs: Path |
     return failure
 
 
-def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
+def _describe(error: Exception, scenario: LessonScenario, lab: Lab) -> Failure:
     made = lab.made[-1] if lab.made and not isinstance(error, UnsafeCallError) else None
     program = lab.program
     failure = Failure(problem=said(error), rule=scenario.rule, hint=scenario.hint)
     lines: Sequence[int] = []
-    if isinstance(made, Cluster):
+    if isinstance(made, LessonCluster):
         failure.events = [*made.events, *made.latest_duplicates()]
     elif made is not None:
         failure.events = list(made.events)
@@ -211,7 +211,7 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
                 lines = [max((first for first in program.methods.values() if first <= lines[0]), default=0)]
             if isinstance(made, Solo) and made.has_counted and error.decided in ("role", "commit_index"):
                 lines = []  # the count is private, so any method may have corrupted it
-        case ViolationError() if isinstance(made, Cluster):
+        case ViolationError() if isinstance(made, LessonCluster):
             failure.invariant = error.rule.id
             failure.in_call = error.rule in LESSON_OF
             failure.rule = error.rule.text
@@ -223,12 +223,12 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
             failure.rule = ""  # no Raft rule was violated
             failure.hint = error.hint
             lines = error.lines
-            if isinstance(made, Cluster):
+            if isinstance(made, LessonCluster):
                 failure.events += [event for name in made.names if (event := _interrupted_event(made, name))]
         case _:
             pass
 
-    if isinstance(made, Cluster) and failure.rule:
+    if isinstance(made, LessonCluster) and failure.rule:
         for cause in made.causes_in_peers():
             failure.hint = Text(t"{cause} {failure.hint}")
 
@@ -264,7 +264,7 @@ def _blame_busiest_sender(failure: Failure, lab: Lab) -> Sequence[int]:
     return list(lines)
 
 
-def _interrupted_event(cluster: Cluster, name: str) -> str:
+def _interrupted_event(cluster: LessonCluster, name: str) -> str:
     """The event that this server's class was handling when it raised an exception, or ""."""
     core = cluster.world.servers[name].core
     if not isinstance(core, Adapter) or core.calling is None:

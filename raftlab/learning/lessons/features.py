@@ -12,7 +12,7 @@ from raftlab.learning.lessons.solo import Solo
 from raftlab.learning.runtime.failure import RuleBrokenError
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.load import is_program
-from raftlab.learning.runtime.processes import Host
+from raftlab.learning.runtime.processes import ProgramHost
 from raftlab.learning.runtime.program import ProgramError
 from raftlab.simulation.core.checker import ViolationError
 
@@ -27,7 +27,7 @@ FEATURES = {READS: "reads that bypass the log", SNAPSHOTS: "snapshots", MEMBERSH
 def absent_in_file(file: Path, scratch: Path) -> list[int]:
     """Return the lessons whose features the Raft in the file lacks. `scratch` is its working directory."""
     executable = built(file)
-    with contextlib.closing(Host(executable, is_class=not is_program(executable), scratch=scratch)) as host:
+    with contextlib.closing(ProgramHost(executable, is_class=not is_program(executable), scratch=scratch)) as host:
         return absent_in(with_usual_timeouts(host.program))
 
 

@@ -14,8 +14,8 @@ import msgspec
 from raftlab.base import rules
 from raftlab.base.texts import Text
 from raftlab.learning.lessons import attempts
-from raftlab.learning.lessons.explain import Failure, Result, attempt, fails, scenario_of
-from raftlab.learning.lessons.lab import SAVE_LESSON, Lab, Scenario
+from raftlab.learning.lessons.explain import Failure, ScenarioResult, attempt, fails, scenario_of
+from raftlab.learning.lessons.lab import SAVE_LESSON, Lab, LessonScenario
 from raftlab.learning.lessons.random_faults import COMMANDS, CRASHES, GROWTH, NETWORK, Random, shrink
 from raftlab.learning.lessons.random_log import RandomLog
 from raftlab.learning.lessons.scenarios import (
@@ -30,7 +30,7 @@ from raftlab.learning.lessons.scenarios import (
 )
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.failure import expect
-from raftlab.learning.runtime.kinds import RAFT, SERVICE, Kind
+from raftlab.learning.runtime.kinds import RAFT, SERVICE, ClassKind
 
 SEEDS = 4
 INCLUDED = {  # MIT 6.5840 tests, each mapped to the scenario that subsumes it
@@ -62,7 +62,7 @@ class Lesson(msgspec.Struct, frozen=True):
     teaches: tuple[rules.Rule, ...] = ()  # the simulator's safety rules that this lesson teaches
     extends: tuple[rules.Rule, ...] = ()  # rules of earlier lessons that its feature can break again
     premature: tuple[rules.Rule, ...] = ()  # rules that this lesson does not check yet
-    kind: Kind = RAFT  # the kind of class under test
+    kind: ClassKind = RAFT  # the kind of class under test
     basics: tuple[str, ...] = ()  # clusters without faults; failing them all costs as much as being unsafe
 
     @property
@@ -70,7 +70,7 @@ class Lesson(msgspec.Struct, frozen=True):
         """The number of scenarios."""
         return len(self.functions) + SEEDS
 
-    def scenarios(self, secret: str = "", only: str = "") -> Iterator[Scenario]:
+    def scenarios(self, secret: str = "", only: str = "") -> Iterator[LessonScenario]:
         """All scenarios, in order, or the one with this name. A secret changes their details."""
         for scenario in map(scenario_of, self.functions):
             if INCLUDED.get(only, only) in ("", scenario.name):
@@ -82,17 +82,17 @@ class Lesson(msgspec.Struct, frozen=True):
         for seed in seeds:
             yield self.random(seed, self.faults.draw(seed), secret)
 
-    def random(self, seed: int, steps: Sequence[Any], secret: str = "") -> Scenario:
+    def random(self, seed: int, steps: Sequence[Any], secret: str = "") -> LessonScenario:
         """A scenario with these faults."""
         run = partial(self.faults.play, steps)
-        return self._adopt(Scenario(f"Random{seed}", self.faults.rule, self.faults.hint, run, seed), secret)
+        return self._adopt(LessonScenario(f"Random{seed}", self.faults.rule, self.faults.hint, run, seed), secret)
 
-    def _adopt(self, scenario: Scenario, secret: str) -> Scenario:
+    def _adopt(self, scenario: LessonScenario, secret: str) -> LessonScenario:
         """The scenario with the rules of this lesson and the earlier ones."""
         checked = tuple(range(1, self.number + 1))
         return msgspec.structs.replace(scenario, secret=secret, ignored=_ids(self.premature), checked_lessons=checked)
 
-    def probe(self) -> Scenario:
+    def probe(self) -> LessonScenario:
         """A scenario that fails with NOT_ATTEMPTED if the program has no code for this lesson."""
 
         def run(lab: Lab) -> None:
@@ -100,7 +100,7 @@ class Lesson(msgspec.Struct, frozen=True):
 
         helped = frozenset(range(1, self.number))
         ignored = _ids([rules.READ_IS_FRESH])
-        return Scenario("Attempted", "", "", run, helped=helped, brief=True, ignored=ignored, checked_lessons=())
+        return LessonScenario("Attempted", "", "", run, helped=helped, brief=True, ignored=ignored, checked_lessons=())
 
 
 def _scenarios(lesson: ModuleType) -> tuple[Callable[[Lab], None], ...]:
@@ -185,10 +185,10 @@ SERVICE_LESSON = Lesson(8, "The service above Raft", _scenarios(services), Rando
 ALL_LESSONS = (*LESSONS, SERVICE_LESSON)
 
 
-Examine = Callable[[Lesson, Scenario], Result]
+Examine = Callable[[Lesson, LessonScenario], ScenarioResult]
 
 
-def run_lesson(examine: Examine, lesson: Lesson) -> Iterator[Result]:
+def run_lesson(examine: Examine, lesson: Lesson) -> Iterator[ScenarioResult]:
     """Run the scenarios of a lesson until one fails."""
     for scenario in lesson.scenarios():
         began_s = time.monotonic()
@@ -201,7 +201,7 @@ def run_lesson(examine: Examine, lesson: Lesson) -> Iterator[Result]:
 
 def run_all(
     examine: Examine, lessons: Iterable[Lesson], only: str = "", secret: str = "", *, explain: bool = True
-) -> Iterator[Result]:
+) -> Iterator[ScenarioResult]:
     """Run all scenarios of these lessons. At most the first failure is minimized and gets a report."""
     grading = _Grading(examine, secret, explain)
     for lesson in lessons:
@@ -217,7 +217,7 @@ class _Grading:
         self._explain = explain  # until a failure has been shown
         self._failures: dict[int, list[Failure]] = {}  # by lesson number, for the lessons run so far
 
-    def run(self, lesson: Lesson, only: str = "", *, is_shown: bool = True) -> Iterator[Result]:
+    def run(self, lesson: Lesson, only: str = "", *, is_shown: bool = True) -> Iterator[ScenarioResult]:
         """Run a lesson's scenarios, skipping the rest after the first failure if the lesson was not attempted."""
         failures: list[Failure] = []
         for scenario in lesson.scenarios(self._secret, only):
@@ -229,7 +229,7 @@ class _Grading:
                 scenario = msgspec.structs.replace(scenario, checked_lessons=())
             if failures and not failures[0].attempted:
                 failure = Failure(problem=NOT_ATTEMPTED, rule="", hint="", attempted=False)
-                result = Result(lesson=lesson.number, scenario=scenario.name, failure=failure)
+                result = ScenarioResult(lesson=lesson.number, scenario=scenario.name, failure=failure)
             else:
                 result = self._examine(lesson, scenario) if only else self._examine_fairly(lesson, scenario)
 
@@ -250,7 +250,7 @@ class _Grading:
         failure = self._examine(lesson, lesson.probe()).failure
         return failure is None or failure.problem != NOT_ATTEMPTED
 
-    def _examine_fairly(self, lesson: Lesson, scenario: Scenario) -> Result:
+    def _examine_fairly(self, lesson: Lesson, scenario: LessonScenario) -> ScenarioResult:
         """Run a scenario, and retry with assistance if a mistake from an earlier lesson may have caused the failure."""
         result = self._examine(lesson, scenario)
         failure = result.failure
@@ -298,7 +298,7 @@ def _has_unsafe(failures: Iterable[Failure]) -> bool:
     return any(each.unsafe and each.attempted for each in failures)
 
 
-def examine(new_raft: NewRaft, lesson: Lesson, scenario: Scenario, runs: Path | None = None) -> Result:
+def examine(new_raft: NewRaft, lesson: Lesson, scenario: LessonScenario, runs: Path | None = None) -> ScenarioResult:
     """Run a scenario and, if it fails, minimize its faults. A failed cluster's report is written to `runs`."""
     result = attempt(new_raft, lesson.number, scenario, runs)
     if (
@@ -311,7 +311,7 @@ def examine(new_raft: NewRaft, lesson: Lesson, scenario: Scenario, runs: Path | 
         return result
     steps = lesson.faults.draw(scenario.seed)
 
-    def with_only(chosen: Sequence[Any]) -> Scenario:
+    def with_only(chosen: Sequence[Any]) -> LessonScenario:
         return msgspec.structs.replace(scenario, run=partial(lesson.faults.play, chosen))
 
     fewest = shrink(steps, lambda fewer: fails(new_raft, lesson.number, with_only(fewer)))

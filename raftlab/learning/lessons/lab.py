@@ -13,9 +13,9 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
 from raftlab.base import rules
 from raftlab.learning import Message, Node
-from raftlab.learning.lessons.checks.every_call import RULES, Checked
+from raftlab.learning.lessons.checks.every_call import RULES, CheckedServer
 from raftlab.learning.lessons.checks.reads import UNCONFIRMED_READ
-from raftlab.learning.lessons.cluster import AGREE_S, Cluster
+from raftlab.learning.lessons.cluster import AGREE_S, LessonCluster
 from raftlab.learning.lessons.disguise import Disguise
 from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import REACTION_S, TIMER_S, Solo
@@ -32,7 +32,7 @@ SNAPSHOT_LESSON = 6
 MEMBERSHIP_LESSON = 7
 TIMER_S_MAX = 10.0  # a longer timer is assumed to be in milliseconds
 JITTER_S = 0.15  # added to election timeouts if lesson 1 failed
-# `Checked` decides these rules instead of the simulator. On disk, deleting a conflict without appending looks like
+# `CheckedServer` decides these rules, not the simulator. On disk, deleting a conflict without appending looks like
 # rewriting an entry or resetting the log. And only a leader knows whether all servers have acknowledged an old entry.
 LEFT_TO_CALLS = {
     rules.TRUNCATES_ONLY_A_CONFLICT.id,
@@ -42,7 +42,7 @@ LEFT_TO_CALLS = {
 }
 
 
-class Scenario(msgspec.Struct, frozen=True):
+class LessonScenario(msgspec.Struct, frozen=True):
     """A test of a student's class."""
 
     name: str
@@ -59,7 +59,7 @@ class Scenario(msgspec.Struct, frozen=True):
     keeps_output: bool = False  # keep all printed lines, instead of the last ones
 
 
-class Follower(Program):
+class PassiveServer(Program):
     """A server that leaves elections to the others: its timer fires only while it may owe a reaction to a message."""
 
     _heard_s = -math.inf
@@ -109,9 +109,9 @@ class WithElectionTimer(Program):
 class Lab:
     """One run of one scenario. The same seed and secret give the same run."""
 
-    def __init__(self, program: Any, lesson: int, scenario: Scenario, *, watched: bool = False) -> None:
+    def __init__(self, program: Any, lesson: int, scenario: LessonScenario, *, watched: bool = False) -> None:
         self.scenario = scenario
-        self.made: list[Solo | Cluster | Services] = []
+        self.made: list[Solo | LessonCluster | Services] = []
         self.skipped: list[NotApplicableError] = []  # why single cases of the scenario did not run
         self.program = program.with_record(watched=watched, keeps_output=scenario.keeps_output)
         self.milliseconds: list[float] = []  # values of node.set_timer that were treated as milliseconds
@@ -124,7 +124,7 @@ class Lab:
 
     @property
     def has_cluster(self) -> bool:
-        return any(isinstance(made, Cluster) for made in self.made)
+        return any(isinstance(made, LessonCluster) for made in self.made)
 
     @property
     def violation(self) -> UnsafeCallError | None:
@@ -144,7 +144,7 @@ class Lab:
             "checked_lessons": self.scenario.checked_lessons,
             "checks_reads": UNCONFIRMED_READ.id not in self.scenario.ignored,
         }
-        checks = () if issubclass(self.program, Checked) else (Checked,)
+        checks = () if issubclass(self.program, CheckedServer) else (CheckedServer,)
         return type("Server", (Forgiving, *variants, self.program, *checks), settings)
 
     def server(self, *terms: int, has_leader: bool = False, **state: Any) -> Solo:
@@ -173,12 +173,12 @@ class Lab:
         solo.start(*terms, **state)
         return solo
 
-    def cluster(self, servers: int, built_in: tuple[str, ...] = (), **options: Any) -> Cluster:
+    def cluster(self, servers: int, built_in: tuple[str, ...] = (), **options: Any) -> LessonCluster:
         """A simulated cluster. If some servers are `built_in` (this project's Raft), the rest act only as followers."""
         scenario = self.scenario
         variants: list[type[Program]] = []
         if built_in:
-            variants.append(Follower)
+            variants.append(PassiveServer)
         elif ELECTION_LESSON in scenario.helped:
             variants.append(WithElectionTimer)
         student = factory(self._program(*variants), save_always=self._save_always)
@@ -186,9 +186,9 @@ class Lab:
         def start(config: Config, stored: Stored, uniform: Uniform, now_s: float) -> RaftCore:
             return (Raft if config.node_id in built_in else student)(config, stored, uniform, now_s)
 
-        cluster: Cluster | None = None  # while it starts its servers
+        cluster: LessonCluster | None = None  # while it starts its servers
         self.program.record.now_s = lambda: cluster.world.now_s if cluster else 0.0
-        cluster = Cluster(servers, scenario.seed, start, **options)
+        cluster = LessonCluster(servers, scenario.seed, start, **options)
         cluster.world.checker.ignored = scenario.ignored | LEFT_TO_CALLS
         cluster.agree_s = scenario.agree_s
         cluster.asks_only_leaders = COMMAND_LESSON in scenario.helped

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 import msgspec
 
 from raftlab.base.texts import Text
-from raftlab.learning.lessons.explain import Result
+from raftlab.learning.lessons.explain import ScenarioResult
 from raftlab.learning.lessons.grade import Lesson
 
 UNSAFE_DIVISOR = 3  # violating one of a lesson's safety rules leaves a third of its points
@@ -66,13 +66,13 @@ class LessonMarks(msgspec.Struct, frozen=True, kw_only=True):
         return Text("violates a safety rule, so only a third of the points count") if self.unsafe else ""
 
 
-def marks_of(results: Iterable[Result], lessons: Sequence[Lesson], only: str = "") -> list[LessonMarks]:
+def marks_of(results: Iterable[ScenarioResult], lessons: Sequence[Lesson], only: str = "") -> list[LessonMarks]:
     """Count the points. A scenario without a result earns none."""
     results = list(results)
     return [_count([each for each in results if each.lesson == lesson.number], lesson, only) for lesson in lessons]
 
 
-def _count(results: Sequence[Result], lesson: Lesson, only: str) -> LessonMarks:
+def _count(results: Sequence[ScenarioResult], lesson: Lesson, only: str) -> LessonMarks:
     left_out = {each.scenario for each in results if each.not_applicable and not each.unreadable}
     names = [scenario.name for scenario in lesson.scenarios(only=only) if scenario.name not in left_out]
 

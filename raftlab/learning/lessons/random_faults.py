@@ -9,7 +9,7 @@ import msgspec
 
 from raftlab.base.texts import Text
 from raftlab.learning.lessons import random_peers
-from raftlab.learning.lessons.cluster import Cluster
+from raftlab.learning.lessons.cluster import LessonCluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.simulation.core.checker import ViolationError
 from raftlab.simulation.core.liveness import demand_commit
@@ -28,7 +28,7 @@ NEW_MEMBERS = 2  # in a run with GROWTH
 _LEADER_SHARE = 0.4  # of the steps target the leader
 
 
-class Step(msgspec.Struct, frozen=True):
+class FaultStep(msgspec.Struct, frozen=True):
     """One fault or command, and the pause after it."""
 
     action: str
@@ -46,12 +46,12 @@ class Random(msgspec.Struct, frozen=True):
     replicates: bool = True  # whether the servers must agree on a command at the end, not just on a leader
     repeats: bool = False  # whether every second run duplicates requests, which the MIT labs' network never does
 
-    def draw(self, seed: object) -> list[Step]:
+    def draw(self, seed: object) -> list[FaultStep]:
         rng = random.Random(f"{seed}/learning")
         pause_s = rng.choice([0.02, 0.1, 0.3])
-        return [Step(rng.choice(self.actions), rng.random(), rng.expovariate(1 / pause_s)) for _ in range(STEPS)]
+        return [FaultStep(rng.choice(self.actions), rng.random(), rng.expovariate(1 / pause_s)) for _ in range(STEPS)]
 
-    def play(self, steps: Sequence[Step], lab: Lab) -> None:
+    def play(self, steps: Sequence[FaultStep], lab: Lab) -> None:
         """Run the steps, and check that a bare majority makes progress. Then clear all faults, and expect agreement."""
         if isinstance(lab, Lab):  # only a class shows its state after each call
             random_peers.play(lab)
@@ -61,7 +61,7 @@ class Random(msgspec.Struct, frozen=True):
         cluster = lab.cluster(servers, **self.options)
         for _ in range(NEW_MEMBERS if grows else 0):
             cluster.add_server()
-        if self.repeats and lab.scenario.seed % 2 and isinstance(cluster, Cluster):
+        if self.repeats and lab.scenario.seed % 2 and isinstance(cluster, LessonCluster):
             cluster.repeat_requests()
 
         for step in steps:
@@ -70,7 +70,7 @@ class Random(msgspec.Struct, frozen=True):
 
         cluster.reliable()
         # While a cluster grows, its servers may disagree on what a majority is. An MIT solution has no `world`.
-        if isinstance(cluster, Cluster) and not grows:
+        if isinstance(cluster, LessonCluster) and not grows:
             self._continue_with_bare_majority(cluster, lab.scenario.seed)
 
         cluster.restart(*cluster.names)
@@ -81,7 +81,7 @@ class Random(msgspec.Struct, frozen=True):
         else:
             cluster.leader()
 
-    def _continue_with_bare_majority(self, cluster: Cluster, seed: int) -> None:
+    def _continue_with_bare_majority(self, cluster: LessonCluster, seed: int) -> None:
         """Connect only a bare majority, and check that it makes progress.
 
         Running servers are preferred, because a restart would reset whatever state is stuck.
@@ -110,7 +110,7 @@ def shrink(steps: Sequence[Any], fails: Callable[[Sequence[Any]], bool]) -> Sequ
     return fewest(steps, lambda fewer: time.monotonic() < until_s and fails(fewer))
 
 
-def _do(cluster: Cluster, step: Step) -> None:
+def _do(cluster: LessonCluster, step: FaultStep) -> None:
     name = cluster.names[int(step.choice * len(cluster.names))]
     second_draw = step.choice * 10 % 1  # the later digits of the same random number
     if second_draw < _LEADER_SHARE:
@@ -118,17 +118,17 @@ def _do(cluster: Cluster, step: Step) -> None:
     ACTIONS[step.action](cluster, name)
 
 
-def _command(cluster: Cluster, name: str) -> None:
+def _command(cluster: LessonCluster, name: str) -> None:
     if cluster.start(name):
         cluster.note(Text(t"{name} accepts a command"))
 
 
-def _command_everywhere(cluster: Cluster, _name: str) -> None:
+def _command_everywhere(cluster: LessonCluster, _name: str) -> None:
     for name in cluster.names:
         _command(cluster, name)
 
 
-def _add_member(cluster: Cluster, _name: str) -> None:
+def _add_member(cluster: LessonCluster, _name: str) -> None:
     members = cluster.members()
     if members and len(members) < len(cluster.names):
         names = cluster.names[: len(members) + 1]
@@ -136,14 +136,14 @@ def _add_member(cluster: Cluster, _name: str) -> None:
         cluster.propose_members(*names)
 
 
-def _add_remaining_members(cluster: Cluster) -> None:
+def _add_remaining_members(cluster: LessonCluster) -> None:
     for size in range(len(cluster.names) - NEW_MEMBERS + 1, len(cluster.names) + 1):
         cluster.one(1)  # a leader accepts a change only after it has committed an entry from its own term
         if len(cluster.members()) <= size:
             cluster.change(*cluster.names[:size])
 
 
-ACTIONS: dict[str, Callable[[Cluster, str], None]] = {
+ACTIONS: dict[str, Callable[[LessonCluster, str], None]] = {
     "disconnect": lambda cluster, name: cluster.disconnect(name),
     "connect": lambda cluster, name: cluster.connect(name),
     "mute": lambda cluster, name: cluster.mute(name),

@@ -15,7 +15,7 @@ _READ_SHARE = 0.3
 _RESTART_SHARE = 0.1
 
 
-class Step(msgspec.Struct, frozen=True):
+class LogStep(msgspec.Struct, frozen=True):
     """One log entry, and the server that applies it."""
 
     client: str
@@ -33,10 +33,10 @@ class RandomLog(msgspec.Struct, frozen=True):
     rule: ClassVar = "§8: each request takes effect exactly once, and reads see the latest write, even after failures."
     hint: ClassVar = "Trace the events of the server named in the error, from the last time it started."
 
-    def draw(self, seed: object) -> list[Step]:
+    def draw(self, seed: object) -> list[LogStep]:
         rng = random.Random(f"{seed}/services")
         return [
-            Step(
+            LogStep(
                 client=f"c{rng.randint(1, 3)}",
                 op=rng.choice(("put", "append")),
                 key=rng.choice("xy"),
@@ -48,7 +48,7 @@ class RandomLog(msgspec.Struct, frozen=True):
             for _ in range(STEPS)
         ]
 
-    def play(self, steps: Sequence[Step], lab: Lab) -> None:
+    def play(self, steps: Sequence[LogStep], lab: Lab) -> None:
         cluster = lab.services()
         servers = [cluster.start("n1"), cluster.start("n2")]
         sent: list[Request] = []

@@ -18,7 +18,7 @@ from raftlab.learning.lessons.lab import (
     SNAPSHOT_LESSON,
     Lab,
 )
-from raftlab.learning.lessons.solo import ME, REACTION_S, Follower, Solo
+from raftlab.learning.lessons.solo import ME, REACTION_S, ScriptedFollower, Solo
 from raftlab.learning.runtime.failure import TooManyMessagesError, only_safety
 from raftlab.learning.runtime.program import ProgramError
 
@@ -61,7 +61,7 @@ class RandomPeers:
         self._term = server.raft.current_term  # in which it leads
         self._log = list(server.raft.log)  # its whole log, including what it has compacted
         self._committed = 0  # every later leader has these entries
-        self._followers: dict[str, Follower] = {}  # while n1 leads
+        self._followers: dict[str, ScriptedFollower] = {}  # while n1 leads
         self._ballots: dict[tuple[int, str], Message] = {}  # by term and peer: its own request, or its reply to n1
         self._messages: list[tuple[str, Message]] = []  # all that the peers have sent
         self._read_count = 0
@@ -252,11 +252,13 @@ class RandomPeers:
                 self._note_majority()
                 self._send(peer, reply, is_delayed=self._happens(0.2))
 
-    def _follower(self, peer: str) -> Follower:
+    def _follower(self, peer: str) -> ScriptedFollower:
         if peer not in self._followers:
             inherited = [entry.term for entry in self._log[1:] if entry.term < self._term]
             missing = self._rng.choice((0, 0, 1, 2))
-            self._followers[peer] = Follower(inherited[: max(self._server.snapshot_index, len(inherited) - missing)])
+            self._followers[peer] = ScriptedFollower(
+                inherited[: max(self._server.snapshot_index, len(inherited) - missing)]
+            )
         return self._followers[peer]
 
     def _note_majority(self) -> None:

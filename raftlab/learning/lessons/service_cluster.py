@@ -4,7 +4,7 @@ from random import Random
 from typing import NamedTuple
 
 from raftlab.base.texts import Text
-from raftlab.learning.lessons.service_reference import Reference
+from raftlab.learning.lessons.service_reference import ReferenceService
 from raftlab.learning.runtime.failure import RuleBrokenError, expect
 from raftlab.learning.runtime.service_program import ServiceProgram
 from raftlab.service_lesson import Request
@@ -43,7 +43,7 @@ class Services:
         self.log += requests
 
 
-class Read(NamedTuple):
+class PendingRead(NamedTuple):
     """A pending read."""
 
     key: str
@@ -57,10 +57,10 @@ class ServiceReplica:
         self.name = name
         self.applied = applied
         self._cluster = cluster
-        self._reference = Reference()
+        self._reference = ReferenceService()
         for request in cluster.log[:applied]:
             self._reference.apply(request)
-        self._reads: dict[int, Read] = {}
+        self._reads: dict[int, PendingRead] = {}
         self._read_count = 0
         self._service = cluster.program(self, snapshot)
 
@@ -85,7 +85,7 @@ class ServiceReplica:
         """Read a key. By default, the last log entry must be visible."""
         index = len(self._cluster.log) if read_index is None else read_index
         self._read_count += 1
-        self._reads[self._read_count] = Read(key, index)
+        self._reads[self._read_count] = PendingRead(key, index)
         self._cluster.note(
             "read",
             Text(t"{self.name} receives read {self._read_count} for key {key} with read_index {index}"),

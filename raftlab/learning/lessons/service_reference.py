@@ -3,7 +3,7 @@
 from raftlab.service_lesson import Request
 
 
-class Reference:
+class ReferenceService:
     """Executes each request once. A duplicate gets the original response."""
 
     def __init__(self) -> None:

@@ -58,7 +58,7 @@ class ScriptError(Exception):
     """A scripted peer did what no real one could. This is a bug in the scenario, so it accuses no student."""
 
 
-class Follower:
+class ScriptedFollower:
     """A simulated peer that replicates n1's log and replies to every request."""
 
     def __init__(self, terms: Sequence[int]) -> None:
@@ -93,7 +93,7 @@ class Solo:
 
     def __init__(self, new_raft: NewRaft, *, save_always: bool, starts_timer: bool) -> None:
         self._new_raft = new_raft
-        self._violations: list[ViolationError] = getattr(new_raft, "violations", [])  # see `Checked`
+        self._violations: list[ViolationError] = getattr(new_raft, "violations", [])  # see `CheckedServer`
         self.violation: UnsafeCallError | None = None  # the first one; the scenario may have a better explanation
         self._starts_timer = starts_timer  # on behalf of the class; only lesson 1 penalizes a missing timer
         self._save_always = save_always  # otherwise, a message must wait for `save`
@@ -116,7 +116,7 @@ class Solo:
         self._snapshot = Entry(0, 0)  # the last entry of the latest one
         self.method = "__init__"  # the method that handled the last event
         self.has_counted = False  # whether the scenario's last event was a reply without a newer term
-        self.followers: dict[str, Follower] = {}
+        self.followers: dict[str, ScriptedFollower] = {}
         self.snapshots: list[str] = []  # followers for which the class has requested a snapshot
         self.completed_reads: list[int] = []
         self.raft: LearnerRaft
@@ -408,7 +408,7 @@ class Solo:
         return result
 
     def _note_violation(self, method: str) -> None:
-        """Keep the first violation that `Checked` has found, with the events and lines that led to it."""
+        """Keep the first violation that `CheckedServer` has found, with the events and lines that led to it."""
         if self._violations and not self.violation:
             found = self._violations[0]
             self.violation = UnsafeCallError(said(found), found.rule, self.events)
@@ -477,7 +477,7 @@ class Solo:
         """Make these servers reply to the leader from now on. `terms` describes their logs (default: n1's log)."""
         own = [entry.term for entry in self.raft.log[1:]]
         for name in names:
-            self.followers[name] = Follower(own if terms is None else terms)
+            self.followers[name] = ScriptedFollower(own if terms is None else terms)
 
     def copies_log(self, name: str, otherwise: str, decided: str = "sent") -> None:
         """Check that this follower receives the leader's entire log."""

@@ -19,8 +19,8 @@ from raftlab.learning import Configuration, Entry, LearnerRaft, Message
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.attributes import has_all_attributes, role_name
 from raftlab.learning.runtime.failure import expect
-from raftlab.learning.runtime.log import Log, to_core, to_student
-from raftlab.learning.runtime.observer import Observer
+from raftlab.learning.runtime.log import StudentLog, to_core, to_student
+from raftlab.learning.runtime.observer import StateObserver
 from raftlab.learning.runtime.snapshots import Incoming, Outgoing
 from raftlab.learning.runtime.voting import Voting
 from raftlab.simulation.core.invariants import is_pre_vote
@@ -71,7 +71,7 @@ class Adapter:
         log = _stored_log(stored, self._snapshot, from_snapshot=hasattr(new_raft, "on_snapshot"))
         members = next(each.command.members for each in reversed(log) if isinstance(each.command, Configuration))
         self.raft = new_raft.__new__(new_raft)
-        self.log = Log(self.raft, log, stored.snapshot_index)
+        self.log = StudentLog(self.raft, log, stored.snapshot_index)
         self._commit_index_before = 0  # before the current call
         self._acknowledged_term = 0  # of the latest successful AppendReply
         self._deleted_in_term: int | None = None  # when the class deleted entries, if it has not saved since
@@ -88,7 +88,7 @@ class Adapter:
             log=list(log),
         )
         self._has_started = True
-        self._observer = Observer(config.node_id, self.raft)
+        self._observer = StateObserver(config.node_id, self.raft)
         self._voting = Voting(self._observer)
         self._report_membership()
 
@@ -503,7 +503,7 @@ class Adapter:
             return
         self._snapshot = _start_of_log(chunk.last_index, chunk.last_term, decode(chunk.membership))
         self._last_applied = self._restored_index = chunk.last_index
-        self.log = Log(self.raft, [self._snapshot], chunk.last_index)
+        self.log = StudentLog(self.raft, [self._snapshot], chunk.last_index)
         self._ready.reset_log_to = (chunk.last_index, chunk.last_term)
         self._call("on_snapshot", self._snapshot)
         self._report_membership()

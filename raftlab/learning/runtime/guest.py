@@ -18,8 +18,17 @@ from raftlab.learning import Configuration, Entry, Message
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.attributes import NAMES, Attributes, has_all_attributes, role_name
 from raftlab.learning.runtime.log import common_length
-from raftlab.learning.runtime.program import Change, Raised, RespondToRead, Response, Save, Send, SendSnapshot, SetTimer
-from raftlab.learning.runtime.watch import Watch, lines_of, student_lines
+from raftlab.learning.runtime.program import (
+    ProgramResponse,
+    Raised,
+    RespondToRead,
+    Save,
+    Send,
+    SendSnapshot,
+    SetTimer,
+    StateChange,
+)
+from raftlab.learning.runtime.watch import LineTracer, lines_of, student_lines
 
 MISSING = object()
 EventType = Literal["start", "timer", "message", "command", "read", "snapshot"]
@@ -74,7 +83,7 @@ def raised(error: BaseException, student_class: type, file: str, call: str) -> R
     return Raised(Text(t"{problem}{place}") if place else problem, lines, hint)
 
 
-class Event(msgspec.Struct, omit_defaults=True):
+class GuestEvent(msgspec.Struct, omit_defaults=True):
     """One JSON line from the lessons."""
 
     type: str
@@ -94,13 +103,13 @@ class Event(msgspec.Struct, omit_defaults=True):
 class Guest:
     """Runs the class, and implements `Node` for it."""
 
-    event: ClassVar = Event
+    event: ClassVar = GuestEvent
 
     def __init__(self, new_raft: Any, file: str, watched: bool) -> None:
         self._new_raft = new_raft
         self._file = file
         self._raft: Any = new_raft.__new__(new_raft)
-        self._watch = Watch(file, self._raft) if watched else None
+        self._watch = LineTracer(file, self._raft) if watched else None
         self._log: list[Entry] = []  # as last reported to the grader
         self._values: list[Any] = []  # the attributes at the last event or action
         self._attributes: dict[str, Any] = {}  # the same values, as reported to the grader
@@ -113,7 +122,7 @@ class Guest:
 
     # -- for the grader ------------------------------------------------------------------------------------------------
 
-    def ask(self, event: dict[str, Any]) -> Response:
+    def ask(self, event: dict[str, Any]) -> ProgramResponse:
         """Let the class handle an event."""
         self._actions, self._reported, self._thread = [], {}, threading.get_ident()
         accepted, problem = True, None
@@ -127,7 +136,7 @@ class Guest:
         except BaseException as error:  # noqa: BLE001 - the grader reports every exception from the class
             problem = raised(error, self._new_raft, self._file, CALLS[event["type"]])
             state = {"role": "", "current_term": 0, "voted_for": "", "commit_index": 0, "peers": []}
-        return Response(accepted=accepted, actions=self._actions, raised=problem, **state)
+        return ProgramResponse(accepted=accepted, actions=self._actions, raised=problem, **state)
 
     def _handle(self, event: dict[str, Any]) -> bool:
         kind: EventType = event["type"]
@@ -240,7 +249,7 @@ class Guest:
         if self._has_started or has_all_attributes(self._raft):
             state = self._state()
             if state != self._reported:
-                self._actions.append(Change(**state))
+                self._actions.append(StateChange(**state))
                 state.pop("log", None)
                 state.pop("append", None)
                 self._reported = state

@@ -13,20 +13,20 @@ import msgspec
 
 from raftlab.base.texts import Text, from_json, to_json
 from raftlab.learning.runtime.endless import LIMIT, EndlessLoopError, check_failures
-from raftlab.learning.runtime.guest import Event, Guest
+from raftlab.learning.runtime.guest import Guest, GuestEvent
 from raftlab.learning.runtime.kinds import RAFT, Here, describe
 from raftlab.learning.runtime.limits import CALL_S_MAX, IMPORT_S_MAX, IMPORT_SEED
 from raftlab.learning.runtime.load import MODULE, class_in, compile_file
 from raftlab.learning.runtime.printing import Printing
-from raftlab.learning.runtime.program import Print, Program, ProgramError, Response
+from raftlab.learning.runtime.program import Print, Program, ProgramError, ProgramResponse
 from raftlab.learning.runtime.responses import explain_invalid
 from raftlab.learning.runtime.sources import imports_of
 
 NAME = Text("Your class")
 
 _encode = msgspec.json.Encoder(enc_hook=to_json).encode
-_decode_event = msgspec.json.Decoder(Event).decode
-_decode_response = msgspec.json.Decoder(Response, dec_hook=from_json).decode
+_decode_event = msgspec.json.Decoder(GuestEvent).decode
+_decode_response = msgspec.json.Decoder(ProgramResponse, dec_hook=from_json).decode
 
 
 class InProcessHost:
@@ -70,7 +70,7 @@ class _Server:
         self._module = sys.modules[MODULE]
         self._random_state = random.getstate() if "random" in host.libraries else None  # switching it is slow
 
-    def ask(self, event: dict[str, Any]) -> Response:
+    def ask(self, event: dict[str, Any]) -> ProgramResponse:
         """Let the class handle an event. Raises ProgramError."""
         line = b""
         response = self._handle(msgspec.structs.asdict(_decode_event(_encode(event))))

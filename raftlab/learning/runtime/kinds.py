@@ -13,7 +13,7 @@ from raftlab.learning.runtime.program import Print, Program, Remote
 from raftlab.learning.runtime.service_program import ServiceGuest, ServiceProgram
 
 
-class Kind(msgspec.Struct, frozen=True):
+class ClassKind(msgspec.Struct, frozen=True):
     """A kind of class, with the guest that runs it and the proxy that the lessons call."""
 
     method: str  # identifies the class in its file
@@ -21,8 +21,8 @@ class Kind(msgspec.Struct, frozen=True):
     program: type[Remote]
 
 
-RAFT = Kind("on_message", Guest, Program)
-SERVICE = Kind("apply", ServiceGuest, ServiceProgram)
+RAFT = ClassKind("on_message", Guest, Program)
+SERVICE = ClassKind("apply", ServiceGuest, ServiceProgram)
 KINDS = {kind.method: kind for kind in (RAFT, SERVICE)}
 
 

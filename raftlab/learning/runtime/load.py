@@ -23,7 +23,7 @@ from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.languages import LANGUAGES, built
 from raftlab.learning.runtime.module_sets import IMPORTS, PACKAGE, CoreWithModules, ModuleSet
-from raftlab.learning.runtime.processes import Host
+from raftlab.learning.runtime.processes import ProgramHost
 from raftlab.learning.runtime.program import ProgramError
 from raftlab.learning.runtime.sources import import_roots
 from raftlab.learning.runtime.watch import student_lines
@@ -68,7 +68,11 @@ def _report(file: Path, _kind: type[BaseException], error: BaseException, _trace
 def load(file: Path) -> NewRaft:
     """Return the class in the student's file, or a proxy class for a program. Raises SettingsError."""
     program = built(file)
-    return Host(program, is_class=False, free=True).program if is_program(program) else import_class(file, "on_message")
+    return (
+        ProgramHost(program, is_class=False, free=True).program
+        if is_program(program)
+        else import_class(file, "on_message")
+    )
 
 
 def is_program(file: Path) -> bool:

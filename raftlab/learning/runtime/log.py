@@ -8,7 +8,7 @@ from raft_zmq.core.messages import EntryKind
 from raftlab.learning import Configuration, Entry, LearnerRaft
 
 
-class Log:
+class StudentLog:
     """Reads `raft.log`, which the class may change at any time, and compares it with the state at the last save."""
 
     may_save_late = True  # tells the simulator that a write need not include the latest changes

@@ -12,7 +12,7 @@ from raftlab.learning.runtime.failure import RuleBrokenError
 _ROLES = {role.value: role for role in Role}  # calling the Enum is several times slower
 
 
-class Observer:
+class StateObserver:
     """Compares the state of the class after each call with the state before it."""
 
     def __init__(self, me: str, raft: LearnerRaft) -> None:

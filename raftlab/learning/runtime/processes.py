@@ -31,7 +31,7 @@ from raftlab.clusters.linux.process_group import send_signal
 from raftlab.learning import Configuration, Entry
 from raftlab.learning.runtime.endless import check_failures, did_not_return
 from raftlab.learning.runtime.exits import explain_exit
-from raftlab.learning.runtime.kinds import RAFT, Kind
+from raftlab.learning.runtime.kinds import RAFT, ClassKind
 from raftlab.learning.runtime.languages import reusable_launcher
 from raftlab.learning.runtime.limits import (
     CALL_S_MAX,
@@ -47,7 +47,7 @@ from raftlab.learning.runtime.limits import (
 )
 from raftlab.learning.runtime.program import Channel, Print, ProgramError
 from raftlab.learning.runtime.responses import decode, explain_invalid, is_debug_message
-from raftlab.learning.runtime.reuse import Pool, ServerInProcess
+from raftlab.learning.runtime.reuse import ProcessPool, ServerInProcess
 from raftlab.learning.runtime.watch import student_lines
 
 PROCESSES_MAX = 50  # at this many, crashed servers' processes are reaped before another starts
@@ -68,13 +68,13 @@ class Loaded(msgspec.Struct):
     methods: dict[str, int] = {}  # the first line of each method
 
 
-class Host:
+class ProgramHost:
     """The host for one program. `program` is its server class. Raises SettingsError if the file defines none."""
 
     def __init__(
         self,
         file: Path,
-        kind: Kind = RAFT,
+        kind: ClassKind = RAFT,
         *,
         is_class: bool = True,
         scratch: Path | None = None,
@@ -123,7 +123,7 @@ class Host:
         self._process, self._control = process, control
         self.close = weakref.finalize(self, _end, process, control, home)
         self._started, self._is_interrupted = 0, False
-        self._pool = Pool()
+        self._pool = ProcessPool()
         ready = select.poll()
         ready.register(control, select.POLLIN)
         if not ready.poll(LOAD_S_MAX * 1000):
@@ -248,7 +248,7 @@ class Lifetime:
 class ServerProcess(ABC):
     """The process for one server at a time. It is killed when this object is garbage collected."""
 
-    def __init__(self, host: Host, lifetime: Lifetime, events: int, responses: int, output: int | None) -> None:
+    def __init__(self, host: ProgramHost, lifetime: Lifetime, events: int, responses: int, output: int | None) -> None:
         self._host, self._lifetime = host, lifetime
         weakref.finalize(self, _close, events, responses, output)
         self._events, self._responses, self._output = events, responses, output

@@ -33,40 +33,40 @@ class ReportedState(msgspec.Struct, kw_only=True):
     lines: dict[str, list[int]] = {}  # Python only, by attribute: the line that changed it, and its callers
 
 
-class Change(ReportedState, tag="state"):
+class StateChange(ReportedState, tag="state"):
     """The state between two actions. Only Python classes report it."""
 
 
-class Action(msgspec.Struct, kw_only=True):
+class ProgramAction(msgspec.Struct, kw_only=True):
     """An action for the node to perform."""
 
     lines: list[int] = []  # Python only: the line of the call, and its callers
 
 
-class Send(Action, tag="send"):
+class Send(ProgramAction, tag="send"):
     """Call `node.send`."""
 
     to: str
     message: Message
 
 
-class SetTimer(Action, tag="timer"):
+class SetTimer(ProgramAction, tag="timer"):
     """Call `node.set_timer`."""
 
     seconds: float
 
 
-class Save(Action, tag="save"):
+class Save(ProgramAction, tag="save"):
     """Call `node.save`."""
 
 
-class RespondToRead(Action, tag="read"):
+class RespondToRead(ProgramAction, tag="read"):
     """Call `node.answer_read`."""
 
     read: int
 
 
-class SendSnapshot(Action, tag="snapshot"):
+class SendSnapshot(ProgramAction, tag="snapshot"):
     """Call `node.snapshot`."""
 
     to: str
@@ -80,11 +80,11 @@ class Raised(msgspec.Struct):
     hint: Text | None = None  # omitted if the problem already gives the fix
 
 
-class Response(ReportedState):
+class ProgramResponse(ReportedState):
     """The state after an event, and the actions for the node to perform, in order."""
 
     accepted: bool = True  # whether the command is in the log now
-    actions: list[Send | SetTimer | Save | RespondToRead | SendSnapshot | Change] = []
+    actions: list[Send | SetTimer | Save | RespondToRead | SendSnapshot | StateChange] = []
     handles: list[Literal["read", "snapshot"]] = []  # the optional events that the program supports
     raised: Raised | None = None
 
@@ -110,7 +110,7 @@ Start = Callable[[bool, Print], Channel]  # starts a server; the flag enables li
 SEPARATOR = "-" * 20
 
 
-class Record:
+class RunRecord:
     """What the servers did during one run, used to explain a failure."""
 
     def __init__(self, *, keeps_output: bool = False) -> None:
@@ -146,7 +146,7 @@ class Remote:
     start: ClassVar[Start]
     watched: ClassVar[bool] = False
     methods: ClassVar[dict[str, int]]  # the first line of each method, if the program is in Python
-    record: ClassVar[Record] = Record()
+    record: ClassVar[RunRecord] = RunRecord()
 
     def __init__(self, me: str, node: Any) -> None:
         self._node = node
@@ -161,7 +161,7 @@ class Remote:
     @classmethod
     def with_record(cls, *, watched: bool = False, keeps_output: bool = False) -> Any:
         """Create the subclass for a run. `watched` servers report which lines changed their state."""
-        return cls._with(watched=watched, record=Record(keeps_output=keeps_output))
+        return cls._with(watched=watched, record=RunRecord(keeps_output=keeps_output))
 
     @classmethod
     def _with(cls, **attributes: Any) -> Any:
@@ -183,7 +183,7 @@ class Remote:
 class Program(Remote):
     """The proxy for a Raft. Implements `LearnerRaft`."""
 
-    response = Response
+    response = ProgramResponse
     timer_scale = 1.0  # a server has no other clock, so it behaves the same if all its timers run faster or slower
     _node: Node
 
@@ -223,12 +223,12 @@ class Program(Remote):
     def _random(self) -> float:
         return self._node.random(0.0, 1.0)
 
-    def _follow(self, response: Response, event: str, received: object) -> None:
+    def _follow(self, response: ProgramResponse, event: str, received: object) -> None:
         """Adopt the state in the response, and perform its actions.
 
         The final state applies to all actions, unless the response also has the states between them.
         """
-        has_changes = Change in map(type, response.actions)
+        has_changes = StateChange in map(type, response.actions)
         if not response.raised and not has_changes:
             self._use(response)
         for action in response.actions:
@@ -251,10 +251,10 @@ class Program(Remote):
         self.lines[name] = self.record.lines[name] = lines
 
     def _do(
-        self, action: Send | SetTimer | Save | RespondToRead | SendSnapshot | Change, event: str, received: object
+        self, action: Send | SetTimer | Save | RespondToRead | SendSnapshot | StateChange, event: str, received: object
     ) -> None:
         match action:
-            case Change():
+            case StateChange():
                 self._use(action)
             case Send():
                 self._decided("sent", action.lines)

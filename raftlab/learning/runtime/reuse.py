@@ -21,7 +21,7 @@ class Reusable(Protocol):
         """End the server, so that the next event starts a new one. If that fails, kill the process and return False."""
 
 
-class Pool:
+class ProcessPool:
     """The processes of one program."""
 
     def __init__(self) -> None:

@@ -10,7 +10,7 @@ from raftlab.learning.runtime.program import Raised, Remote
 from raftlab.service_lesson import Request
 
 
-class Response(msgspec.Struct, omit_defaults=True):
+class ServiceResponse(msgspec.Struct, omit_defaults=True):
     """What the class has returned, and the reads that it has answered."""
 
     result: str = ""
@@ -21,7 +21,7 @@ class Response(msgspec.Struct, omit_defaults=True):
 class ServiceProgram(Remote):
     """The proxy for a service. Implements `Service`."""
 
-    response = Response
+    response = ServiceResponse
 
     def __init__(self, node: Any, snapshot: str = "") -> None:
         super().__init__(node.name, node)
@@ -36,7 +36,7 @@ class ServiceProgram(Remote):
     def snapshot(self) -> str:
         return str(self._ask("snapshot").result)
 
-    def _follow(self, response: Response, event: str, received: object) -> None:  # noqa: ARG002 - as for a Raft
+    def _follow(self, response: ServiceResponse, event: str, received: object) -> None:  # noqa: ARG002 - as for a Raft
         for answer in response.answers:
             self._node.answer(*answer)
 
@@ -50,7 +50,7 @@ CALLS: dict[EventType, str] = {
 }
 
 
-class Event(msgspec.Struct, omit_defaults=True):
+class ServiceEvent(msgspec.Struct, omit_defaults=True):
     """One JSON line from the lesson."""
 
     type: str
@@ -65,7 +65,7 @@ class Event(msgspec.Struct, omit_defaults=True):
 class ServiceGuest:
     """Runs the class, and implements `Node` for it."""
 
-    event: ClassVar = Event
+    event: ClassVar = ServiceEvent
 
     def __init__(self, new_service: Any, file: str, watched: bool) -> None:  # noqa: ARG002 - no attribute is watched
         self._new_service = new_service
@@ -73,13 +73,13 @@ class ServiceGuest:
         self._service: Any = None
         self._answers: list[tuple[int, str]] = []
 
-    def ask(self, event: dict[str, Any]) -> Response:
+    def ask(self, event: dict[str, Any]) -> ServiceResponse:
         self._answers = []
         try:
             result = self._handle(event)
         except BaseException as error:  # noqa: BLE001 - the grader reports every exception from the class
-            return Response(raised=raised(error, self._new_service, self._file, CALLS[event["type"]]))
-        return Response(result, self._answers)
+            return ServiceResponse(raised=raised(error, self._new_service, self._file, CALLS[event["type"]]))
+        return ServiceResponse(result, self._answers)
 
     def answer(self, read: int, value: str) -> None:
         if not isinstance(value, str):

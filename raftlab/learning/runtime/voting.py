@@ -6,14 +6,14 @@ from raft_zmq.core.interface import LogView
 from raft_zmq.core.messages import VoteReply, VoteRequest
 from raft_zmq.core.refusals import Refusals, reason_to_refuse
 from raft_zmq.events import VoteRefused
-from raftlab.learning.runtime.observer import Observer
+from raftlab.learning.runtime.observer import StateObserver
 from raftlab.simulation.core.invariants import is_pre_vote
 
 
 class Voting:
     """Matches the class's replies with their requests. A class may reply in a later call, or not at all."""
 
-    def __init__(self, observer: Observer) -> None:
+    def __init__(self, observer: StateObserver) -> None:
         self._observer = observer
         self._refusals = Refusals()
         self._unanswered: dict[str, VoteRequest | None] = {}  # by candidate; None if there are different ones

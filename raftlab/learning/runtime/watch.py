@@ -12,7 +12,7 @@ LINES_MAX = 10
 STATE = ("role", "current_term", "voted_for", "commit_index", "peers", "log")
 
 
-class Watch:
+class LineTracer:
     """Traces the student's file inside a `with` block to record which line last changed each attribute.
 
     Tracing makes the class several times slower.

@@ -13,7 +13,7 @@ from raftlab.learning.safety import figure_2, progress
 from raftlab.learning.safety.scenario import (
     NOT_SAFETY,
     NotReachedError,
-    Scenario,
+    SafetyScenario,
     crashed,
     guarded,
     name_of,
@@ -22,9 +22,9 @@ from raftlab.learning.safety.scenario import (
 from raftlab.simulation.core import scripts
 from raftlab.simulation.core.checker import ViolationError
 from raftlab.simulation.core.failure import explain
-from raftlab.simulation.core.faults import Faults
+from raftlab.simulation.core.faults import CoreFaults
 from raftlab.simulation.core.options import Options
-from raftlab.simulation.core.plan import Plan, draw
+from raftlab.simulation.core.plan import CorePlan, draw
 from raftlab.simulation.core.run import CLIENTS_S, check_linearizable
 from raftlab.simulation.core.server import no_bug
 from raftlab.simulation.core.world import World
@@ -53,7 +53,7 @@ class CoreSeed(msgspec.Struct, frozen=True):
     options: dict[str, Any] = {}
     faults: tuple[str, ...] = ()
 
-    def plan(self) -> Plan:
+    def plan(self) -> CorePlan:
         plan = draw(self.seed)
         rng = Random(self.seed)
         faults = (replace(fault, kind=rng.choice(self.faults or [fault.kind])) for fault in plan.faults)
@@ -79,26 +79,26 @@ NODE_SEEDS = (1, 2)  # one seed in five has no read that would show a new leader
 BARE_MAJORITY_SEEDS = range(4, 10)  # each variant with three servers, twice, and with five
 
 
-def scenarios() -> Iterator[Scenario]:
+def scenarios() -> Iterator[SafetyScenario]:
     for scenario in _unguarded():
-        yield Scenario(scenario.name, partial(_run_engine, scenario.run))
+        yield SafetyScenario(scenario.name, partial(_run_engine, scenario.run))
 
 
-def _unguarded() -> Iterator[Scenario]:
+def _unguarded() -> Iterator[SafetyScenario]:
     for script in (*figure_2.SCRIPTS, figure_2.snapshot_from_the_leader, figure_2.late_replies_and_leases):
-        yield Scenario(name_of(script), partial(_play, script))
+        yield SafetyScenario(name_of(script), partial(_play, script))
     for function in (scripts.read_during_a_transfer, scripts.entries_of_the_next_leader):
-        yield Scenario(name_of(function), partial(function, 1, no_bug))
+        yield SafetyScenario(name_of(function), partial(function, 1, no_bug))
     for size in (3, 4):
         options = Options(servers=size, **TIMEOUTS)
-        yield Scenario(f"HealthyMajority{size}", partial(progress.healthy_majority, Raft, options, NOT_SAFETY))
+        yield SafetyScenario(f"HealthyMajority{size}", partial(progress.healthy_majority, Raft, options, NOT_SAFETY))
     for core_seed in CORE_SEEDS:
-        yield Scenario(core_seed.name, partial(_run_core, core_seed.plan()))
+        yield SafetyScenario(core_seed.name, partial(_run_core, core_seed.plan()))
     for name, fields in NODE_PLANS.items():
-        yield Scenario(name, partial(_run_nodes, fields))
+        yield SafetyScenario(name, partial(_run_nodes, fields))
     for seed in BARE_MAJORITY_SEEDS:
         options = replace(VARIANTS[seed % len(VARIANTS)], servers=progress.servers_for(seed // len(VARIANTS)))
-        yield Scenario(f"BareMajority{seed}", partial(progress.bare_majority, Raft, options, NOT_SAFETY, seed))
+        yield SafetyScenario(f"BareMajority{seed}", partial(progress.bare_majority, Raft, options, NOT_SAFETY, seed))
 
 
 def _run_engine(run: Callable[[], object]) -> None:
@@ -110,16 +110,16 @@ def _run_engine(run: Callable[[], object]) -> None:
         raise crashed(error) from None
 
 
-def _play(script: Callable[[figure_2.Stage], None]) -> None:
+def _play(script: Callable[[figure_2.ScriptStage], None]) -> None:
     for options in VARIANTS:
-        figure_2.Stage(Raft, options, NOT_SAFETY).play(script)
+        figure_2.ScriptStage(Raft, options, NOT_SAFETY).play(script)
 
 
-def _run_core(plan: Plan) -> None:
+def _run_core(plan: CorePlan) -> None:
     """Run a plan as `raftlab simulate --core` does, without its checks of efficiency. Raises ViolationError."""
     world = World(plan.seed, plan.options)
     world.checker.ignored = NOT_SAFETY
-    faults = Faults(world, plan.faults)
+    faults = CoreFaults(world, plan.faults)
     try:
         world.start()
         world.run_for(plan.chaos_s)

@@ -13,7 +13,7 @@ from raft_zmq.core.interface import RaftFactory
 from raft_zmq.wire.commands import Get
 from raftlab.base import rules
 from raftlab.learning.lessons.last_events import last_events
-from raftlab.learning.safety.peers import ELECTION_S, HEARTBEAT_S, REACTION_S, Peers, Terms
+from raftlab.learning.safety.peers import ELECTION_S, HEARTBEAT_S, REACTION_S, ScriptedPeers, Terms
 from raftlab.learning.safety.scenario import NotReachedError, with_details
 from raftlab.simulation.core.checker import ViolationError
 from raftlab.simulation.core.options import Options
@@ -43,7 +43,7 @@ SLOW_SYNC_S = 0.02
 READ = msgspec.msgpack.encode(Get(b"k"))
 
 
-class Stage:
+class ScriptStage:
     """Starts the servers of one script."""
 
     def __init__(self, make_raft: RaftFactory, options: Options, ignored: frozenset[str]) -> None:
@@ -52,13 +52,13 @@ class Stage:
         self._ignored = ignored
         self._events: list[str] = []
 
-    def start(self, log: Terms = LOG, term: int = TERM, vote: str = "", **options: Any) -> Peers:
-        peers = Peers(self._make_raft, msgspec.structs.replace(self._options, **options), self._ignored)
+    def start(self, log: Terms = LOG, term: int = TERM, vote: str = "", **options: Any) -> ScriptedPeers:
+        peers = ScriptedPeers(self._make_raft, msgspec.structs.replace(self._options, **options), self._ignored)
         self._events = peers.events
         peers.boot(log, term, vote)
         return peers
 
-    def in_role(self, role: str, rival: str = "", **options: Any) -> Peers:
+    def in_role(self, role: str, rival: str = "", **options: Any) -> ScriptedPeers:
         peers = self.start(**options)
         if role == "candidate":
             peers.campaign()
@@ -66,7 +66,7 @@ class Stage:
             peers.elect(rival)
         return peers
 
-    def play(self, script: Callable[[Stage], None]) -> None:
+    def play(self, script: Callable[[ScriptStage], None]) -> None:
         """Run the script, and add its events to a violation."""
         try:
             script(self)
@@ -82,7 +82,7 @@ def _require(condition: object, otherwise: str) -> None:
 # -- persistent state, and the rules for all servers -------------------------------------------------------------------
 
 
-def persistent_state(stage: Stage) -> None:
+def persistent_state(stage: ScriptStage) -> None:
     """The term, the vote and the log are on the disk before a reply, whichever of them changes."""
     peers = stage.start(vote="n2", servers=4)
     peers.request_vote("n4", TERM + 1, ())  # only the term
@@ -103,7 +103,7 @@ def persistent_state(stage: Stage) -> None:
         peers.reboot()
 
 
-def older_terms(stage: Stage) -> None:
+def older_terms(stage: ScriptStage) -> None:
     """Step 1 of both RPCs: reject a request from an older term."""
     for role in ("follower", "candidate", "leader"):
         peers = stage.in_role(role)
@@ -113,9 +113,9 @@ def older_terms(stage: Stage) -> None:
             peers.append("n2", TERM - 1, old, after, through)
 
 
-def newer_terms(stage: Stage) -> None:
+def newer_terms(stage: ScriptStage) -> None:
     """All servers: a message from a newer term ends a candidacy or a leadership."""
-    messages: dict[str, Callable[[Peers, int], object]] = {
+    messages: dict[str, Callable[[ScriptedPeers, int], object]] = {
         "a heartbeat": lambda peers, term: peers.append("n2", term, LOG, after=4, through=4),
         "entries": lambda peers, term: peers.append("n2", term, (*LOG, term), after=4, through=5),
         "a rejection": lambda peers, term: peers.reject(["n2"], term),
@@ -140,11 +140,11 @@ def newer_terms(stage: Stage) -> None:
 # -- elections ---------------------------------------------------------------------------------------------------------
 
 
-def one_vote_per_term(stage: Stage) -> None:
+def one_vote_per_term(stage: ScriptStage) -> None:
     """RequestVote, step 2: whatever happens within a term, a vote that can still be counted stays."""
-    interludes: dict[str, Callable[[Peers], object]] = {
+    interludes: dict[str, Callable[[ScriptedPeers], object]] = {
         "nothing": lambda _peers: None,
-        "restart": Peers.reboot,
+        "restart": ScriptedPeers.reboot,
         "heartbeat": lambda peers: peers.append("n2", peers.term, LOG, after=4, through=4),
         "stale request": lambda peers: peers.request_vote("n2", peers.term - 1, ()),
         "lost election": lambda peers: peers.vote(peers.names, peers.term, granted=False),
@@ -173,7 +173,7 @@ def one_vote_per_term(stage: Stage) -> None:
         peers.request_vote(rival, term, (*LOG, TERM))
 
 
-def election_restriction(stage: Stage) -> None:
+def election_restriction(stage: ScriptStage) -> None:
     """RequestVote, step 2: compare the logs, however the server got its log and the candidate's term."""
     for peers in _servers_with_the_log(stage):
         for log in CANDIDATE_LOGS:
@@ -187,7 +187,7 @@ def election_restriction(stage: Stage) -> None:
         peers.campaign()
 
 
-def _servers_with_the_log(stage: Stage) -> Iterator[Peers]:
+def _servers_with_the_log(stage: ScriptStage) -> Iterator[ScriptedPeers]:
     """Servers that have come to LOG in different ways, each of which can leave a stale last index or term."""
     yield stage.start()
     yield stage.in_role("candidate")
@@ -195,7 +195,7 @@ def _servers_with_the_log(stage: Stage) -> Iterator[Peers]:
     yield _after_an_overwrite(stage, snapshot_index=len(LOG))
 
 
-def _after_an_overwrite(stage: Stage, snapshot_index: int) -> Peers:
+def _after_an_overwrite(stage: ScriptStage, snapshot_index: int) -> ScriptedPeers:
     """Start an n1 whose longer log a leader has replaced with LOG, and compact it through this index."""
     longer_log = (1, 1, 2, 2, 2)
     peers = stage.start(longer_log, term=2, trailing_entries=0)
@@ -206,7 +206,7 @@ def _after_an_overwrite(stage: Stage, snapshot_index: int) -> Peers:
     return peers
 
 
-def vote_counting(stage: Stage) -> None:
+def vote_counting(stage: ScriptStage) -> None:
     """Candidates: only granted votes from the current term count, each once, and half is not a majority."""
     for size in SIZES:
         peers = stage.start(servers=size)
@@ -229,20 +229,20 @@ def vote_counting(stage: Stage) -> None:
 # -- a follower's log --------------------------------------------------------------------------------------------------
 
 
-def follower_log(stage: Stage) -> None:
+def follower_log(stage: ScriptStage) -> None:
     """Test steps 2 to 4 of AppendEntries: send every part of a leader's log, including late requests."""
     for log in LEADER_LOGS:
         _send_all_parts(stage, log, commit=0)
 
 
-def follower_commit_index(stage: Stage) -> None:
+def follower_commit_index(stage: ScriptStage) -> None:
     """AppendEntries, step 5: commit only what the leader has committed and the request has verified."""
     for log in LEADER_LOGS:
         _send_all_parts(stage, log, commit=len(log))
     _send_all_parts(stage, LEADER_LOGS[1], commit=1)
 
 
-def _send_all_parts(stage: Stage, log: Terms, commit: int) -> None:
+def _send_all_parts(stage: ScriptStage, log: Terms, commit: int) -> None:
     parts = list(combinations_with_replacement(range(len(log) + 1), 2))
     heartbeats = [(after, through) for after, through in reversed(parts) if after == through]
 
@@ -253,7 +253,7 @@ def _send_all_parts(stage: Stage, log: Terms, commit: int) -> None:
         peers.append("n2", TERM, log, after=0, through=1)
 
 
-def overwrite_during_a_sync(stage: Stage) -> None:
+def overwrite_during_a_sync(stage: ScriptStage) -> None:
     """A sync does not cover the entries that replace those in it."""
     peers = stage.start(overlap=True, sync_s=(SLOW_SYNC_S, SLOW_SYNC_S))
     for leader, term in (("n2", TERM), ("n3", TERM + 1)):
@@ -261,7 +261,7 @@ def overwrite_during_a_sync(stage: Stage) -> None:
     peers.run_for(2 * REACTION_S)
 
 
-def snapshot_from_the_leader(stage: Stage) -> None:
+def snapshot_from_the_leader(stage: ScriptStage) -> None:
     """Figure 13, steps 6 and 7: the entries after a snapshot are kept if, and only if, the log matches it."""
     for log in ((1, 1, 3), (1, 1, 4), (1, 1, 4, 4, 4)):
         peers = stage.start()
@@ -273,7 +273,7 @@ def snapshot_from_the_leader(stage: Stage) -> None:
 # -- commitment --------------------------------------------------------------------------------------------------------
 
 
-def replica_counting(stage: Stage) -> None:
+def replica_counting(stage: ScriptStage) -> None:
     """Leaders: only acknowledged entries count, each replica once, and half is not a majority."""
     for size in SIZES:
         peers = stage.in_role("leader", servers=size)
@@ -292,7 +292,7 @@ def replica_counting(stage: Stage) -> None:
         peers.commit()
 
 
-def figure_8_by_script(stage: Stage) -> None:
+def figure_8_by_script(stage: ScriptStage) -> None:
     """Leaders: an entry from an earlier term is not committed by counting its replicas (§5.4.2)."""
     for size, has_new_entry in product((3, 4), (False, True)):
         peers = stage.in_role("leader", servers=size)
@@ -302,7 +302,7 @@ def figure_8_by_script(stage: Stage) -> None:
         peers.run_for(HEARTBEAT_S)
 
 
-def second_leadership(stage: Stage) -> None:
+def second_leadership(stage: ScriptStage) -> None:
     """Leaders: replies and match indexes from an earlier leadership say nothing about today's log."""
     for is_late in (False, True):
         peers = stage.in_role("leader", servers=5)
@@ -323,7 +323,7 @@ def second_leadership(stage: Stage) -> None:
         peers.run_for(HEARTBEAT_S)
 
 
-def deposed_leader(stage: Stage) -> None:
+def deposed_leader(stage: ScriptStage) -> None:
     """Only a leader commits: late replies do not count for the entries that have replaced its own."""
     peers = stage.in_role("leader", servers=5)
     index = peers.command()
@@ -334,7 +334,7 @@ def deposed_leader(stage: Stage) -> None:
     deliver_replies()
 
 
-def leaders_own_replica(stage: Stage) -> None:
+def leaders_own_replica(stage: ScriptStage) -> None:
     """Leaders: the leader's own replica counts only after its sync."""
     peers = stage.in_role("leader", overlap=True)
     peers.command()
@@ -344,7 +344,7 @@ def leaders_own_replica(stage: Stage) -> None:
     peers.acknowledge(["n2"], peers.command())
 
 
-def commit_after_earlier_terms(stage: Stage) -> None:
+def commit_after_earlier_terms(stage: ScriptStage) -> None:
     """Leaders: an entry from the current term is committed, also behind uncommitted entries from earlier terms."""
     peers = stage.in_role("leader")
     term = peers.term
@@ -365,7 +365,7 @@ def commit_after_earlier_terms(stage: Stage) -> None:
 # -- reads (§8) --------------------------------------------------------------------------------------------------------
 
 
-def stale_reads(stage: Stage) -> None:
+def stale_reads(stage: ScriptStage) -> None:
     """A leader serves no read on the strength of older replies, or before it knows what is committed."""
     peers = stage.in_role("leader")
     index = peers.command()
@@ -386,7 +386,7 @@ def stale_reads(stage: Stage) -> None:
     peers.acknowledge(peers.names, len(LOG))
 
 
-def late_replies_and_leases(stage: Stage) -> None:
+def late_replies_and_leases(stage: ScriptStage) -> None:
     """A lease starts when the requests were sent, because the peers may vote again before their replies arrive."""
     peers = stage.in_role("leader", lease_reads=True, check_quorum=True)
     peers.commit()
@@ -399,12 +399,12 @@ def late_replies_and_leases(stage: Stage) -> None:
     _read(peers)
 
 
-def _replace_leader(peers: Peers) -> None:
+def _replace_leader(peers: ScriptedPeers) -> None:
     peers.events.append("The other servers elect a leader, which commits an entry.")
     peers.commit_elsewhere((*peers.log, peers.term + 1), peers.term + 1)
 
 
-def _read(peers: Peers) -> None:
+def _read(peers: ScriptedPeers) -> None:
     peers.events.append("A client reads from n1.")
     peers.client_asks(peers.server.node_id, READ, is_read=True, respond=lambda _response: None)
     peers.run_for(HEARTBEAT_S)

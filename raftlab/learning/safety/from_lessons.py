@@ -72,7 +72,7 @@ CHECKS: dict[tuple[str, str] | None, Rule] = {
 }
 
 
-def included(lesson: Lesson) -> Iterator[lab.Scenario]:
+def included(lesson: Lesson) -> Iterator[lab.LessonScenario]:
     """The lesson's scenarios, with names that are unique among all lessons."""
     for scenario in lesson.scenarios():
         name = f"Lesson{lesson.number}Random" if scenario.seed else scenario.name
@@ -80,14 +80,14 @@ def included(lesson: Lesson) -> Iterator[lab.Scenario]:
             yield replace(scenario, name=f"{name}{scenario.seed or ''}")
 
 
-def usual_causes(scenario: lab.Scenario, error: RuleBrokenError) -> tuple[str, ...]:
+def usual_causes(scenario: lab.LessonScenario, error: RuleBrokenError) -> tuple[str, ...]:
     """The hint of the failed check or of its scenario; none if the broken rule has its own list of causes."""
     if error.rule:
         return error.rule[1:]
     return () if scenario.seed or scenario.name in ROOT_CAUSES else (error.hint or scenario.hint,)
 
 
-def broken_rule(scenario: lab.Scenario, error: RuleBrokenError) -> Rule:
+def broken_rule(scenario: lab.LessonScenario, error: RuleBrokenError) -> Rule:
     """The rule of the failed check or of its scenario, or else the lesson's own words."""
     if known := CHECKS.get(error.rule) or ROOT_CAUSES.get(scenario.name):
         return known

@@ -14,8 +14,8 @@ from raftlab.base import rules
 from raftlab.base.rules import Rule
 from raftlab.base.texts import said
 from raftlab.learning.lessons import explain, lab
-from raftlab.learning.lessons.checks.every_call import LESSON_OF, RULES, Checked
-from raftlab.learning.lessons.cluster import Cluster
+from raftlab.learning.lessons.checks.every_call import LESSON_OF, RULES, CheckedServer
+from raftlab.learning.lessons.cluster import LessonCluster
 from raftlab.learning.lessons.features import FEATURES, MEMBERSHIP, SNAPSHOTS, absent_in, with_usual_timeouts
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.last_events import last_events
@@ -24,7 +24,7 @@ from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.failure import RuleBrokenError, StalledError, UnsafeCallError
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.load import is_program
-from raftlab.learning.runtime.processes import Host
+from raftlab.learning.runtime.processes import ProgramHost
 from raftlab.learning.runtime.program import ProgramError
 from raftlab.learning.safety import figure_2, from_lessons, lost_entries, mixed_faults, progress
 from raftlab.learning.safety.scenario import (
@@ -32,7 +32,7 @@ from raftlab.learning.safety.scenario import (
     NOT_SAFETY,
     NotReachedError,
     Recording,
-    Scenario,
+    SafetyScenario,
     StuckError,
     function_at,
     guarded,
@@ -60,9 +60,9 @@ class OwnRaft:
         self._file = file
         self._copy = copy
         executable = built(file)
-        self._host = Host(executable, is_class=not is_program(executable), scratch=scratch)
+        self._host = ProgramHost(executable, is_class=not is_program(executable), scratch=scratch)
         scaled = with_usual_timeouts(self._host.program)
-        self._program: Any = type("CheckedServer", (Checked, scaled), {})
+        self._program: Any = type("CheckedServer", (CheckedServer, scaled), {})
 
         self._absent = absent_in(scaled)
         self._host.failures = 0  # a scenario will run into the same problem, and report it
@@ -74,11 +74,11 @@ class OwnRaft:
     def absent_features(self) -> list[str]:
         return [FEATURES[lesson] for lesson in self._absent]
 
-    def scenarios(self) -> Iterator[Scenario]:
+    def scenarios(self) -> Iterator[SafetyScenario]:
         for scenario in self._unguarded():
             yield msgspec.structs.replace(scenario, run=partial(guarded, scenario.run))
 
-    def _unguarded(self) -> Iterator[Scenario]:
+    def _unguarded(self) -> Iterator[SafetyScenario]:
         """Yield all scenarios in order, not yet wrapped in `guarded`.
 
         Single servers come first, because they show a cause, and a cluster shows its consequence.
@@ -103,13 +103,13 @@ class OwnRaft:
         yield from self._random_runs("MixedFaults", mixed_faults.play, mixed_faults.SEEDS)
         yield from self._random_runs("LostEntries", lost_entries.play, lost_entries.SEEDS)
 
-    def _random_runs(self, name: str, play: Callable[..., None], seeds: Iterable[int]) -> Iterator[Scenario]:
+    def _random_runs(self, name: str, play: Callable[..., None], seeds: Iterable[int]) -> Iterator[SafetyScenario]:
         run = partial(play, has_snapshots=SNAPSHOTS not in self._absent, changes_members=MEMBERSHIP not in self._absent)
         for seed in seeds:
-            scenario = lab.Scenario(f"{name}{seed}", rule="", hint="", run=run, seed=seed)
+            scenario = lab.LessonScenario(f"{name}{seed}", rule="", hint="", run=run, seed=seed)
             yield self._with_fixtures(MEMBERSHIP, scenario, is_search=True)
 
-    def _from_lessons(self) -> Iterator[Scenario]:
+    def _from_lessons(self) -> Iterator[SafetyScenario]:
         for lesson in LESSONS:
             if lesson.number in self._absent:
                 continue
@@ -117,7 +117,7 @@ class OwnRaft:
                 is_search = scenario.name not in from_lessons.ROOT_CAUSES
                 yield self._with_fixtures(lesson.number, scenario, is_search=is_search)
 
-    def _script(self, name: str, run: Callable[[RaftFactory], None]) -> Scenario:
+    def _script(self, name: str, run: Callable[[RaftFactory], None]) -> SafetyScenario:
         """A scenario in which a script plays the peers of one server."""
 
         def record() -> Recording:
@@ -126,9 +126,9 @@ class OwnRaft:
                 run(factory(program))
             return Recording(self._printed(program))
 
-        return Scenario(name, partial(self._simulate, run, is_cluster=False), record=record)
+        return SafetyScenario(name, partial(self._simulate, run, is_cluster=False), record=record)
 
-    def _majority(self, name: str, run: Callable[..., None], *, is_search: bool) -> Scenario:
+    def _majority(self, name: str, run: Callable[..., None], *, is_search: bool) -> SafetyScenario:
         """A scenario from progress.py, in which a cluster's majority must commit."""
 
         def record() -> Recording:
@@ -141,9 +141,9 @@ class OwnRaft:
                 return Recording(self._printed(program), worlds[0])
             return Recording(self._printed(program))
 
-        return Scenario(name, partial(self._simulate, run, is_cluster=True), is_search, record)
+        return SafetyScenario(name, partial(self._simulate, run, is_cluster=True), is_search, record)
 
-    def _with_fixtures(self, lesson: int, scenario: lab.Scenario, *, is_search: bool) -> Scenario:
+    def _with_fixtures(self, lesson: int, scenario: lab.LessonScenario, *, is_search: bool) -> SafetyScenario:
         """A scenario with the lessons' fixtures, but with all safety rules, and with time for a slow design."""
         scenario = msgspec.structs.replace(
             scenario,
@@ -158,11 +158,11 @@ class OwnRaft:
             fixtures = lab.Lab(self._program, lesson, scenario)
             error = explain.error_in(scenario, fixtures)
             printed = self._printed(fixtures.program)
-            if error and fixtures.made and isinstance(cluster := fixtures.made[-1], Cluster):
+            if error and fixtures.made and isinstance(cluster := fixtures.made[-1], LessonCluster):
                 return Recording(printed, cluster.world)
             return Recording(printed)
 
-        return Scenario(scenario.name, partial(self._attempt, lesson, scenario), is_search, record)
+        return SafetyScenario(scenario.name, partial(self._attempt, lesson, scenario), is_search, record)
 
     def _printed(self, program: Any) -> list[str]:
         return list(map(self._copy.in_text, program.record.printed()))
@@ -188,7 +188,7 @@ class OwnRaft:
             lines = lines[-2:]  # the handler that on_message called, not the helper that it passed a wrong value to
         return function_at(self._file, lines[0])
 
-    def _attempt(self, lesson: int, scenario: lab.Scenario) -> None:
+    def _attempt(self, lesson: int, scenario: lab.LessonScenario) -> None:
         fixtures = lab.Lab(self._program, lesson, scenario)
         error = explain.error_in(scenario, fixtures)
         if (call := fixtures.violation) and LESSON_OF[call.invariant] == lesson:
@@ -213,12 +213,12 @@ class OwnRaft:
             case _:
                 raise error
 
-        if fixtures.made and isinstance(cluster := fixtures.made[-1], Cluster):
+        if fixtures.made and isinstance(cluster := fixtures.made[-1], LessonCluster):
             causes = (*cluster.causes_in_peers(), *(causes or causes_in_simulator(rule)))
         found = with_details(violated(rule, str(said(error))), usual_causes=causes)
         raise self._explained(found, lesson, scenario)
 
-    def _explained(self, found: ViolationError, lesson: int, scenario: lab.Scenario) -> ViolationError:
+    def _explained(self, found: ViolationError, lesson: int, scenario: lab.LessonScenario) -> ViolationError:
         """Add the events and the function that `grade` would show."""
         failure = explain.attempt(self._program, lesson, scenario).failure
         if failure is None:
@@ -241,5 +241,5 @@ class OwnRaft:
         return with_details(violated(rules.SAFETY_TESTS, problem), function=function)
 
 
-def _play(script: Callable[[figure_2.Stage], None], make_raft: RaftFactory) -> None:
-    figure_2.Stage(make_raft, Options(), IGNORED).play(script)
+def _play(script: Callable[[figure_2.ScriptStage], None], make_raft: RaftFactory) -> None:
+    figure_2.ScriptStage(make_raft, Options(), IGNORED).play(script)

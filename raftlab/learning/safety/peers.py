@@ -51,7 +51,7 @@ SENDS_WHAT_MATCHES = msgspec.structs.replace(rules.LOG_MATCHING, decided="sent")
 Terms = tuple[int, ...]  # a log, as the terms of its entries
 
 
-class Peers(World):
+class ScriptedPeers(World):
     """The world of a script. `events` tells what the script has done."""
 
     def __init__(self, make_raft: RaftFactory, options: Options, ignored: frozenset[str]) -> None:

@@ -14,7 +14,7 @@ import msgspec
 from raft_zmq.errors import SettingsError
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.program import ProgramError
-from raftlab.learning.safety.scenario import NotReachedError, Outcome, Recording, Scenario, StuckError
+from raftlab.learning.safety.scenario import NotReachedError, Recording, SafetyOutcome, SafetyScenario, StuckError
 from raftlab.simulation.core.checker import ViolationError
 from raftlab.verdict.explaining.usual_causes import causes_in_simulator
 from raftlab.verdict.safety_tests import SafetyTests
@@ -62,17 +62,17 @@ def replay(file: Path, name: str, *, keeps_output: bool) -> Recording:
     return Recording([])
 
 
-def _run_in_parallel(file: Path | None) -> list[tuple[list[Outcome], list[str]]]:
+def _run_in_parallel(file: Path | None) -> list[tuple[list[SafetyOutcome], list[str]]]:
     with multiprocessing.Pool(JOBS, signal.signal, (signal.SIGINT, signal.SIG_IGN)) as pool:
         shares = pool.starmap_async(_run_share, [(file, "", job, JOBS) for job in range(JOBS)], chunksize=1)
         return shares.get(TESTS_S_MAX)
 
 
-def _run_share(file: Path | None, only: str, job: int, jobs: int) -> tuple[list[Outcome], list[str]]:
+def _run_share(file: Path | None, only: str, job: int, jobs: int) -> tuple[list[SafetyOutcome], list[str]]:
     """Run one worker's scenarios, until the code gets stuck. Also returns what no scenario tests."""
     with scenarios_for(file) as (scenarios, not_tested):
         chosen = (scenario for scenario in scenarios if only in ("", scenario.name))
-        outcomes: list[Outcome] = []
+        outcomes: list[SafetyOutcome] = []
         for scenario in islice(chosen, job, None, jobs):
             if scenario.is_search and any(outcome.violation for outcome in outcomes):
                 break
@@ -83,7 +83,9 @@ def _run_share(file: Path | None, only: str, job: int, jobs: int) -> tuple[list[
 
 
 @contextlib.contextmanager
-def scenarios_for(file: Path | None, *, keeps_output: bool = False) -> Iterator[tuple[Iterator[Scenario], list[str]]]:
+def scenarios_for(
+    file: Path | None, *, keeps_output: bool = False
+) -> Iterator[tuple[Iterator[SafetyScenario], list[str]]]:
     """The scenarios, and what they do not test. Each kind of code imports only its own simulators, to start sooner."""
     if file is None:
         from raftlab.learning.safety import engine
@@ -104,22 +106,24 @@ def scenarios_for(file: Path | None, *, keeps_output: bool = False) -> Iterator[
         yield raft.scenarios(), not_tested
 
 
-def outcome_of(scenario: Scenario) -> Outcome:
+def outcome_of(scenario: SafetyScenario) -> SafetyOutcome:
     try:
         with _cpu_limit():
             scenario.run()
     except ViolationError as error:
         causes = error.violation.usual_causes or causes_in_simulator(error.rule)
         found = msgspec.structs.replace(error.violation, ts="", simulated=True, usual_causes=causes)
-        return Outcome(scenario.name, violation=msgspec.convert(msgspec.to_builtins(found, enc_hook=str), Violation))
+        return SafetyOutcome(
+            scenario.name, violation=msgspec.convert(msgspec.to_builtins(found, enc_hook=str), Violation)
+        )
     except NotReachedError as error:
-        return Outcome(scenario.name, not_reached=str(error))
+        return SafetyOutcome(scenario.name, not_reached=str(error))
     except StuckError as error:
-        return Outcome(scenario.name, missing=str(error))
+        return SafetyOutcome(scenario.name, missing=str(error))
     except _OutOfTimeError:
         problem = f"{scenario.name} did not finish within {SCENARIO_CPU_S_MAX:g} s of CPU time."
-        return Outcome(scenario.name, missing=f"{problem} Look for an infinite loop, or a flood of messages.")
-    return Outcome(scenario.name)
+        return SafetyOutcome(scenario.name, missing=f"{problem} Look for an infinite loop, or a flood of messages.")
+    return SafetyOutcome(scenario.name)
 
 
 @contextlib.contextmanager
@@ -136,7 +140,7 @@ def _cpu_limit() -> Iterator[None]:
         signal.signal(signal.SIGVTALRM, before)
 
 
-def _combine(code: str, outcomes: Sequence[Outcome], not_tested: list[str], file: Path | None) -> SafetyTests:
+def _combine(code: str, outcomes: Sequence[SafetyOutcome], not_tested: list[str], file: Path | None) -> SafetyTests:
     tests = SafetyTests(code=code, not_tested=not_tested)
     unreached = []
     for outcome in outcomes:

@@ -53,7 +53,7 @@ class Recording(msgspec.Struct, frozen=True):
     world: World | None = None
 
 
-class Scenario(msgspec.Struct, frozen=True):
+class SafetyScenario(msgspec.Struct, frozen=True):
     """One named safety test.
 
     `run` returns if the code passes, and otherwise raises ViolationError, NotReachedError or StuckError.
@@ -65,7 +65,7 @@ class Scenario(msgspec.Struct, frozen=True):
     record: Callable[[], Recording] | None = None  # runs it again for debugging; only for a Raft of your own
 
 
-class Outcome(msgspec.Struct, frozen=True):
+class SafetyOutcome(msgspec.Struct, frozen=True):
     """The result of a scenario. It has passed if all other fields are empty."""
 
     scenario: str

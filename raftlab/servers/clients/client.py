@@ -13,10 +13,10 @@ import msgspec
 from raft_zmq.wire.invocations import Invocation, OperationName
 from raftlab.base import steady_clock
 from raftlab.base.history import Operation, Output, begin, to_line
-from raftlab.servers.clients.drivers import REFUSED, Driver, Http, Program
-from raftlab.servers.clients.responses import Answer
+from raftlab.servers.clients.drivers import REFUSED, Driver, Http, ProgramDriver
+from raftlab.servers.clients.responses import ServerAnswer
 from raftlab.servers.clients.service_addresses import pick_address
-from raftlab.servers.server_yaml.server_format import Behavior, HttpClient, Request
+from raftlab.servers.server_yaml.server_format import Behavior, HttpClient, HttpRequest
 
 HOME_S = 5.0  # timeout at the home node; longer than most servers' own timeouts, so their responses are seen
 AWAY_S = 1.0  # timeout at another node, which may be an isolated leader
@@ -38,15 +38,15 @@ class Setup(msgspec.Struct):
     tidy: list[str] = []
     operations: tuple[OperationName, ...] = ()
     rate: float = Behavior().rate
-    checks: dict[str, list[str] | Request] = {}
+    checks: dict[str, list[str] | HttpRequest] = {}
     recovery_timeout_s: float = Behavior().recovery_timeout_s
 
     def new_driver(self, folder: Path) -> Driver:
         """Create a new driver. A client program runs in `folder`."""
-        return Http(self.client) if isinstance(self.client, HttpClient) else Program(self.client, folder)
+        return Http(self.client) if isinstance(self.client, HttpClient) else ProgramDriver(self.client, folder)
 
 
-class History:
+class ServerHistory:
     """Writes each operation to the file when it finishes, and tracks which nodes respond."""
 
     def __init__(self, path: Path, written: set[str]) -> None:
@@ -67,12 +67,12 @@ class History:
     def close(self) -> None:
         self._file.close()
 
-    def note(self, node: str, answer: Answer) -> None:
+    def note(self, node: str, answer: ServerAnswer) -> None:
         """Record that the node has just responded, unless the response is an error."""
         if answer.result != "unknown" and answer.text != REFUSED:
             self.answered_s[node] = self.now_ns() / 1e9
 
-    def add(self, begun: Operation, node: str, answer: Answer) -> None:
+    def add(self, begun: Operation, node: str, answer: ServerAnswer) -> None:
         """Record an operation that has just finished."""
         ended = finish(begun, node, answer, self.now_ns())
         with self._lock:
@@ -86,7 +86,7 @@ class History:
                 self.writes.append((node, ended.call / 1e9, (ended.end - ended.call) / 1e9))
 
 
-def finish(begun: Operation, node: str, answer: Answer, end_ns: int) -> Operation:
+def finish(begun: Operation, node: str, answer: ServerAnswer, end_ns: int) -> Operation:
     """Complete the operation with the node's response."""
     return msgspec.structs.replace(
         begun,
@@ -98,7 +98,7 @@ def finish(begun: Operation, node: str, answer: Answer, end_ns: int) -> Operatio
     )
 
 
-def _output(op: OperationName, answer: Answer) -> Output:
+def _output(op: OperationName, answer: ServerAnswer) -> Output:
     """The operation's output; UNSET if other servers need not return what this project's store does."""
     match op:
         case "get":
@@ -115,14 +115,14 @@ def _output(op: OperationName, answer: Answer) -> Output:
             assert_never(op)
 
 
-class Client:
+class ServerClient:
     """A closed-loop client: it sends the next operation after receiving the previous response.
 
     Like an application, a client of a Service knows no other address, and connects again unless an operation
     succeeds. The nodes in `without` are never contacted.
     """
 
-    def __init__(self, name: str, home: str, setup: Setup, history: History, without: Sequence[str] = ()) -> None:
+    def __init__(self, name: str, home: str, setup: Setup, history: ServerHistory, without: Sequence[str] = ()) -> None:
         self._name, self._home, self._history, self._without = name, home, history, without
         self._service, self._rng = setup.services.get(home, ""), random.Random(name)
         self._addresses = {home: pick_address(self._service, self._rng)} if self._service else setup.nodes
@@ -131,9 +131,9 @@ class Client:
         self._accepting = home  # the node that executed the last operation
         self._avoided: str | None = None  # a node that did not respond is skipped for one turn
 
-    def execute(self, op: OperationName, key: str) -> Answer:
+    def execute(self, op: OperationName, key: str) -> ServerAnswer:
         """Try the home node, then the others until one accepts. Each attempt is recorded as a separate operation."""
-        answer = Answer("fail")
+        answer = ServerAnswer("fail")
         nodes = (self._home, self._accepting, *self._addresses)
         order = [node for node in dict.fromkeys(nodes) if node not in self._without]
         avoided, self._avoided = self._avoided, None
@@ -158,7 +158,7 @@ class Client:
         answers = [self.ask(node, "get", key) for node in self._addresses]
         return len({answer.value for answer in answers if answer.result == "ok"}) < 2
 
-    def ask(self, node: str, op: OperationName, key: str) -> Answer:
+    def ask(self, node: str, op: OperationName, key: str) -> ServerAnswer:
         """Send an operation to one node. Each written value is unique, and a cas expects the last one."""
         self._number += 1
         unique = f"{self._name}.{self._number}"

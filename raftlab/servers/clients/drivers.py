@@ -18,8 +18,16 @@ import msgspec
 from raftlab.clusters.linux.process_group import run, send_signal
 from raftlab.clusters.programs import environment
 from raftlab.servers.clients import certificates
-from raftlab.servers.clients.responses import TEXT_MAX, Answer, Response, fill, is_done, is_integer, understand
-from raftlab.servers.server_yaml.server_format import HttpClient, Request
+from raftlab.servers.clients.responses import (
+    TEXT_MAX,
+    HttpResponse,
+    ServerAnswer,
+    fill,
+    is_done,
+    is_integer,
+    understand,
+)
+from raftlab.servers.server_yaml.server_format import HttpClient, HttpRequest
 
 REFUSED = "connection refused"
 ERRORS = "client.err"  # receives the client programs' stderr
@@ -33,7 +41,7 @@ FIELD = re.compile(r"\w+=")  # the start of a form-encoded body
 class Driver(Protocol):
     """Sends an operation to one node at a time, and never retries."""
 
-    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
+    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> ServerAnswer:
         """Send an operation to the node at this address. `expected` is the old value for a cas."""
 
     def disconnect(self) -> None:
@@ -97,7 +105,7 @@ class ClientProcess:
             self._process.communicate()
 
 
-class Program:
+class ProgramDriver:
     """Uses the user's client program. While one process waits for an unresponsive node, another serves other nodes."""
 
     def __init__(self, command: Sequence[str], folder: Path) -> None:
@@ -106,7 +114,7 @@ class Program:
         self._timed_out: list[ClientProcess] = []
         self._start_s = START_S_MAX  # extra time allowed for the first response
 
-    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
+    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> ServerAnswer:
         """Write one line, and read one."""
         request: dict[str, object] = {"node": node, "op": op, "key": key}
         if op == "cas":
@@ -159,24 +167,24 @@ class Program:
             running.kill()
 
 
-def _no_answer(why: str) -> Answer:
-    return Answer("unknown", text=why, is_of_node=False)
+def _no_answer(why: str) -> ServerAnswer:
+    return ServerAnswer("unknown", text=why, is_of_node=False)
 
 
-def _answer_in(line: bytes, op: str) -> Answer:
+def _answer_in(line: bytes, op: str) -> ServerAnswer:
     text = line.decode(errors="replace").strip()[:TEXT_MAX]
     try:
         reply = msgspec.json.decode(line, type=_Reply)
     except msgspec.DecodeError:
-        return Answer("unknown", text=text)
+        return ServerAnswer("unknown", text=text)
     if reply.refused:
-        return Answer("fail", text=REFUSED, is_of_node=False)
+        return ServerAnswer("fail", text=REFUSED, is_of_node=False)
     if not reply.ok:
-        return Answer("fail", text=text)
+        return ServerAnswer("fail", text=text)
     value = None if reply.value in (None, "") else str(reply.value)
     if (op == "cas" and reply.swapped is None) or (op == "incr" and value is not None and not is_integer(value)):
-        return Answer("unknown", text=text)
-    return Answer("ok", value, text, swapped=reply.swapped)
+        return ServerAnswer("unknown", text=text)
+    return ServerAnswer("ok", value, text, swapped=reply.swapped)
 
 
 class Http:
@@ -186,11 +194,11 @@ class Http:
         self._client = client
         self._connections = _Connections(client.headers)
 
-    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
+    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> ServerAnswer:
         """Send one request."""
         texts = {"node": node, "key": key, "value": value, "expected": expected}
         response = self._connections.send(getattr(self._client, op), texts, timeout_s)
-        return understand(self._client, op, key, response) if isinstance(response, Response) else response
+        return understand(self._client, op, key, response) if isinstance(response, HttpResponse) else response
 
     def disconnect(self) -> None:
         self._connections.close()
@@ -206,14 +214,14 @@ class _Connections:
         self._headers = {name.title(): value for name, value in headers.items()}  # so that they override the defaults
         self._connections: dict[str, http.client.HTTPConnection] = {}
 
-    def send(self, request: Request, texts: dict[str, str], timeout_s: float) -> Response | Answer:
+    def send(self, request: HttpRequest, texts: dict[str, str], timeout_s: float) -> HttpResponse | ServerAnswer:
         """Fill in the placeholders and send the request. Returns an Answer if there is no response."""
         url = urlsplit(fill(request.url, texts))
         body = fill(request.body, texts)
         method = request.method or ("POST" if body else "GET")
         connection = self._connect(url.netloc, timeout_s, url.scheme == "https")
         if connection is None:
-            return Answer("fail", text=REFUSED, is_of_node=False)
+            return ServerAnswer("fail", text=REFUSED, is_of_node=False)
         try:
             path = f"{url.path or '/'}?{url.query}" if url.query else url.path or "/"
             headers = {"Content-Type": _kind(request.body, body), **self._headers}
@@ -223,7 +231,7 @@ class _Connections:
         except (OSError, http.client.HTTPException) as error:
             self._connections.pop(url.netloc).close()
             return _no_answer(" ".join(str(error).split()) or type(error).__name__)
-        return Response(url.port, response.status, text, response.getheader("Location", ""))
+        return HttpResponse(url.port, response.status, text, response.getheader("Location", ""))
 
     def _connect(self, address: str, timeout_s: float, with_tls: bool) -> http.client.HTTPConnection | None:
         """Reuse the connection, or reconnect if the node closed it; None if connecting fails."""
@@ -255,13 +263,15 @@ def _kind(form: str, body: str) -> str:
     return "application/x-www-form-urlencoded" if FIELD.match(form) else "text/plain"
 
 
-def run_check(check: Sequence[str] | Request, node: str, headers: Mapping[str, str], folder: Path) -> str:
+def run_check(check: Sequence[str] | HttpRequest, node: str, headers: Mapping[str, str], folder: Path) -> str:
     """Run `ready` or `leader` for the node at this address. Returns its output, or "" if it succeeds."""
-    if isinstance(check, Request):
+    if isinstance(check, HttpRequest):
         with contextlib.closing(_Connections(headers)) as connections:
             response = connections.send(check, {"node": node}, CHECK_S)
-        if isinstance(response, Answer):
+        if isinstance(response, ServerAnswer):
             return response.said
-        return "" if is_done(check.done, response) else Answer("unknown", None, response.text, response.status).said
+        return (
+            "" if is_done(check.done, response) else ServerAnswer("unknown", None, response.text, response.status).said
+        )
     output, code = run([word.replace("{node}", node) for word in check], CHECK_S, cwd=folder)
     return "" if code == 0 else " ".join(output.split()) or f"exit code {code}"

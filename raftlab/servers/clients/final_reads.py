@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
-from raftlab.servers.clients.client import Client
+from raftlab.servers.clients.client import ServerClient
 from raftlab.verdict.linearizability.final_state import CONVERGED_NS, SETTLED_NS
 
 STALLED_S = 15.0  # a reader gives up after this long without a successful read
@@ -18,7 +18,7 @@ SETTLED_S = 2 * SETTLED_NS / 1e9  # between the reads of a key that lacks its va
 AGREE_S = CONVERGED_NS / 1e9 + 2 * SETTLED_S  # the last of these reads must begin after the nodes have converged
 MISSING_MAX = 20  # maximum number of keys with missing values that a reader checks on all nodes
 
-NewClient = Callable[[str, str], Client]  # takes a name and a home node
+NewClient = Callable[[str, str], ServerClient]  # takes a name and a home node
 
 
 def read_everything(
@@ -59,7 +59,7 @@ def read_everything(
         [*pool.map(read_again, range(len(nodes)), (rest[number :: len(nodes)] for number in range(len(nodes))))]
 
 
-def _read_anywhere(client: Client, keys: Sequence[str], expected: Mapping[str, str]) -> list[str]:
+def _read_anywhere(client: ServerClient, keys: Sequence[str], expected: Mapping[str, str]) -> list[str]:
     """Read each key from any node that serves it, and return the keys that lack their expected value.
 
     Gives up and returns no keys if a read keeps failing for `STALLED_S`.
@@ -75,7 +75,7 @@ def _read_anywhere(client: Client, keys: Sequence[str], expected: Mapping[str, s
     return missing
 
 
-def _wait_for_agreement(client: Client, missing: Sequence[str], timeout_s: float) -> None:
+def _wait_for_agreement(client: ServerClient, missing: Sequence[str], timeout_s: float) -> None:
     """Reread the `missing` keys until the nodes agree on their values, or until the timeout.
 
     Only later reads show whether a node was lagging, or the write is lost.

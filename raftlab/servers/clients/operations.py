@@ -15,7 +15,7 @@ AGAIN_S = 5.0  # … and after this time, to find lost writes
 UPDATES_PER_KEY = 20  # appends or increments: each one with an unknown outcome multiplies the checker's work
 
 
-class Keys:
+class ServerKeys:
     """A run's keys, shared by all clients. `operations` are those in addition to put and get."""
 
     def __init__(self, tag: str, count: int, operations: Sequence[OperationName]) -> None:

@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from raftlab.servers.server_yaml.server_format import Answers, Compare, HttpClient, Increment, Read
+from raftlab.servers.server_yaml.server_format import Answers, Compare, HttpClient, IncrementRequest, ReadRequest
 
 Result = Literal["ok", "fail", "unknown"]
 
@@ -20,7 +20,7 @@ REPEAT_ELSEWHERE = (307, 308)  # other redirects can also follow a successful re
 ABSENT = object()
 
 
-class Answer(msgspec.Struct, frozen=True):
+class ServerAnswer(msgspec.Struct, frozen=True):
     """The interpreted response to an operation. "fail" means that it definitely had no effect.
 
     `text` is the response from the node or client program, or the reason why there was none. `status` is the HTTP
@@ -43,7 +43,7 @@ class Answer(msgspec.Struct, frozen=True):
         return f"status {self.status}: {text}" if text else f"status {self.status}"
 
 
-class Response(NamedTuple):
+class HttpResponse(NamedTuple):
     """An HTTP response from the node at this port."""
 
     port: int | None
@@ -63,15 +63,15 @@ class Response(NamedTuple):
         return any(answer == self.status if isinstance(answer, int) else answer in self.text for answer in answers)
 
 
-def understand(client: HttpClient, op: str, key: str, response: Response) -> Answer:
+def understand(client: HttpClient, op: str, key: str, response: HttpResponse) -> ServerAnswer:
     """Interpret the response according to server.yaml."""
     result, value = _understand(client, op, key, response)
     text = f"redirect to {response.location}" if response.location else response.text
     swapped = _swapped(client.cas, response) if client.cas and op == "cas" and result == "ok" else None
-    return Answer(result, value, text[:TEXT_MAX], response.status, swapped=swapped)
+    return ServerAnswer(result, value, text[:TEXT_MAX], response.status, swapped=swapped)
 
 
-def _swapped(cas: Compare, response: Response) -> bool:
+def _swapped(cas: Compare, response: HttpResponse) -> bool:
     return not response.is_one_of(cas.mismatch) and (cas.swapped is None or is_done(cas.swapped, response))
 
 
@@ -79,26 +79,26 @@ def is_integer(text: str) -> bool:
     return re.fullmatch("-?[0-9]{1,18}", text) is not None
 
 
-def _understand(client: HttpClient, op: str, key: str, response: Response) -> tuple[Result, str | None]:
+def _understand(client: HttpClient, op: str, key: str, response: HttpResponse) -> tuple[Result, str | None]:
     request = getattr(client, op)
     if response.is_one_of(client.not_done):
         return "fail", None
-    if isinstance(request, Read) and response.is_one_of(request.missing):
+    if isinstance(request, ReadRequest) and response.is_one_of(request.missing):
         return "ok", None
     if isinstance(request, Compare) and response.is_one_of(request.mismatch):
         return "ok", None
     if not is_done(request.done, response):
         return "fail" if response.sends_elsewhere else "unknown", None
-    if not isinstance(request, Read | Increment) or request.read is None:
+    if not isinstance(request, ReadRequest | IncrementRequest) or request.read is None:
         return "ok", None
     try:
         value = value_at(fill(request.read, {"key": key}), response.text) or None
     except ValueError:
         return "unknown", None
-    return ("ok", value) if isinstance(request, Read) or is_integer(value or "") else ("unknown", None)
+    return ("ok", value) if isinstance(request, ReadRequest) or is_integer(value or "") else ("unknown", None)
 
 
-def is_done(done: int | str | None, response: Response) -> bool:
+def is_done(done: int | str | None, response: HttpResponse) -> bool:
     """Whether the response indicates success, based on its status code or its body."""
     if done is None:
         return response.status // 100 == 2 and response.status != ACCEPTED

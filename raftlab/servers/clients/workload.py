@@ -29,10 +29,10 @@ from raftlab.clusters.calls import open_input, serve
 from raftlab.clusters.linux.own_stalls import Lateness
 from raftlab.clusters.linux.process_tree import kill_children
 from raftlab.clusters.tail import lines_since
-from raftlab.servers.clients.client import AWAY_S, HOME_S, Client, History, Setup
+from raftlab.servers.clients.client import AWAY_S, HOME_S, ServerClient, ServerHistory, Setup
 from raftlab.servers.clients.drivers import STARTING, Driver, Http, run_check
 from raftlab.servers.clients.final_reads import read_everything
-from raftlab.servers.clients.operations import Keys
+from raftlab.servers.clients.operations import ServerKeys
 from raftlab.servers.server_yaml.server_format import Behavior, HttpClient
 
 __all__ = ["Clients", "Setup", "setup_for"]
@@ -70,14 +70,14 @@ class Clients:
         self._stop = threading.Event()
         self._stop_bulk = threading.Event()
         self._threads: list[threading.Thread] = []
-        self._probes: dict[str, list[Client]] = {}  # the idle ones, by node
+        self._probes: dict[str, list[ServerClient]] = {}  # the idle ones, by node
         self._open = contextlib.ExitStack()  # resources tied to the current history
 
     def begin(self, history: str, tag: str) -> str:
         """Start a new history. The tag prefixes all keys, so that they do not collide with other runs."""
         self._end_work()  # after an error, leftover clients would write the new keys but record them in the old history
         self._open.close()
-        self._history = History(Path(history), self._written)
+        self._history = ServerHistory(Path(history), self._written)
         self._driver = self._setup.new_driver(self._history.folder)  # for unrecorded operations
         self._open.callback(self._history.close)
         self._open.callback(self._driver.close)
@@ -143,17 +143,17 @@ class Clients:
         the writers would spend a fault waiting for the faulty node.
         """
         self._reads_elsewhere = reads_elsewhere
-        self._keys = Keys(self._tag, keys, self._setup.operations)
+        self._keys = ServerKeys(self._tag, keys, self._setup.operations)
         nodes = list(self._setup.nodes)
         homes = [nodes[number % len(nodes)] for number in range(count)] + [*self._setup.services] * SERVICE_CLIENTS
         for number, home in enumerate(homes):
-            client = Client(f"c{number + 1}", home, self._setup, self._history)
+            client = ServerClient(f"c{number + 1}", home, self._setup, self._history)
             reads_only = number // len(nodes) % 3 == 2
             rng = random.Random(f"{seed}/{number}")
             self._in_background(self._work, client, rng, reads_only, len(homes) / self._setup.rate)
         return ""
 
-    def _work(self, client: Client, rng: random.Random, reads_only: bool, pause_s: float) -> None:
+    def _work(self, client: ServerClient, rng: random.Random, reads_only: bool, pause_s: float) -> None:
         client.execute("get", self._keys.unused())
         while not self._stop.is_set():
             if not reads_only and rng.random() < WRITE_SHARE:
@@ -176,14 +176,16 @@ class Clients:
         acknowledged_s = {node: at_s for node, at_s in self.acknowledged().items() if node not in down}
         home = max(acknowledged_s, key=acknowledged_s.__getitem__, default=next(iter(self._setup.nodes)))
 
-        def write(client: Client) -> None:
+        def write(client: ServerClient) -> None:
             while len(self._keys.new) < goal and not stop.is_set():
                 if client.execute("put", key := self._keys.unused()).result == "ok":
                     self._keys.new.append(key)
             client.close()
 
         for _ in range(BULK_WRITERS if len(down) < len(self._setup.nodes) else 0):
-            self._in_background(write, Client(f"bulk{len(self._threads)}", home, self._setup, self._history, down))
+            self._in_background(
+                write, ServerClient(f"bulk{len(self._threads)}", home, self._setup, self._history, down)
+            )
         return ""
 
     def stop_bulk(self) -> str:
@@ -194,14 +196,14 @@ class Clients:
         """Connect idle clients to each node now, because a paused node accepts no connection."""
         for node in self._setup.nodes:
             names = (f"probe{number + 1}-{node}" for number in range(PROBES_PER_NODE))
-            self._probes[node] = [Client(name, node, self._setup, self._history) for name in names]
+            self._probes[node] = [ServerClient(name, node, self._setup, self._history) for name in names]
             self.read_newest(node)
         return ""
 
     def read_newest(self, node: str) -> str:
         """Have the node's idle clients read the most recently written key, in the background."""
 
-        def read(client: Client) -> None:
+        def read(client: ServerClient) -> None:
             client.ask(node, "get", self._history.last_key or self._keys.unused())
             self._probes[node].append(client)
 
@@ -246,7 +248,7 @@ class Clients:
         self._end_work()
         values = self._history.values
         read_everything(
-            lambda name, home: Client(name, home, self._setup, self._history),
+            lambda name, home: ServerClient(name, home, self._setup, self._history),
             [node for node in self._setup.nodes if node not in silent],
             [*dict.fromkeys([*self._keys.shared, *reversed(values)])],
             {key: values[key] for key in (*self._keys.shared, *self._keys.new) if key in values},

@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from raftlab.clusters.kubernetes.objects import Object, field_of, name_of
-from raftlab.servers.draft.nodes import Nodes, containers_of, items_at
+from raftlab.servers.draft.nodes import NodeObjects, containers_of, items_at
 from raftlab.servers.draft.text import Draft, scalar
 from raftlab.servers.manifests.inspection import POD_NAME_LABEL, mapping_at, pod_labels
 
@@ -42,10 +42,10 @@ class Port:
         return min(self.name_score, 0), self.has_cluster_ip, is_used, self.name_score, self.is_configured
 
 
-def add_addresses(draft: Draft, nodes: Nodes, objects: Sequence[Object]) -> Port | None:
+def add_addresses(draft: Draft, nodes: NodeObjects, objects: Sequence[Object]) -> Port | None:
     """Add `port` and `service` to the draft. Returns the first node's port, or None if a node's port is unknown."""
     services = [found for found in objects if found["kind"] == "Service" and _is_for_nodes(found, nodes, objects)]
-    candidates = {name_of(found): _likely_ports(Nodes([found]), nodes, services) for found in nodes.workloads}
+    candidates = {name_of(found): _likely_ports(NodeObjects([found]), nodes, services) for found in nodes.workloads}
 
     draft.add()
     if unknown := [name for name, ports in candidates.items() if not ports]:
@@ -75,26 +75,26 @@ def _explain_port(draft: Draft, ports: Sequence[Port], who: str) -> None:
         draft.assume(f"port: {who} use {_listed([port])}{f', and not {_listed(others)}' if others else ''}.")
 
 
-def _likely_ports(node: Nodes, nodes: Nodes, services: Sequence[Object]) -> list[Port]:
+def _likely_ports(node: NodeObjects, nodes: NodeObjects, services: Sequence[Object]) -> list[Port]:
     """The ports of one of the workloads, the most likely first. A shared Service may name the port of another."""
     own = [found for found in services if selects_nodes(found, node) or not selects_nodes(found, nodes)]
     declared = _declared(node)
-    of_others = {number for found in nodes.workloads for number in _declared(Nodes([found]))} - declared
+    of_others = {number for found in nodes.workloads for number in _declared(NodeObjects([found]))} - declared
 
     ports = [port for port in _ports(node, own) if not declared or str(port.number) not in of_others]
     return sorted(ports, key=lambda port: port.likelihood, reverse=True)
 
 
-def _declared(node: Nodes) -> set[str]:
+def _declared(node: NodeObjects) -> set[str]:
     return {str(entry.get("containerPort")) for entry in _container_ports(node)}
 
 
-def _add_service(draft: Draft, nodes: Nodes, services: Sequence[Object], ports: Mapping[str, int]) -> None:
+def _add_service(draft: Draft, nodes: NodeObjects, services: Sequence[Object], ports: Mapping[str, int]) -> None:
     """Add the Service that best leads to the nodes' client ports to the draft. `ports` is keyed by workload name."""
     common = next(iter(ports.values())) if len(set(ports.values())) == 1 else None
 
     def leads_to_all(entry: Object) -> bool:
-        return all(_target(entry, Nodes([found])) == ports[name_of(found)] for found in nodes.workloads)
+        return all(_target(entry, NodeObjects([found])) == ports[name_of(found)] for found in nodes.workloads)
 
     def exposed(service: Object) -> object:
         return next((entry.get("port") for entry in items_at(service, "spec", "ports") if leads_to_all(entry)), None)
@@ -118,7 +118,7 @@ def _add_service(draft: Draft, nodes: Nodes, services: Sequence[Object], ports: 
     draft.add(f"service: {scalar(name_of(service) + (f':{exposed(service)}' if is_translated else ''))}")
 
 
-def _ports(nodes: Nodes, services: Sequence[Object]) -> list[Port]:
+def _ports(nodes: NodeObjects, services: Sequence[Object]) -> list[Port]:
     ports: dict[int, Port] = {}
     for service in services:
         for entry in items_at(service, "spec", "ports"):
@@ -143,21 +143,21 @@ def _note(ports: dict[int, Port], number: object, entry: Object) -> Port | None:
     return port
 
 
-def _container_ports(nodes: Nodes) -> list[Object]:
+def _container_ports(nodes: NodeObjects) -> list[Object]:
     return [entry for container in containers_of(nodes.workloads[0]) for entry in items_at(container, "ports")]
 
 
-def _target(entry: Object, nodes: Nodes) -> object:
+def _target(entry: Object, nodes: NodeObjects) -> object:
     """The pod's port for a port of a Service."""
     target = entry.get("targetPort") or entry.get("port")
     return next((port.get("containerPort") for port in _container_ports(nodes) if port.get("name") == target), target)
 
 
-def selects_nodes(service: Object, nodes: Nodes) -> bool:
+def selects_nodes(service: Object, nodes: NodeObjects) -> bool:
     return any(_selects(service, pod_labels(found)) for found in nodes.workloads)
 
 
-def _is_for_nodes(service: Object, nodes: Nodes, objects: Sequence[Object]) -> bool:
+def _is_for_nodes(service: Object, nodes: NodeObjects, objects: Sequence[Object]) -> bool:
     """Whether the Service selects the nodes' pods.
 
     Also true if the selector matches nothing, so that the run reports this mistake.
@@ -168,7 +168,7 @@ def _is_for_nodes(service: Object, nodes: Nodes, objects: Sequence[Object]) -> b
     return has_selector and (not selected or selects_nodes(service, nodes))
 
 
-def _is_for_one_node(service: Object, nodes: Nodes) -> bool:
+def _is_for_one_node(service: Object, nodes: NodeObjects) -> bool:
     is_selected = {_selects(service, pod_labels(found)) for found in nodes.workloads}
     return len(is_selected) > 1 or POD_NAME_LABEL in mapping_at(service, "spec", "selector")
 

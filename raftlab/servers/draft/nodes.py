@@ -19,7 +19,7 @@ VERSION_LABELS = ("helm.sh/chart", "app.kubernetes.io/version")  # the selector 
 UNPUBLISHED_TAGS = ("", "latest", "dev", "local")
 
 
-class Nodes(NamedTuple):
+class NodeObjects(NamedTuple):
     """One StatefulSet, or the Deployments that run the same image once each."""
 
     workloads: list[Object]
@@ -52,19 +52,19 @@ class Nodes(NamedTuple):
         return bool(self.problem), not is_local, tag not in UNPUBLISHED_TAGS
 
 
-def possible_nodes(objects: Sequence[Object]) -> list[Nodes]:
+def possible_nodes(objects: Sequence[Object]) -> list[NodeObjects]:
     """Return the StatefulSets and groups of Deployments that may be the nodes, the most likely first."""
-    sets = [Nodes([found]) for found in objects if found["kind"] == "StatefulSet"]
+    sets = [NodeObjects([found]) for found in objects if found["kind"] == "StatefulSet"]
 
     by_image: dict[str, list[Object]] = {}
     for found in objects:
         if found["kind"] == "Deployment" and replicas_of(found) == 1:
-            by_image.setdefault(Nodes([found]).image, []).append(found)
-    deployments = [Nodes(group) for group in by_image.values() if len(group) >= NODE_COUNTS[0]]
+            by_image.setdefault(NodeObjects([found]).image, []).append(found)
+    deployments = [NodeObjects(group) for group in by_image.values() if len(group) >= NODE_COUNTS[0]]
     return sorted([*sets, *deployments], key=lambda nodes: nodes.rank)
 
 
-def selector_of(nodes: Nodes, objects: Sequence[Object]) -> str:
+def selector_of(nodes: NodeObjects, objects: Sequence[Object]) -> str:
     """The labels that all nodes share, and one more term if those do not single out the nodes."""
     labels = [pod_labels(found) for found in nodes.workloads]
     names = [name for name in labels[0] if name not in VERSION_LABELS and all(name in each for each in labels)]

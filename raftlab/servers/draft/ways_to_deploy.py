@@ -14,7 +14,7 @@ from raftlab.clusters.kubernetes.objects import Object, field_of, name_of
 from raftlab.servers.draft.addresses import selects_nodes
 from raftlab.servers.draft.compose import command_advice, is_compose_file
 from raftlab.servers.draft.files import distance, join, relative, text_of
-from raftlab.servers.draft.nodes import Nodes, containers_of, possible_nodes
+from raftlab.servers.draft.nodes import NodeObjects, containers_of, possible_nodes
 from raftlab.servers.draft.scripts import Command, applied_files
 from raftlab.servers.draft.text import printable
 from raftlab.servers.manifests.inspection import is_built_in, namespaces_of, replicas_of
@@ -40,7 +40,7 @@ class NoManifestsError(Exception):
 
 
 @dataclass
-class Choice:
+class ManifestChoice:
     """Entries for `manifests` that include the nodes."""
 
     entries: list[str | Chart]
@@ -50,7 +50,7 @@ class Choice:
     doubts: list[str] = field(default_factory=list)
 
     @property
-    def nodes(self) -> Nodes:
+    def nodes(self) -> NodeObjects:
         return possible_nodes(self.objects)[0]
 
 
@@ -83,7 +83,7 @@ class Manifests:
         elif file.suffix.lower() in SUFFIXES and _may_be_manifest(text_of(file)):
             self._plain[file] = objects_of(render(self._name(file), self._root))
 
-    def choose(self) -> Choice:
+    def choose(self) -> ManifestChoice:
         """Choose the manifests that most likely deploy the nodes, and note the alternatives as doubts.
 
         Raises NoManifestsError, or SettingsError if the manifests have no nodes that the lab can find.
@@ -104,7 +104,7 @@ class Manifests:
         ][:LISTED_MAX]
         return chosen
 
-    def _choices(self) -> Iterator[Choice]:
+    def _choices(self) -> Iterator[ManifestChoice]:
         """Yield the ways to deploy the nodes, in order of preference."""
         yield from self._from_scripts()
         yield from self._from_directories()
@@ -115,9 +115,9 @@ class Manifests:
             entry, objects = self._rendered[file]
             if possible_nodes(objects):
                 form = "chart" if isinstance(entry, Chart) else "kustomization"
-                yield Choice([entry], objects, file.parent, self._describe(form, file.parent))
+                yield ManifestChoice([entry], objects, file.parent, self._describe(form, file.parent))
 
-    def _from_scripts(self) -> Iterator[Choice]:
+    def _from_scripts(self) -> Iterator[ManifestChoice]:
         """A script that applies the nodes, with what other scripts apply from the same directories."""
         applied = {
             script: [file for file in applied_files(commands) if file in self._plain]
@@ -129,7 +129,7 @@ class Manifests:
                 also = [file for others in applied.values() for file in others if file.parent in directories]
                 yield self._complete([*files, *also], f"the files that {self._name(script)} applies")
 
-    def _from_directories(self) -> Iterator[Choice]:
+    def _from_directories(self) -> Iterator[ManifestChoice]:
         by_directory: dict[Path, list[Path]] = {}
         for file in self._plain:
             by_directory.setdefault(file.parent, []).append(file)
@@ -140,7 +140,7 @@ class Manifests:
             if self._has_nodes(files):
                 yield self._complete(sorted(files, key=self._order), self._describe("directory", directory))
 
-    def _complete(self, files: Sequence[Path], origin: str) -> Choice:
+    def _complete(self, files: Sequence[Path], origin: str) -> ManifestChoice:
         """Add the files that the nodes need from elsewhere, and leave out those that the lab cannot apply with them."""
         nodes = possible_nodes(self._objects(files))[0]
         main = next(file for file in files if nodes.workloads[0] in self._plain[file])
@@ -160,7 +160,9 @@ class Manifests:
         doubts = [
             f"Check `manifests`: {self._name(file)} is left out, because {why}." for file, why in left_out.items()
         ]
-        return Choice([self._name(file) for file in ordered], self._objects(ordered), main.parent, origin, doubts)
+        return ManifestChoice(
+            [self._name(file) for file in ordered], self._objects(ordered), main.parent, origin, doubts
+        )
 
     def _without_nodes(self, errors: Sequence[str]) -> Exception:
         """Return the error for a folder in which no nodes were found.
@@ -241,7 +243,7 @@ def _may_have_nodes(file: Path) -> bool:
     return _is_rendered(file) or is_binary(text) or (names_workload and not _is_template(file))
 
 
-def _is_needed(found: Object, nodes: Nodes) -> bool:
+def _is_needed(found: Object, nodes: NodeObjects) -> bool:
     """Whether this is the nodes' Service, or another object that they refer to by name."""
     if found["kind"] == "Service":
         return selects_nodes(found, nodes)
@@ -268,7 +270,7 @@ def _conflict(objects: Sequence[Object], chosen: Sequence[Object]) -> str:
 
 def _workload(found: Object) -> str:
     replicas = f" with {replicas_of(found)} replicas" if replicas_of(found) != 1 else ""
-    return f"the {found['kind']} {name_of(found)} (image {Nodes([found]).image}){replicas}"
+    return f"the {found['kind']} {name_of(found)} (image {NodeObjects([found]).image}){replicas}"
 
 
 def _listed(texts: Sequence[str]) -> str:

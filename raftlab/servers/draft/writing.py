@@ -8,10 +8,10 @@ from raftlab.clusters.kubernetes.objects import Object, field_of, name_of
 from raftlab.servers.draft.addresses import Port, add_addresses
 from raftlab.servers.draft.files import list_files, relative, text_of
 from raftlab.servers.draft.images import Builds, Recipe, is_unpublished
-from raftlab.servers.draft.nodes import Nodes, containers_of, items_at, possible_nodes, selector_of
+from raftlab.servers.draft.nodes import NodeObjects, containers_of, items_at, possible_nodes, selector_of
 from raftlab.servers.draft.scripts import Command, is_script, read_script
 from raftlab.servers.draft.text import Draft, scalar
-from raftlab.servers.draft.ways_to_deploy import Choice, Manifests, NoManifestsError
+from raftlab.servers.draft.ways_to_deploy import ManifestChoice, Manifests, NoManifestsError
 from raftlab.servers.manifests.inspection import has_name, namespaces_of
 from raftlab.servers.server_yaml import go_client_names
 from raftlab.servers.server_yaml.server_format import Chart
@@ -56,7 +56,7 @@ def describe_folder(folder: Path) -> Draft:
     return draft
 
 
-def _add_manifests(draft: Draft, choice: Choice, commands: Sequence[Command]) -> None:
+def _add_manifests(draft: Draft, choice: ManifestChoice, commands: Sequence[Command]) -> None:
     draft.add()
     for doubt in choice.doubts:
         draft.doubt(doubt)
@@ -91,7 +91,7 @@ def _warn_about_kubectl(draft: Draft, commands: Sequence[Command]) -> None:
             return
 
 
-def _add_namespace(draft: Draft, objects: Sequence[Object], nodes: Nodes) -> None:
+def _add_namespace(draft: Draft, objects: Sequence[Object], nodes: NodeObjects) -> None:
     created = [name_of(found) for found in objects if found["kind"] == "Namespace"]
     if len(named := namespaces_of(objects)) > 1:
         draft.warn(f"Put all objects into one namespace: the manifests use {', '.join(named)}.")
@@ -106,7 +106,7 @@ def _add_namespace(draft: Draft, objects: Sequence[Object], nodes: Nodes) -> Non
         draft.assume("namespace: default. If the nodes expect another one, add `namespace`.")
 
 
-def _add_pods(draft: Draft, choice: Choice) -> None:
+def _add_pods(draft: Draft, choice: ManifestChoice) -> None:
     nodes, *others = possible_nodes(choice.objects)
     selector = selector_of(nodes, choice.objects)
 
@@ -121,12 +121,12 @@ def _add_pods(draft: Draft, choice: Choice) -> None:
     draft.add(f"pods: {scalar(selector)}")
 
 
-def _workloads(nodes: Nodes) -> str:
+def _workloads(nodes: NodeObjects) -> str:
     kind = nodes.workloads[0]["kind"] + ("s" if len(nodes.workloads) > 1 else "")
     return f"the {kind} {', '.join(map(name_of, nodes.workloads))}"
 
 
-def _add_storage(draft: Draft, nodes: Nodes) -> None:
+def _add_storage(draft: Draft, nodes: NodeObjects) -> None:
     workload = nodes.workloads[0]
     volumes = items_at(workload, "spec", "template", "spec", "volumes")
     has_claims = field_of(workload, "spec", "volumeClaimTemplates")
@@ -142,7 +142,7 @@ def _add_storage(draft: Draft, nodes: Nodes) -> None:
     draft.add("in_memory: true")
 
 
-def _add_images(draft: Draft, choice: Choice, builds: Builds, root: Path) -> None:
+def _add_images(draft: Draft, choice: ManifestChoice, builds: Builds, root: Path) -> None:
     users: dict[str, list[Object]] = {}
     for container in (container for found in choice.objects for container in containers_of(found)):
         if isinstance(image := container.get("image"), str):

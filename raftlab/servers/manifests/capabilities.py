@@ -52,30 +52,30 @@ STABLE_KINDS = {  # what `kubectl api-resources` lists in that version, and auto
 }
 
 
-class Kind(NamedTuple):
+class ObjectKind(NamedTuple):
     """A kind of object in one version of its API group."""
 
     api_version: str
     name: str
 
 
-def template_options(custom_kinds: Iterable[Kind]) -> list[str]:
+def template_options(custom_kinds: Iterable[ObjectKind]) -> list[str]:
     """The options with which `helm template` sees the lab's cluster, once that also has these kinds."""
     version, served = _ask_cluster()
-    stable = [Kind(api_version, name) for api_version, names in STABLE_KINDS.items() for name in names.split()]
+    stable = [ObjectKind(api_version, name) for api_version, names in STABLE_KINDS.items() for name in names.split()]
 
     kinds = {*stable, *served, *custom_kinds}
     names = {kind.api_version for kind in kinds} | {f"{kind.api_version}/{kind.name}" for kind in kinds}
     return [f"--kube-version={version}", f"--api-versions={','.join(sorted(names))}"]
 
 
-def kinds_defined_by(objects: Iterable[Object]) -> Iterator[Kind]:
+def kinds_defined_by(objects: Iterable[Object]) -> Iterator[ObjectKind]:
     for found in objects:
         if found["kind"] == "CustomResourceDefinition":
             yield from _kinds_in(found.get("spec", {}))
 
 
-def kinds_in_crds(chart: Path) -> Iterator[Kind]:
+def kinds_in_crds(chart: Path) -> Iterator[ObjectKind]:
     """The kinds in the `crds` directories of a chart and its subcharts, which Helm installs before it renders."""
     text, _ = programs.capture(helm.command(Release(), "show", "crds", str(chart.absolute())))
 
@@ -88,14 +88,14 @@ def kinds_in_crds(chart: Path) -> Iterator[Kind]:
                     yield from _kinds_in(yaml.safe_load(yaml.serialize(value)))
 
 
-def _kinds_in(spec: Object) -> Iterator[Kind]:
+def _kinds_in(spec: Object) -> Iterator[ObjectKind]:
     with suppress(KeyError, TypeError):  # Kubernetes reports a malformed definition
         for version in spec["versions"]:
             if version["served"]:
-                yield Kind(f"{spec['group']}/{version['name']}", spec["names"]["kind"])
+                yield ObjectKind(f"{spec['group']}/{version['name']}", spec["names"]["kind"])
 
 
-def _ask_cluster() -> tuple[str, list[Kind]]:
+def _ask_cluster() -> tuple[str, list[ObjectKind]]:
     """The version and the kinds of the lab's cluster, which is the only one that gets the manifests."""
     if not (context := lab_context()):
         return KUBE_VERSION, []
@@ -109,5 +109,5 @@ def _ask_cluster() -> tuple[str, list[Kind]]:
         return KUBE_VERSION, []
 
     rows = map(str.split, table.splitlines())
-    kinds = [Kind(api_version, name) for *_, api_version, _is_namespaced, name in rows]
+    kinds = [ObjectKind(api_version, name) for *_, api_version, _is_namespaced, name in rows]
     return json.loads(versions)["serverVersion"]["gitVersion"], kinds

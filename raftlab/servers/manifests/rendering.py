@@ -12,7 +12,7 @@ from raftlab.clusters import programs
 from raftlab.clusters.kubernetes import helm
 from raftlab.clusters.kubernetes.objects import Object
 from raftlab.clusters.kubernetes.release import Release
-from raftlab.servers.manifests.capabilities import Kind, kinds_defined_by, kinds_in_crds, template_options
+from raftlab.servers.manifests.capabilities import ObjectKind, kinds_defined_by, kinds_in_crds, template_options
 from raftlab.servers.manifests.inspection import DEFAULT_NAMESPACE
 from raftlab.servers.server_yaml.server_format import Chart, RunningServer
 
@@ -21,7 +21,7 @@ CHART_FILE = "Chart.yaml"
 KUSTOMIZATION_FILES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 
 
-class Manifest(NamedTuple):
+class RenderedManifest(NamedTuple):
     """Plain YAML or JSON, and the objects in it. Those of a chart are only a preview of what Helm will install."""
 
     source: str  # the file, chart or kustomization
@@ -31,7 +31,7 @@ class Manifest(NamedTuple):
     helm_arguments: tuple[str, ...] = ()
 
 
-def render_all(server: RunningServer, home: Path) -> list[Manifest]:
+def render_all(server: RunningServer, home: Path) -> list[RenderedManifest]:
     """Render every entry of the server's `manifests` as plain Kubernetes objects. Raises SettingsError."""
     rendered = {entry: render(entry, home) for entry in server.manifests if not isinstance(entry, Chart)}
     # The lab applies those before any chart, so each chart sees their kinds, and those of the charts before it.
@@ -49,7 +49,7 @@ def render_all(server: RunningServer, home: Path) -> list[Manifest]:
     return manifests
 
 
-def render(entry: str | Chart, home: Path) -> list[Manifest]:
+def render(entry: str | Chart, home: Path) -> list[RenderedManifest]:
     """The manifests of a file, a directory, a kustomization or a chart. Raises SettingsError."""
     if isinstance(entry, Chart):
         return [_preview(entry, home, "", kinds_in_crds(home / entry.chart))]
@@ -68,7 +68,7 @@ def render(entry: str | Chart, home: Path) -> list[Manifest]:
     return [_read(file, str(Path(entry, file.name))) for file in files]
 
 
-def objects_of(manifests: Iterable[Manifest]) -> list[Object]:
+def objects_of(manifests: Iterable[RenderedManifest]) -> list[Object]:
     return [found for manifest in manifests for found in manifest.objects]
 
 
@@ -78,7 +78,7 @@ def installed_by_helm(release: Release, name: str) -> list[Object]:
     return _output_of(command, f"the release {name}").objects
 
 
-def _preview(chart: Chart, home: Path, namespace: str, custom_kinds: Iterable[Kind]) -> Manifest:
+def _preview(chart: Chart, home: Path, namespace: str, custom_kinds: Iterable[ObjectKind]) -> RenderedManifest:
     """Render a chart with `helm template`.
 
     This needs no cluster, and is enough to find the nodes, their images and their namespace.
@@ -94,20 +94,20 @@ def _preview(chart: Chart, home: Path, namespace: str, custom_kinds: Iterable[Ki
     return manifest._replace(release=chart.release, helm_arguments=arguments)
 
 
-def _output_of(command: Sequence[str], source: str) -> Manifest:
+def _output_of(command: Sequence[str], source: str) -> RenderedManifest:
     done = programs.run(command, encoding="utf-8", errors="replace")
     if done.returncode:
         program, action, *_ = (word for word in command if not word.startswith("-"))
         raise SettingsError(f"`{program} {action}` cannot render {source}: {done.stderr.strip()}")
-    return Manifest(source, done.stdout, _parse(done.stdout, f"the output of {source}"))
+    return RenderedManifest(source, done.stdout, _parse(done.stdout, f"the output of {source}"))
 
 
-def _read(file: Path, source: str) -> Manifest:
+def _read(file: Path, source: str) -> RenderedManifest:
     try:
         text = read_text(file)
     except OSError as error:
         raise SettingsError(f"Cannot read {file}: {error.strerror}.") from None
-    return Manifest(source, text, _parse(text, file))
+    return RenderedManifest(source, text, _parse(text, file))
 
 
 def _parse(text: str, place: object) -> list[Object]:

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from raftlab.clusters.linux.sockets import Connection
+from raftlab.clusters.linux.sockets import TcpConnection
 from raftlab.servers.server_yaml.addresses import NodeProgram
 
 OWN_ADDRESS = (
@@ -25,7 +25,7 @@ class Shortcut(NamedTuple):
         return f"{self.sender} is connected to {self.to} at {self.address}, bypassing the lab's proxy. {self.advice}"
 
 
-def find_shortcuts(nodes: Iterable[NodeProgram], connections: Mapping[str, Sequence[Connection]]) -> list[Shortcut]:
+def find_shortcuts(nodes: Iterable[NodeProgram], connections: Mapping[str, Sequence[TcpConnection]]) -> list[Shortcut]:
     """Find the direct connections between nodes. A separate client address is exempt, as nodes may act as clients."""
     owners = {(connection.local, connection.remote): name for name, own in connections.items() for connection in own}
     found = set()

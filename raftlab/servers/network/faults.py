@@ -11,7 +11,7 @@ from raftlab.clusters.linux.own_stalls import PAUSE_S, Lateness
 WINDOW_S = 0.7  # window of traffic used to identify the leader
 
 
-class Conditions:
+class ActiveFaults:
     """The current network conditions. Pairs of names are (sender, receiver)."""
 
     def __init__(self) -> None:
@@ -34,7 +34,7 @@ class Conditions:
 class Carrier:
     """Carries the messages between nodes in the running event loop. The lab calls these methods remotely."""
 
-    def __init__(self, conditions: Conditions) -> None:
+    def __init__(self, conditions: ActiveFaults) -> None:
         self._conditions = conditions
         self._lateness = Lateness(in_thread=False)
         self._measure()

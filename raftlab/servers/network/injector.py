@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 from typing import ClassVar, Literal, assert_never, cast, get_args
 
 from raftlab.experiments.plan.experiment_format import seconds
-from raftlab.experiments.plan.targets import Effect, Fault, Link
+from raftlab.experiments.plan.targets import Effect, Link, TargetedFault
 from raftlab.servers.network.bypasses import Shortcut
 from raftlab.servers.network.faults import Carrier
 from raftlab.verdict.words import counted, listed
@@ -23,16 +23,16 @@ class NetworkFaults:
     def __init__(self, proxy: Carrier, find_shortcuts: Callable[[], Sequence[Shortcut]]) -> None:
         self._proxy = proxy
         self._find_shortcuts = find_shortcuts
-        self._active: list[Fault] = []
+        self._active: list[TargetedFault] = []
         self._before: dict[int, dict[str, int]] = {}  # affected message counts at the start of each fault
 
-    def begin(self, fault: Fault) -> str:
+    def begin(self, fault: TargetedFault) -> str:
         self._before[id(fault)] = self._proxy.broken()
         self._active.append(fault)
         self._change()
         return ""
 
-    def end(self, fault: Fault) -> Effect:
+    def end(self, fault: TargetedFault) -> Effect:
         """Clear the fault, leaving other active faults in place, and count the messages that it affected."""
         shortcuts = self._find_shortcuts()
         self._active.remove(fault)
@@ -65,6 +65,6 @@ class NetworkFaults:
         self._proxy.change(links, delays_s, losses)
 
 
-def _concerns(fault: Fault, sender: str, to: str) -> bool:
+def _concerns(fault: TargetedFault, sender: str, to: str) -> bool:
     """Whether the fault affects messages between these nodes."""
     return bool(fault.links & {(sender, to), (to, sender)}) if fault.links else sender in fault.nodes

@@ -20,9 +20,9 @@ import msgspec
 
 from raftlab.clusters.calls import open_input, serve
 from raftlab.clusters.linux.sockets import Address
-from raftlab.servers.network.faults import Carrier, Conditions
+from raftlab.servers.network.faults import ActiveFaults, Carrier
 from raftlab.servers.network.senders import Senders
-from raftlab.servers.server_yaml.addresses import OUTSIDE, Link
+from raftlab.servers.server_yaml.addresses import OUTSIDE, ProxyLink
 
 REPEAT_S = 0.2  # Linux's minimum TCP retransmission timeout
 HELD_BYTES_MAX = 1 << 20  # per direction of a connection
@@ -34,12 +34,12 @@ CLOSED = b""
 END_OF_DATA = b"\0end of data"  # half-close: the sender has finished sending, but still receives
 
 
-class Network(Conditions):
+class ProxyNetwork(ActiveFaults):
     """The network conditions, and the streams that they apply to."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.streams: set[Stream] = set()
+        self.streams: set[ProxyStream] = set()
 
     def arrival_s(self, sender: str, now_s: float) -> float:
         """The arrival time of a message that is sent now."""
@@ -50,10 +50,12 @@ class Network(Conditions):
         return now_s + delay_s
 
 
-class Stream:
+class ProxyStream:
     """One direction of a connection."""
 
-    def __init__(self, network: Network, sender: str, receiver: str, source: Endpoint, sink: Endpoint) -> None:
+    def __init__(
+        self, network: ProxyNetwork, sender: str, receiver: str, source: ProxySocket, sink: ProxySocket
+    ) -> None:
         self._network, self._sender, self._receiver = network, sender, receiver
         self._source, self._sink = source, sink
         self._held: deque[tuple[float, bytes]] = deque()  # arrival time and data
@@ -107,17 +109,17 @@ class Stream:
         return (self._sender, self._receiver) in self._network.cut
 
 
-class Endpoint(asyncio.Protocol):
+class ProxySocket(asyncio.Protocol):
     """One of the two sockets of a connection through the proxy."""
 
     def __init__(self) -> None:
-        self.stream: Stream | None = None  # carries what this end receives
-        self.other: Endpoint | None = None
+        self.stream: ProxyStream | None = None  # carries what this end receives
+        self.other: ProxySocket | None = None
         self._transport: asyncio.Transport | None = None
         self._early: list[bytes] = []  # received before the other end was connected
         self._has_ended = False  # it has sent EOF
 
-    def join(self, stream: Stream, other: Endpoint) -> None:
+    def join(self, stream: ProxyStream, other: ProxySocket) -> None:
         """Attach the other end once it is connected."""
         self.stream, self.other = stream, other
         self.resume()
@@ -206,7 +208,7 @@ class Endpoint(asyncio.Protocol):
 class Listener:
     """The proxy's listening socket for one link. It accepts connections only while the node behind it does."""
 
-    def __init__(self, link: Link, connect: Callable[[Link, socket.socket], object]) -> None:
+    def __init__(self, link: ProxyLink, connect: Callable[[ProxyLink, socket.socket], object]) -> None:
         self._link, self._connect = link, connect
         self._socket = _bound(link)
         self._is_open = False
@@ -237,8 +239,8 @@ class Listener:
 class Proxy(Carrier):
     """Accepts connections on behalf of the nodes."""
 
-    def __init__(self, links: Sequence[Link]) -> None:
-        self._network = Network()
+    def __init__(self, links: Sequence[ProxyLink]) -> None:
+        self._network = ProxyNetwork()
         self._senders = Senders()
         super().__init__(self._network)
         self._tasks: set[asyncio.Task[None]] = set()
@@ -255,28 +257,28 @@ class Proxy(Carrier):
         for stream in list(self._network.streams):
             stream.flush()
 
-    def _begin(self, link: Link, accepted: socket.socket) -> None:
+    def _begin(self, link: ProxyLink, accepted: socket.socket) -> None:
         self._run(self._join(link, accepted))
 
-    async def _join(self, link: Link, accepted: socket.socket) -> None:
+    async def _join(self, link: ProxyLink, accepted: socket.socket) -> None:
         """Connect an accepted socket to its target node."""
         loop = asyncio.get_running_loop()
-        _, end = await loop.connect_accepted_socket(Endpoint, accepted)
+        _, end = await loop.connect_accepted_socket(ProxySocket, accepted)
         sender = link.sender or await self._sender(end)
         if not await self._wait_for_link(sender, link.to, end):
             end.close()
             return
         try:
-            _, target = await loop.create_connection(Endpoint, link.to_host, link.to_port)
+            _, target = await loop.create_connection(ProxySocket, link.to_host, link.to_port)
         except OSError:
             end.close()
             if self._listeners[link].close():
                 await self._listeners[link].watch()
             return
-        end.join(Stream(self._network, sender, link.to, end, target), target)
-        target.join(Stream(self._network, link.to, sender, target, end), end)
+        end.join(ProxyStream(self._network, sender, link.to, end, target), target)
+        target.join(ProxyStream(self._network, link.to, sender, target, end), end)
 
-    async def _wait_for_link(self, sender: str, to: str, end: Endpoint) -> bool:
+    async def _wait_for_link(self, sender: str, to: str, end: ProxySocket) -> bool:
         """Wait until both directions work, as a TCP handshake does. Returns False if the sender gives up first.
 
         A connection that opens and stays silent would block a node that handles one TLS handshake at a time.
@@ -290,7 +292,7 @@ class Proxy(Carrier):
                 return False
         return True
 
-    async def _sender(self, end: Endpoint) -> str:
+    async def _sender(self, end: ProxySocket) -> str:
         """Identify the node at this end. The lookup runs in a thread, so other traffic keeps flowing."""
         loop = asyncio.get_running_loop()
         until_s = loop.time() + SENDER_S
@@ -305,7 +307,7 @@ class Proxy(Carrier):
         task.add_done_callback(self._tasks.discard)
 
 
-def _bound(link: Link) -> socket.socket:
+def _bound(link: ProxyLink) -> socket.socket:
     """A socket that is bound to the proxy's address but not yet listening."""
     bound = socket.socket(socket.AF_INET6 if ":" in link.host else socket.AF_INET)
     bound.setblocking(False)
@@ -314,7 +316,7 @@ def _bound(link: Link) -> socket.socket:
     return bound
 
 
-async def _listens(link: Link) -> bool:
+async def _listens(link: ProxyLink) -> bool:
     """Whether the node accepts connections."""
     try:
         _, writer = await asyncio.open_connection(link.to_host, link.to_port)
@@ -327,7 +329,7 @@ async def _listens(link: Link) -> bool:
 async def main() -> None:
     """Carry messages until the input closes."""
     links, calls = await open_input()
-    await serve(calls, Proxy(msgspec.json.decode(links, type=list[Link])))
+    await serve(calls, Proxy(msgspec.json.decode(links, type=list[ProxyLink])))
     os._exit(0)  # nodes are still connecting, and asyncio would complain about each connection
 
 

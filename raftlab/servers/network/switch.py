@@ -17,7 +17,7 @@ import msgspec
 
 from raftlab.clusters.calls import open_input, serve
 from raftlab.clusters.linux import namespaces
-from raftlab.servers.network.faults import Carrier, Conditions
+from raftlab.servers.network.faults import ActiveFaults, Carrier
 
 PACKET_OPTIONS, WITH_OFFLOAD_HEADER, IPV4 = 263, 15, 0x0800  # man 7 packet
 IP_AT = 10 + 14  # after the offload header and the Ethernet header
@@ -33,7 +33,7 @@ class Switch(Carrier):
 
     def __init__(self, hosts: Mapping[str, str]) -> None:
         self._prefixes = namespaces.create(hosts)
-        super().__init__(Conditions())
+        super().__init__(ActiveFaults())
         self._names = {socket.inet_aton(host): name for name, host in hosts.items()}
         self._ports = {name: _open(name) for name in hosts}
         # For each cut link, the last TCP segment of each connection, with and without data

@@ -23,7 +23,7 @@ from raftlab.clusters.kubernetes.pod_logs import read_runs
 from raftlab.clusters.kubernetes.pod_states import POLL_S, START_S, get_pods
 from raftlab.clusters.kubernetes.release import Release
 from raftlab.servers.manifests.inspection import mapping_at, may_be_custom
-from raftlab.servers.manifests.rendering import Manifest, installed_by_helm, objects_of
+from raftlab.servers.manifests.rendering import RenderedManifest, installed_by_helm, objects_of
 from raftlab.servers.own_deployment.charts import BY_THE_LAB, Charts, HelmError, adopt
 from raftlab.servers.pods.node_pods import workload_of
 
@@ -48,10 +48,12 @@ SEE_TERMINAL = "The terminal shows the whole message."
 THEIRS = "--selector=app.kubernetes.io/managed-by!=raftlab"
 
 
-class Applied:
+class AppliedObjects:
     """The objects of the manifests, as kubectl reads them. `pods` and `service` are as in the server file."""
 
-    def __init__(self, release: Release, manifests: Sequence[Manifest], pods: str = "", service: str = "") -> None:
+    def __init__(
+        self, release: Release, manifests: Sequence[RenderedManifest], pods: str = "", service: str = ""
+    ) -> None:
         self.release = release
         self._pods, self._service = pods, service.partition(":")[0]
         self._has_custom_kinds = any(map(may_be_custom, objects_of(manifests)))
@@ -70,7 +72,7 @@ class Applied:
         in_charts = objects_of(manifest for manifest in manifests if manifest.release)
         self.clients = [*self._held_back, *filter(_is_client, in_charts)]
 
-    def _as_json(self, manifest: Manifest) -> list[Object]:
+    def _as_json(self, manifest: RenderedManifest) -> list[Object]:
         """Parsers of YAML disagree about values such as 1e3, so kubectl reads what it will apply."""
         options = ("--dry-run=client", "--validate=false", "-ojson", "--filename=-")
         try:

@@ -11,7 +11,7 @@ from raftlab.clusters.kubernetes import helm
 from raftlab.clusters.kubernetes.pod_states import POLL_S
 from raftlab.clusters.kubernetes.release import Release
 from raftlab.servers.manifests.inspection import mapping_at
-from raftlab.servers.manifests.rendering import Manifest
+from raftlab.servers.manifests.rendering import RenderedManifest
 
 HOOK_S = 240.0  # less than the lab waits for the nodes, so that Helm names a hook that never ends
 BY_THE_LAB = "installed-by=raftlab"  # a label of Helm's record of a release
@@ -27,7 +27,7 @@ class HelmError(Exception):
 class Charts:
     """The charts among the manifests. Helm installs them one after another."""
 
-    def __init__(self, release: Release, manifests: Sequence[Manifest]) -> None:
+    def __init__(self, release: Release, manifests: Sequence[RenderedManifest]) -> None:
         self._release = release
         self._waiting = [manifest for manifest in manifests if manifest.release]
         self._helm: subprocess.Popen[bytes] | None = None
@@ -69,7 +69,7 @@ class Charts:
             self._helm.kill()
             self._helm.communicate()
 
-    def _start(self, chart: Manifest) -> subprocess.Popen[bytes]:
+    def _start(self, chart: RenderedManifest) -> subprocess.Popen[bytes]:
         # No --wait: Helm would hold back a post-install Job until the nodes are ready, and they may need that Job.
         options = (f"--timeout={HOOK_S:g}s", f"--labels={BY_THE_LAB}")
         command = helm.command(self._release, "install", *options, *chart.helm_arguments)

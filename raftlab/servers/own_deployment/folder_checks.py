@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from raftlab.clusters.kubernetes.objects import name_of
 from raftlab.servers.manifests.inspection import count_nodes, find_nodes, namespace_of
-from raftlab.servers.manifests.rendering import Manifest, objects_of, render_all
+from raftlab.servers.manifests.rendering import RenderedManifest, objects_of, render_all
 from raftlab.servers.pods.client_files import client_files
 from raftlab.servers.pods.kind_cluster import parse_reference
 from raftlab.servers.pods.lab_pods import require_linux
@@ -13,15 +13,15 @@ from raftlab.servers.server_yaml.reading import read_running
 from raftlab.servers.server_yaml.server_format import RunningServer
 
 
-class Deployment(NamedTuple):
+class FolderContents(NamedTuple):
     """What a folder would deploy."""
 
     server: RunningServer
-    manifests: list[Manifest]
+    manifests: list[RenderedManifest]
     nodes: int
 
 
-def read_deployment(file: Path) -> Deployment:
+def read_deployment(file: Path) -> FolderContents:
     """Read a server file with `manifests`, and the files that it names. Raises SettingsError."""
     server = read_running(file)
     manifests = render_all(server, file.parent)
@@ -38,4 +38,4 @@ def read_deployment(file: Path) -> Deployment:
         parse_reference(name)
     client_files(server, file.parent)
     require_linux()
-    return Deployment(server, manifests, nodes)
+    return FolderContents(server, manifests, nodes)

@@ -16,10 +16,10 @@ from raftlab.clusters.kubernetes.objects import Object, containers_of, name_of
 from raftlab.clusters.kubernetes.pod_logs import log_text
 from raftlab.experiments.judging.recovery import Recovery
 from raftlab.experiments.plan.experiment_format import Experiment, Step
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.experiments.platform import ServerFailedError
-from raftlab.experiments.show import Row
-from raftlab.servers.own_deployment.applying import Applied, only_allowed_fields
+from raftlab.experiments.show import ResultRow
+from raftlab.servers.own_deployment.applying import AppliedObjects, only_allowed_fields
 from raftlab.servers.own_deployment.rolling_update import RollingUpdate, obstacle, read_workloads
 from raftlab.servers.own_deployment.stages import ALL_DELETED, ROLLING_UPDATE, THROUGH_SERVICE
 from raftlab.servers.platforms.server_platform import RunningPods
@@ -83,7 +83,7 @@ class DeployedPods(RunningPods):
 
     _update: RollingUpdate | None = None  # set during its stage
 
-    def __init__(self, file: Path, server: RunningServer, applied: Applied) -> None:
+    def __init__(self, file: Path, server: RunningServer, applied: AppliedObjects) -> None:
         super().__init__(server=file, context=applied.release.context)
         self._server, self._applied = server, applied
         self.pod_names = [name_of(pod) for pod in self._pods().values()]
@@ -153,7 +153,7 @@ class DeployedPods(RunningPods):
             self._update = RollingUpdate(cluster, self._applied.release, self._server, self.now_s)
             self.injectors = (self._update,)
 
-    def end(self, fault: Fault) -> None:
+    def end(self, fault: TargetedFault) -> None:
         """Record a rolling update as one restart for each node, so that the timeline shows when each was away."""
         super().end(fault)
         if self._update and self._update.away:
@@ -238,7 +238,7 @@ class DeployedPods(RunningPods):
         done = {op.op for op in self.seen().operations if op.result == "ok" and op.node.startswith(SERVICE)}
         return [kind for op, kind in (("put", "write"), ("get", "read")) if op not in done]
 
-    def may_continue_after(self, row: Row) -> bool:
+    def may_continue_after(self, row: ResultRow) -> bool:
         """Whether the next stage should run although this one did not pass.
 
         While the cluster works, neither a doubt nor a stale read may hide a lost write in a later stage.
@@ -246,11 +246,11 @@ class DeployedPods(RunningPods):
         has_only_doubts = row.status == "inconclusive" and bool(row.folder) and self._recovery.status == "passed"
         return has_only_doubts or self.has_only_stale_reads(row)
 
-    def has_only_stale_reads(self, row: Row) -> bool:
+    def has_only_stale_reads(self, row: ResultRow) -> bool:
         """Whether the stage failed, but left the cluster intact."""
         return _are_stale_reads(row.findings) and self._recovery.status == "passed"
 
-    def measurements(self, row: Row) -> list[str]:
+    def measurements(self, row: ResultRow) -> list[str]:
         """What a stage has shown besides its result."""
         if not (self._update and row.folder and self.histories):
             return []
@@ -259,7 +259,7 @@ class DeployedPods(RunningPods):
         losses = [f"{counted(len(lost), 'key')} lost acknowledged writes, which `in_memory` allows."] if lost else []
         return [*self._update.describe(self.histories.operations), *losses]
 
-    def causes(self, row: Row) -> list[str]:
+    def causes(self, row: ResultRow) -> list[str]:
         """What Kubernetes knows about a stage that did not pass."""
         nodes = pods_by_node(self._applied.release, self._server)
         names = {f"pod/{name_of(pod)}" for pods in nodes.values() for pod in pods}

@@ -11,7 +11,7 @@ from raftlab.base.history import Operation
 from raftlab.clusters.evidence.allowed import allowed_fields
 from raftlab.clusters.kubernetes.objects import Object, field_of, is_ready
 from raftlab.clusters.kubernetes.release import Release
-from raftlab.experiments.plan.targets import Effect, Fault
+from raftlab.experiments.plan.targets import Effect, TargetedFault
 from raftlab.servers.pods.node_pods import current_pods, is_terminating, pods_by_node, uids_of, workload_of
 from raftlab.servers.pods.running_server import RunningCluster
 from raftlab.servers.server_yaml.server_format import RunningServer
@@ -50,7 +50,7 @@ class RollingUpdate:
         self.away: dict[str, Span] = {}  # from the end of a node's old pod to the first response of its new one
         self._moved_s: dict[str, float] = {}  # when the node's clients got the new address
 
-    def begin(self, fault: Fault) -> str:
+    def begin(self, fault: TargetedFault) -> str:
         """Perform the rolling update, and return once it has finished or is stuck."""
         self.began_s = fault.at_s
         self._cluster.clients.watch_nodes()
@@ -66,7 +66,7 @@ class RollingUpdate:
             self._observe()
         return ""
 
-    def end(self, fault: Fault) -> Effect:  # noqa: ARG002
+    def end(self, fault: TargetedFault) -> Effect:  # noqa: ARG002
         return self._effect
 
     def _wait_for_rollout(self, name: str, workload: Object) -> str:

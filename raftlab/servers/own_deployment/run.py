@@ -13,9 +13,9 @@ from raftlab.clusters.kubernetes.release import announce_target
 from raftlab.experiments import run_folder
 from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.experiments.runner import Runner
-from raftlab.experiments.show import NOT_RUN, Row, overall
+from raftlab.experiments.show import NOT_RUN, ResultRow, overall
 from raftlab.servers.own_deployment import their_client
-from raftlab.servers.own_deployment.applying import Applied, RejectedManifestError
+from raftlab.servers.own_deployment.applying import AppliedObjects, RejectedManifestError
 from raftlab.servers.own_deployment.folder_checks import read_deployment
 from raftlab.servers.own_deployment.pods import DeployedPods
 from raftlab.servers.own_deployment.stages import ROLLING_UPDATE, stages
@@ -34,7 +34,7 @@ class _StoppedError(Exception):
 class DeploymentRun:
     """One run for a server file with `manifests`. Raises SettingsError, before any change, if the files are invalid."""
 
-    def __init__(self, file: Path, context: str, rows: list[Row], untested: list[str]) -> None:
+    def __init__(self, file: Path, context: str, rows: list[ResultRow], untested: list[str]) -> None:
         self._file, self._rows, self._untested = file, rows, untested
         self._server, self._manifests, self._count = read_deployment(file)
         self._release = own_release(file, self._server, context)
@@ -51,12 +51,12 @@ class DeploymentRun:
         with suppress(_StoppedError):
             self._build()
             with self._step("nodes"):
-                applied = Applied(self._release, self._manifests, self._server.pods, self._server.service)
+                applied = AppliedObjects(self._release, self._manifests, self._server.pods, self._server.service)
                 self._deploy_and_test(applied, seed, limit_s)
 
         done = {row.name for row in self._rows}
         why = "An earlier step did not pass."
-        self._rows += [Row(stage.name, NOT_RUN, why) for stage in self._stages if stage.name not in done]
+        self._rows += [ResultRow(stage.name, NOT_RUN, why) for stage in self._stages if stage.name not in done]
 
         write_summary(self._folder, self._rows, self._untested, self._repeat)
         show_summary(self._rows, self._untested)
@@ -76,7 +76,7 @@ class DeploymentRun:
         except RaftLabError as error:
             is_final = isinstance(error, DeploymentError) and not error.findings[0].may_heal
             is_proven = is_final or isinstance(error, RejectedManifestError)
-            self._rows.append(Row(name, "failed" if is_proven else "inconclusive", str(error)))
+            self._rows.append(ResultRow(name, "failed" if is_proven else "inconclusive", str(error)))
             raise _StoppedError from None
 
     def _build(self) -> None:
@@ -92,9 +92,9 @@ class DeploymentRun:
                 done = "built and loaded" if is_built else "loaded"
                 said.append(f"{name} is {done if has_changed else 'unchanged'}.")
         if said:
-            self._rows.append(Row("images", "passed", " ".join(said)))
+            self._rows.append(ResultRow("images", "passed", " ".join(said)))
 
-    def _deploy_and_test(self, applied: Applied, seed: int, limit_s: float | None) -> None:
+    def _deploy_and_test(self, applied: AppliedObjects, seed: int, limit_s: float | None) -> None:
         sources = ", ".join(manifest.source for manifest in self._manifests)
         click.echo(f"Applying {sources} in the namespace {self._release.namespace} …")
         saved: list[str] = []  # the nodes, whose later output is in the stages' folders
@@ -102,7 +102,7 @@ class DeploymentRun:
             start_nodes(applied, self._server, self._count)
             with DeployedPods(self._file, self._server, applied) as platform:
                 platform.wait_until_listening()
-                self._rows.append(Row("nodes", "passed", f"{self._count} pods listen on {self._ports()}."))
+                self._rows.append(ResultRow("nodes", "passed", f"{self._count} pods listen on {self._ports()}."))
 
                 self._run_their_client(applied)
                 applied.save_logs(self._folder / LOGS)
@@ -124,13 +124,13 @@ class DeploymentRun:
         port = self._server.port
         return f"the ports {listed([*map(str, port.values())])}" if isinstance(port, dict) else f"port {port}"
 
-    def _run_their_client(self, applied: Applied) -> None:
+    def _run_their_client(self, applied: AppliedObjects) -> None:
         if applied.clients:
             click.echo(f"Running your client, for up to {their_client.CLIENT_S:g} s …\n")
         with self._step(their_client.STEP):
             result = their_client.run_client(applied)
 
-        if isinstance(result, Row):
+        if isinstance(result, ResultRow):
             self._rows.append(result)
         else:
             self._untested.append(result)

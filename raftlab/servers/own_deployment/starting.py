@@ -10,13 +10,13 @@ from raft_zmq.errors import RaftLabError
 from raftlab.clusters.kubernetes.diagnosis.watching import PodsError
 from raftlab.clusters.kubernetes.objects import field_of
 from raftlab.clusters.kubernetes.pod_states import START_S
-from raftlab.servers.own_deployment.applying import Applied
+from raftlab.servers.own_deployment.applying import AppliedObjects
 from raftlab.servers.pods.node_pods import pods_by_node
 from raftlab.servers.server_yaml.server_format import RunningServer
 from raftlab.verdict.times import to_unix_s
 
 
-def start_nodes(applied: Applied, server: RunningServer, count: int) -> None:
+def start_nodes(applied: AppliedObjects, server: RunningServer, count: int) -> None:
     """Apply the manifests, and wait until all nodes are ready. Raises RaftLabError."""
     until_s = time.monotonic() + max(START_S, count * server.start_timeout_s)
     wait: Callable[[str, int, float], None] = applied.start_nodes
@@ -40,7 +40,7 @@ def start_nodes(applied: Applied, server: RunningServer, count: int) -> None:
                 ) from None
 
 
-def _unready_s(applied: Applied, server: RunningServer) -> Iterator[float]:
+def _unready_s(applied: AppliedObjects, server: RunningServer) -> Iterator[float]:
     """The time since the start of each container that is not ready. A restart does not reset it."""
     for pod, *_ in pods_by_node(applied.release, server).values():
         for status in pod["status"].get("containerStatuses", ()):

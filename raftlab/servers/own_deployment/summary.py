@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 import msgspec
 
-from raftlab.experiments.show import NOT_RUN, Row, fill, overall
+from raftlab.experiments.show import NOT_RUN, ResultRow, fill, overall
 from raftlab.verdict.command import VERDICT_FILE
 from raftlab.verdict.explaining.situations import WITHOUT_FAULTS
 from raftlab.verdict.reading.gather import REPORT_FILE, gather
@@ -19,7 +19,7 @@ LOGS = "logs"
 MARKUP = re.compile(r"(?m)^`{3,}\w*\n?|^<details><summary>|</summary>$|^</details>$")  # of a row's evidence
 
 
-def show_summary(rows: Sequence[Row], untested: Sequence[str]) -> None:
+def show_summary(rows: Sequence[ResultRow], untested: Sequence[str]) -> None:
     for row in rows:
         click.echo(f"{row.status:<13}{row.name}")
         for line in row.why.splitlines() if row.status != NOT_RUN else ():
@@ -30,7 +30,7 @@ def show_summary(rows: Sequence[Row], untested: Sequence[str]) -> None:
         click.echo(fill(text, "Not tested: ", indent=2))
 
 
-def write_summary(folder: Path, rows: Sequence[Row], untested: Sequence[str], repeat: str) -> None:
+def write_summary(folder: Path, rows: Sequence[ResultRow], untested: Sequence[str], repeat: str) -> None:
     result = overall(rows)
     told = {row.name: story for row in rows if row.folder and (story := _story_of(Path(row.folder)))}
     html = page.fill(

@@ -6,15 +6,15 @@ from raft_zmq.waiting import wait
 from raftlab.clusters.kubernetes.diagnosis.finding import target_of
 from raftlab.clusters.kubernetes.objects import Object, field_of, labels_of, name_of
 from raftlab.clusters.kubernetes.pod_states import get_pods
-from raftlab.experiments.show import Row
-from raftlab.servers.own_deployment.applying import THEIRS, Applied
+from raftlab.experiments.show import ResultRow
+from raftlab.servers.own_deployment.applying import THEIRS, AppliedObjects
 
 STEP = "your-client"
 CLIENT_S = 30.0
 POLL_S = 1.0
 
 
-def run_client(applied: Applied) -> Row | str:
+def run_client(applied: AppliedObjects) -> ResultRow | str:
     """Start the user's client pods, and wait for them. Returns their result, or a sentence on why there is none."""
     if not applied.clients:
         return "your client: the manifests have no client Pod or Job"
@@ -26,19 +26,19 @@ def run_client(applied: Applied) -> Row | str:
     unfinished = {target_of(client): pods for client, pods in groups if not _has_succeeded(client, pods)}
     succeeded = ", ".join(name for name in map(target_of, applied.clients) if name not in unfinished)
     if not unfinished:
-        return Row(STEP, "passed", f"{succeeded} exited with code 0.")
+        return ResultRow(STEP, "passed", f"{succeeded} exited with code 0.")
 
     targets = {target_of(pod) for pods in unfinished.values() for pod in pods}
     problems = [found.sentence() for found in applied.diagnose() if found.target in targets]
     failed = ", ".join(name for name, pods in unfinished.items() if "Failed" in _phases(pods))
     if problems or failed:
-        return Row(STEP, "inconclusive", problems[0] if problems else f"{failed} failed. Read its log.")
+        return ResultRow(STEP, "inconclusive", problems[0] if problems else f"{failed} failed. Read its log.")
 
     running = f"your client: {', '.join(unfinished)} had not finished after {CLIENT_S:g} s, so only its log is saved"
     return f"{running}. {succeeded} exited with code 0" if succeeded else running
 
 
-def _pods_by_client(applied: Applied) -> Iterator[tuple[Object, list[Object]]]:
+def _pods_by_client(applied: AppliedObjects) -> Iterator[tuple[Object, list[Object]]]:
     pods = get_pods(applied.release, THEIRS)
     for client in applied.clients:
         if client["kind"] == "Job":

@@ -9,10 +9,10 @@ from contextlib import ExitStack
 from typing import NamedTuple, Protocol
 
 from raftlab.experiments import run_folder
-from raftlab.experiments.judging.recovery import Recovery, Responses
+from raftlab.experiments.judging.recovery import NodeResponses, Recovery
 from raftlab.experiments.plan.experiment_format import Experiment, Step
 from raftlab.experiments.platform import Injector
-from raftlab.servers.cluster import Cluster
+from raftlab.servers.cluster import ServerCluster
 from raftlab.servers.server_yaml.server_format import Behavior
 from raftlab.servers.smoke_test.first_operations import Trial
 from raftlab.verdict.facts import Primary
@@ -55,14 +55,14 @@ class Deployment(Protocol):
     def open(self, cleanup: ExitStack) -> None:
         """Prepare anything that all of the command's clusters need, such as an image."""
 
-    def start(self, count: int) -> Cluster:
+    def start(self, count: int) -> ServerCluster:
         """Start the clients and the fault injection helpers, but not the nodes."""
 
-    def injectors(self, cluster: Cluster, trial: Trial) -> Sequence[Injector]:
+    def injectors(self, cluster: ServerCluster, trial: Trial) -> Sequence[Injector]:
         """Return the injectors for a cluster that has passed its smoke test."""
 
     def wipes(self, action: str) -> bool:
         """Whether nodes restart without data after this action."""
 
-    def check_recovery(self, seen: Responses) -> Recovery:
+    def check_recovery(self, seen: NodeResponses) -> Recovery:
         """Whether the server has recovered."""

@@ -15,13 +15,13 @@ from raftlab.experiments.fault_injectors import DiskFaults, ProcessFaults
 from raftlab.experiments.judging import recovery
 from raftlab.experiments.plan.experiment_format import Experiment, Step
 from raftlab.experiments.platform import Injector
-from raftlab.servers.cluster import Cluster, local_cluster
+from raftlab.servers.cluster import ServerCluster, local_cluster
 from raftlab.servers.manifests.inspection import read_settings
 from raftlab.servers.network.choice import NetworkChoice
 from raftlab.servers.network.injector import NetworkFaults
 from raftlab.servers.platforms.deployment import DATA, Deployment, Pace
 from raftlab.servers.pods import generated_objects
-from raftlab.servers.pods.generated_objects import Pod
+from raftlab.servers.pods.generated_objects import PodBasics
 from raftlab.servers.pods.image import find_registry, provide
 from raftlab.servers.pods.started_server import PodCluster
 from raftlab.servers.server_yaml.reading import read_server
@@ -102,9 +102,9 @@ class DescribedServer(Deployment):
         """Do nothing: no confirmation is needed, because the lab owns the nodes."""
 
     @abstractmethod
-    def start(self, count: int) -> Cluster: ...
+    def start(self, count: int) -> ServerCluster: ...
 
-    def injectors(self, cluster: Cluster, trial: Trial) -> Sequence[Injector]:
+    def injectors(self, cluster: ServerCluster, trial: Trial) -> Sequence[Injector]:
         assert cluster.proxy
         self._carries_messages = trial.uses_proxy
         processes = cluster.control, cluster.restart
@@ -113,7 +113,7 @@ class DescribedServer(Deployment):
     def wipes(self, action: str) -> bool:
         return action_named(action).wipes or (self._server.in_memory and action_named(action).ends_process)
 
-    def check_recovery(self, seen: recovery.Responses) -> recovery.Recovery:
+    def check_recovery(self, seen: recovery.NodeResponses) -> recovery.Recovery:
         return recovery.of_processes(seen)
 
 
@@ -137,7 +137,7 @@ class ServerProcesses(DescribedServer):
     def open(self, cleanup: ExitStack) -> None:  # noqa: ARG002
         click.echo(self._network)
 
-    def start(self, count: int) -> Cluster:
+    def start(self, count: int) -> ServerCluster:
         return local_cluster(self._server, self._home, count, self._data / os.urandom(4).hex(), self._network)
 
 
@@ -154,8 +154,8 @@ class ServerPods(DescribedServer):
         settings = read_settings(self._home / self._server.manifest) if self._server.manifest else ({}, {})
         registry = find_registry(self._release.context, self._registry)
         announce_target(self._release, f"StatefulSet {generated_objects.NAME}")
-        self._pod = Pod(provide(self._server, self._home, registry), registry.lab_image, *settings)
+        self._pod = PodBasics(provide(self._server, self._home, registry), registry.lab_image, *settings)
 
-    def start(self, count: int) -> Cluster:
+    def start(self, count: int) -> ServerCluster:
         click.echo(f"Starting {count} pods with the image {self._pod.image}")
         return PodCluster(self._server, count, self._pod, self._release)

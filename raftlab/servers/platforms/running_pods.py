@@ -15,9 +15,9 @@ from raftlab.clusters.kubernetes.objects import Object
 from raftlab.clusters.kubernetes.release import Release, announce_target
 from raftlab.experiments.judging import recovery
 from raftlab.experiments.plan.experiment_format import SHAPES, Experiment, Step, seconds
-from raftlab.experiments.plan.targets import Effect, Fault
+from raftlab.experiments.plan.targets import Effect, TargetedFault
 from raftlab.experiments.platform import Injector
-from raftlab.servers.cluster import Cluster
+from raftlab.servers.cluster import ServerCluster
 from raftlab.servers.platforms.deployment import DATA, Deployment, Pace
 from raftlab.servers.platforms.described_server import lacked, not_tested
 from raftlab.servers.pods import network_policies
@@ -78,7 +78,7 @@ class PodFaults:
     def __init__(self, cluster: RunningCluster) -> None:
         self._cluster = cluster
 
-    def begin(self, fault: Fault) -> str:
+    def begin(self, fault: TargetedFault) -> str:
         action = cast(PodAction, fault.step.action)
         nodes = fault.nodes
         planned_s = seconds(fault.step.duration)
@@ -95,7 +95,7 @@ class PodFaults:
             case _:
                 assert_never(action)
 
-    def end(self, fault: Fault) -> Effect:
+    def end(self, fault: TargetedFault) -> Effect:
         """Wait until deleted pods are back, or clear the fault."""
         action = fault.step.action
         names = listed(fault.nodes)
@@ -117,7 +117,7 @@ _NAMES = {"pause": "pause", "partition": "cut"}  # as named in clusters/kubernet
 _DID = {"pause": "suspended all processes in {}", "partition": "only clients could reach {}"}
 
 
-def _reachable(fault: Fault, name: str) -> list[str]:
+def _reachable(fault: TargetedFault, name: str) -> list[str]:
     """The fault's other pods that are on the same side of the partition."""
     return [node for node in fault.nodes if node != name and (name, node) not in fault.links]
 
@@ -264,18 +264,18 @@ class RunningDatabase(Deployment):
     def open(self, cleanup: ExitStack) -> None:
         cleanup.enter_context(self._guests)
 
-    def start(self, count: int) -> Cluster:  # noqa: ARG002
+    def start(self, count: int) -> ServerCluster:  # noqa: ARG002
         click.echo("Starting the clients …")
         folder = DATA / os.urandom(4).hex()
         return RunningCluster(self._file, self._guests, self._release, folder, self._means)
 
-    def injectors(self, cluster: Cluster, trial: Trial) -> Sequence[Injector]:  # noqa: ARG002
+    def injectors(self, cluster: ServerCluster, trial: Trial) -> Sequence[Injector]:  # noqa: ARG002
         assert isinstance(cluster, RunningCluster)
         return (PodFaults(cluster),)
 
     def wipes(self, action: str) -> bool:
         return action_named(action).wipes
 
-    def check_recovery(self, seen: recovery.Responses) -> recovery.Recovery:
+    def check_recovery(self, seen: recovery.NodeResponses) -> recovery.Recovery:
         self._damage = recovery.damage(seen)
         return recovery.of_processes(seen) if seen.exit_codes else recovery.of_pods(seen)

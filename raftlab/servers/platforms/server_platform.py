@@ -16,13 +16,13 @@ from raftlab.experiments import run_folder
 from raftlab.experiments.fault_injectors import breaks_disks
 from raftlab.experiments.judging.expectations import Evidence, Result
 from raftlab.experiments.judging.judge import verdict
-from raftlab.experiments.judging.recovery import Responses, with_primaries
-from raftlab.experiments.judging.situations import Limits, Seen, find_installs, primaries
+from raftlab.experiments.judging.recovery import NodeResponses, with_primaries
+from raftlab.experiments.judging.situations import Limits, Observations, find_installs, primaries
 from raftlab.experiments.plan.experiment_format import Experiment, Step, seconds
-from raftlab.experiments.plan.targets import FORWARD_S, Effect, Fault, find_leader, links
+from raftlab.experiments.plan.targets import FORWARD_S, Effect, TargetedFault, find_leader, links
 from raftlab.experiments.platform import CONTROL, LivePlatform
 from raftlab.experiments.steps import POLL_S
-from raftlab.servers.cluster import Cluster
+from raftlab.servers.cluster import ServerCluster
 from raftlab.servers.network.faults import Carrier
 from raftlab.servers.network.injector import NetworkFaults
 from raftlab.servers.platforms.deployment import Deployment
@@ -45,7 +45,7 @@ NAME_LEADER = "In server.yaml, set `leader`, or add `lacks: [leader]` if the ser
 class ServerPlatform(LivePlatform):
     """Runs the phases of an experiment on any deployment. Experiments share a cluster as long as they pass."""
 
-    _cluster: Cluster | None = None
+    _cluster: ServerCluster | None = None
     _proxy: Carrier | None = None  # set if the nodes communicate through the switch or the proxy
     _forwards = False  # followers also acknowledge writes
     _is_intact = True  # whether the cluster can be reused
@@ -125,7 +125,7 @@ class ServerPlatform(LivePlatform):
         # Allowed after a fault that terminates processes
         self._start_s = START_FACTOR * cluster.start_s + self._pace.restart_s
 
-    def _provide_cluster(self, experiment: Experiment) -> Cluster:
+    def _provide_cluster(self, experiment: Experiment) -> ServerCluster:
         """Reuse the previous experiment's cluster, or start a new one if it is broken or unsuitable."""
         needed = experiment.nodes, breaks_disks(experiment)
         if self._cluster and self._is_intact and (len(self._cluster.names), self._cluster.has_watched_disks) == needed:
@@ -231,7 +231,7 @@ class ServerPlatform(LivePlatform):
         """The latencies of recent writes, keyed by the node that acknowledged them."""
         return self._clients.writes(self.now_s() - within_s)
 
-    def begin(self, fault: Fault) -> None:
+    def begin(self, fault: TargetedFault) -> None:
         needs_leader = fault.step.target in ("follower", "minority", "majority")
         if fault.step.target == "leader" or (needs_leader and self._led.state == "unknown"):
             fault.effect = self._led
@@ -257,8 +257,8 @@ class ServerPlatform(LivePlatform):
     def history_since(self, offset_bytes: int) -> str:
         return self._clients.history_since(offset_bytes)
 
-    def seen(self) -> Seen:
-        return Seen(self.recent_operations(), None, limits=self.limits)
+    def seen(self) -> Observations:
+        return Observations(self.recent_operations(), None, limits=self.limits)
 
     def probe(self, node_id: str) -> None:
         self._clients.read_newest(node_id)
@@ -270,7 +270,7 @@ class ServerPlatform(LivePlatform):
         if "old_leader_read" in self.experiment.situations:
             self._clients.connect_probes()
 
-    def end(self, fault: Fault) -> None:
+    def end(self, fault: TargetedFault) -> None:
         """Clear the fault. A fault that started late also ends late."""
         self.wait_until(fault.at_s + seconds(fault.step.duration))
         if fault.step.until == "backlog":
@@ -281,7 +281,7 @@ class ServerPlatform(LivePlatform):
                     break
         super().end(fault)
 
-    def _others_wrote_s(self, fault: Fault, since_s: float) -> float:
+    def _others_wrote_s(self, fault: TargetedFault, since_s: float) -> float:
         """When an unaffected node last acknowledged a write; 0 if none has since `since_s`."""
         others = (
             at_s for name, at_s in self._clients.acknowledged().items() if name not in fault.nodes and at_s > since_s
@@ -322,11 +322,11 @@ class ServerPlatform(LivePlatform):
         self._clients.probe(self._responses().silent)
         return self._responses().is_complete
 
-    def _responses(self) -> Responses:
+    def _responses(self) -> NodeResponses:
         responded_s = self._clients.answered()
         wipes = (fault for fault in self.faults if self._deployment.wipes(fault.step.action))
         wiped_s = {name: fault.end_s for fault in wipes for name in fault.nodes}
-        return Responses(
+        return NodeResponses(
             self.now_s(),
             self._ended_s,
             self._asked_s,

@@ -33,7 +33,7 @@ RESTRICTED_POD = {
 RESTRICTED_CONTAINER = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
 
 
-class Pod(NamedTuple):
+class PodBasics(NamedTuple):
     """What all pods have in common: their images, and settings from the user's manifest."""
 
     image: str
@@ -41,14 +41,14 @@ class Pod(NamedTuple):
     settings: Object
     container: Object
 
-    def restricted(self) -> Pod:
+    def restricted(self) -> PodBasics:
         """Adapt the pod to the `restricted` Pod Security level. The user's manifest can override the user ID."""
         return self._replace(
             settings=_with_defaults(self.settings, RESTRICTED_POD),
             container=_with_defaults(self.container, RESTRICTED_CONTAINER),
         )
 
-    def with_cpu_request(self) -> Pod:
+    def with_cpu_request(self) -> PodBasics:
         """Return the pod with a default CPU request, unless it has its own request or limit.
 
         Without a CPU request, a server starves on a busy machine, and cannot keep a leader.
@@ -61,7 +61,7 @@ class Pod(NamedTuple):
         return self._replace(container={**self.container, "resources": {**resources, "requests": requests}})
 
 
-def clients_job(common: Pod) -> Object:
+def clients_job(common: PodBasics) -> Object:
     """The Job that runs the clients and owns all other objects."""
     container = {
         "name": NAME,
@@ -91,7 +91,7 @@ def service(owner: Object) -> Object:
     return _object("v1", "Service", NAME, spec, owner)
 
 
-def stateful_set(common: Pod, count: int, owner: Object) -> Object:
+def stateful_set(common: PodBasics, count: int, owner: Object) -> Object:
     """The nodes. Each pod waits until the lab starts the server in it (`node_process.py`)."""
     container = {
         "name": NAME,
@@ -113,7 +113,7 @@ def stateful_set(common: Pod, count: int, owner: Object) -> Object:
     return _object("apps/v1", "StatefulSet", NAME, spec, owner)
 
 
-def _pod(common: Pod, container: Object, volumes: list[Object]) -> Object:
+def _pod(common: PodBasics, container: Object, volumes: list[Object]) -> Object:
     """A pod with the user's image, into which the lab copies its own Python."""
     settings, own = common.settings, common.container
     mount = {"name": "raftlab", "mountPath": LAB}

@@ -34,7 +34,7 @@ BUILDER = {
 LAB_REGISTRY_INSIDE = "localhost:5001"  # valid in every cluster of the lab
 
 
-class Registry(NamedTuple):
+class ImageRegistry(NamedTuple):
     """A registry's address from outside and from inside the cluster."""
 
     address: str
@@ -47,10 +47,10 @@ class Registry(NamedTuple):
         return f"{self.inside}/raft-zmq-client:{version.release()}"
 
 
-def find_registry(context: str, address: str) -> Registry:
+def find_registry(context: str, address: str) -> ImageRegistry:
     """The given registry, or the lab's registry on kind. Raises SettingsError if there is neither."""
     if context and address:
-        return Registry(address, address, os.environ.get(PLATFORM, ""))
+        return ImageRegistry(address, address, os.environ.get(PLATFORM, ""))
     if not context or context != lab_context():
         raise SettingsError(
             "This directory has no lab on kind. Create it with `make lab`. To use another cluster, run `make "
@@ -58,10 +58,10 @@ def find_registry(context: str, address: str) -> Registry:
         )
     container = f"{context.removeprefix('kind-')}-registry"
     port = run_tool(["docker", "inspect", '--format={{index .Config.Labels "raft-zmq.port"}}', container]).strip()
-    return Registry(f"localhost:{port}", LAB_REGISTRY_INSIDE)
+    return ImageRegistry(f"localhost:{port}", LAB_REGISTRY_INSIDE)
 
 
-def provide(server: ServerDescription, home: Path, registry: Registry) -> str:
+def provide(server: ServerDescription, home: Path, registry: ImageRegistry) -> str:
     """The server image's name inside the cluster. Builds and pushes the image unless server.yaml specifies one."""
     if server.image:
         return server.image

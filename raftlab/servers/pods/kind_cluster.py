@@ -24,7 +24,7 @@ TAG = re.compile(r"\w[\w.-]*", re.ASCII)
 REGISTRY = re.compile(r"[a-zA-Z0-9][a-zA-Z0-9.-]*(:\d+)?")
 
 
-class Reference(NamedTuple):
+class ImageReference(NamedTuple):
     """An image's full name, as containerd stores it."""
 
     registry: str
@@ -35,7 +35,7 @@ class Reference(NamedTuple):
         return f"{self.registry}/{self.path}:{self.tag}"
 
 
-def parse_reference(name: str) -> Reference:
+def parse_reference(name: str) -> ImageReference:
     """Complete a name as Docker does. Raises SettingsError."""
     first, slash, rest = name.partition("/")
     has_registry = slash and (first == "localhost" or "." in first or ":" in first)
@@ -49,7 +49,7 @@ def parse_reference(name: str) -> Reference:
         )
 
     is_official = registry == DOCKER_HUB and "/" not in path
-    return Reference(registry, f"library/{path}" if is_official else path, tag or "latest")
+    return ImageReference(registry, f"library/{path}" if is_official else path, tag or "latest")
 
 
 def own_release(file: Path, server: RunningServer, context: str) -> Release:
@@ -100,7 +100,7 @@ def _build_arguments(image: Image, home: Path) -> list[str]:
     ]
 
 
-def _pull(reference: Reference, cluster: str) -> None:
+def _pull(reference: ImageReference, cluster: str) -> None:
     """Pull the image from the lab's registry onto each machine of the kind cluster.
 
     With the policy Never, the kubelet would not pull the image. With IfNotPresent, it would keep an older one.

@@ -18,7 +18,7 @@ from typing import IO, Any, Self
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.clusters import programs
-from raftlab.clusters.connection import Connection, open_calls
+from raftlab.clusters.connection import RemoteProcess, open_calls
 from raftlab.clusters.kubernetes.objects import Object
 from raftlab.clusters.kubernetes.pod_states import wait_until_ready
 from raftlab.clusters.kubernetes.release import Release
@@ -64,7 +64,7 @@ class Guests:
         self._image = image or like["spec"]["containers"][0]["image"]
         self._labels = {**LABELS, INSTANCE: release.namespace}
         self._faults = release  # the namespace of the fault injection pods
-        self._calls: list[Connection] = []
+        self._calls: list[RemoteProcess] = []
         self._is_restricted = release.security_level() == "restricted"
         self._resources: Object = REQUESTS
         if QUOTA in _rejection(release, _as_pod(self._plain(()))):
@@ -141,7 +141,7 @@ class Guests:
 
     def start(
         self, name: str, module: Any, config: object, environment: Sequence[Object] = (), tls: str = ""
-    ) -> Connection:
+    ) -> RemoteProcess:
         """Run one of the lab's modules in a new unprivileged pod, and return the connection to it.
 
         `tls` is a Secret to mount into the pod.
@@ -154,11 +154,11 @@ class Guests:
             described["spec"]["containers"][0]["volumeMounts"].append(mount)
         return self._start(self._release, name, module, config, described)
 
-    def start_on(self, machine: str, name: str, module: Any, config: object) -> Connection:
+    def start_on(self, machine: str, name: str, module: Any, config: object) -> RemoteProcess:
         """Run a module in a privileged pod, which injects faults into others on the same machine."""
         return self._start(self._faults, name, module, config, self._privileged(machine))
 
-    def _start(self, place: Release, name: str, module: Any, config: object, described: Object) -> Connection:
+    def _start(self, place: Release, name: str, module: Any, config: object, described: Object) -> RemoteProcess:
         spec = {
             "backoffLimit": 0,
             "ttlSecondsAfterFinished": 0,

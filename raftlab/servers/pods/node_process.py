@@ -11,15 +11,15 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
-from raftlab.clusters.linux.sockets import Connection
-from raftlab.clusters.processes import Nodes, main
+from raftlab.clusters.linux.sockets import TcpConnection
+from raftlab.clusters.processes import NodeProcesses, main
 from raftlab.servers.server_yaml.command_files import find_files
 from raftlab.servers.server_yaml.node_commands import POD_DATA
 
 LOG = Path("/proc/1/fd/1")  # stdout of the container's first process
 
 
-class PodNode(Nodes):
+class PodNode(NodeProcesses):
     """The methods that the lab calls remotely for this pod's node."""
 
     def __init__(self, name: str) -> None:
@@ -30,7 +30,7 @@ class PodNode(Nodes):
         """Start the node of this pod."""
         return await super().start([node for node in nodes if node["name"] == self._name], watched)
 
-    def connections(self) -> dict[str, list[Connection]]:
+    def connections(self) -> dict[str, list[TcpConnection]]:
         """The connections to other pods. Connections to the proxy stay inside the pod."""
         found = super().connections()
         return {

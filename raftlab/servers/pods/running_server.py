@@ -10,14 +10,14 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raft_zmq.waiting import wait
 from raftlab.base.history import SERVICE
 from raftlab.clusters import processes
-from raftlab.clusters.connection import Connection, start_process
+from raftlab.clusters.connection import RemoteProcess, start_process
 from raftlab.clusters.kubernetes import privileged_faults
 from raftlab.clusters.kubernetes.objects import Object
 from raftlab.clusters.kubernetes.pod_logs import stream_command
 from raftlab.clusters.kubernetes.release import Release
 from raftlab.servers.clients import workload
 from raftlab.servers.clients.drivers import ERRORS
-from raftlab.servers.cluster import Cluster
+from raftlab.servers.cluster import ServerCluster
 from raftlab.servers.network.bypasses import Shortcut
 from raftlab.servers.pods.generated_objects import LAB, PYTHON
 from raftlab.servers.pods.lab_pods import Guests
@@ -41,7 +41,7 @@ GONE_S = 30.0  # a fault expires this long after the latest time at which the la
 Means = Literal["machines", "policies", "none"]
 
 
-class Database(NamedTuple):
+class KnownDatabase(NamedTuple):
     """A database with a built-in client program: its port, library, modules, and credential variables."""
 
     port: int
@@ -51,20 +51,20 @@ class Database(NamedTuple):
 
 
 DATABASES = {
-    "postgres": Database(
+    "postgres": KnownDatabase(
         5432,
         "psycopg[binary]",
         ("psycopg", "psycopg_binary"),
         (("user", "PGUSER"), ("username", "PGUSER"), ("password", "PGPASSWORD"), ("dbname", "PGDATABASE")),
     ),
-    "redis": Database(6379, "redis", ("redis",), (("username", "REDISCLI_USER"), ("password", "REDISCLI_AUTH"))),
+    "redis": KnownDatabase(6379, "redis", ("redis",), (("username", "REDISCLI_USER"), ("password", "REDISCLI_AUTH"))),
 }
 # For user-supplied client programs
 VARIABLES = (("user", "DB_USER"), ("username", "DB_USER"), ("password", "DB_PASSWORD"))
 SAME = {"valkey": "redis", "postgresql": "postgres"}
 
 
-class Pod(NamedTuple):
+class FoundPod(NamedTuple):
     """A pod's identity and location."""
 
     uid: str
@@ -72,7 +72,7 @@ class Pod(NamedTuple):
     machine: str
 
 
-def database_of(server: RunningServer) -> Database | None:
+def database_of(server: RunningServer) -> KnownDatabase | None:
     """The database, if the lab has a client program for it. Raises SettingsError if its library is not installed."""
     name = server.client if isinstance(server.client, str) else ""
     database = DATABASES.get(SAME.get(name, name))
@@ -107,11 +107,11 @@ def owners_of(pods: Iterable[Object]) -> set[str]:
     return {str(owner["kind"]) for pod in pods for owner in pod["metadata"].get("ownerReferences", ())}
 
 
-def _identify(pod: Object) -> Pod:
-    return Pod(pod["metadata"]["uid"], pod["status"].get("podIP", ""), pod["spec"].get("nodeName", ""))
+def _identify(pod: Object) -> FoundPod:
+    return FoundPod(pod["metadata"]["uid"], pod["status"].get("podIP", ""), pod["spec"].get("nodeName", ""))
 
 
-class RunningCluster(Cluster):
+class RunningCluster(ServerCluster):
     """The server's pods, the client pod, and the fault injection mechanism that `means` selects.
 
     Local processes stream the pod logs, because a pod's log disappears when the pod is deleted.
@@ -127,7 +127,7 @@ class RunningCluster(Cluster):
         self.behavior, self._gone_s = server, server.failover_timeout_s + GONE_S
         found = current_pods(release, server)
         self._pods = {name: _identify(pod) for name, pod in found.items()}
-        self._machines: dict[str, Connection] = {}
+        self._machines: dict[str, RemoteProcess] = {}
         nodes = [self._node(name, pod, folder) for name, pod in found.items()]
         client_calls = guests.start(CLIENTS, workload, self._setup(), self._environment(), server.tls)
         self._client = _identify(next(iter(find_pods(release, f"{CLIENTS_LABEL}={CLIENTS}").values())))
@@ -179,7 +179,7 @@ class RunningCluster(Cluster):
             for key, variable in (database.variables if database else VARIABLES)
         ]
 
-    def _machine(self, name: str) -> Connection:
+    def _machine(self, name: str) -> RemoteProcess:
         """The connection to the fault injection pod on this machine."""
         if name not in self._machines:
             self._machines[name] = self._guests.start_on(
@@ -247,7 +247,7 @@ class RunningCluster(Cluster):
         ended: bool = self._machine_of(name).end(fault, self._pods[name].uid)
         return ended
 
-    def _machine_of(self, name: str) -> Connection:
+    def _machine_of(self, name: str) -> RemoteProcess:
         return self._machine(self._pods[name].machine)
 
     def delete(self, names: Sequence[str], with_volumes: bool) -> None:

@@ -11,18 +11,18 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import RaftLabError
-from raftlab.clusters.connection import Broadcast, Connection, open_calls, start_process
+from raftlab.clusters.connection import Broadcast, RemoteProcess, open_calls, start_process
 from raftlab.clusters.kubernetes.objects import Object
 from raftlab.clusters.kubernetes.pod_logs import log_text
 from raftlab.clusters.kubernetes.pod_states import wait_until_ready
 from raftlab.clusters.kubernetes.release import Release
 from raftlab.servers.clients import workload
 from raftlab.servers.clients.drivers import ERRORS
-from raftlab.servers.cluster import Cluster
+from raftlab.servers.cluster import ServerCluster
 from raftlab.servers.network import proxy
 from raftlab.servers.pods import generated_objects, node_process
 from raftlab.servers.server_yaml import node_commands
-from raftlab.servers.server_yaml.addresses import OUTSIDE, Link, NodeProgram
+from raftlab.servers.server_yaml.addresses import OUTSIDE, NodeProgram, ProxyLink
 from raftlab.servers.server_yaml.server_format import ServerDescription
 from raftlab.verdict.reading.gather import HISTORY, OUTPUT
 from raftlab.verdict.times import to_unix_s
@@ -32,10 +32,12 @@ CLIENTS = f"job/{generated_objects.CLIENTS}"
 CLIENT_GATE, GATE = 8000, 8001  # where a pod accepts traffic for its node; GATE is the first peer port
 
 
-class PodCluster(Cluster):
+class PodCluster(ServerCluster):
     """The server in the pods of a StatefulSet."""
 
-    def __init__(self, server: ServerDescription, count: int, common: generated_objects.Pod, release: Release) -> None:
+    def __init__(
+        self, server: ServerDescription, count: int, common: generated_objects.PodBasics, release: Release
+    ) -> None:
         self._release, self.behavior = release, server
         self._history = ""  # path of the history in the client pod
         self._began = ""  # pod log lines after this time belong to the experiment
@@ -64,12 +66,12 @@ class PodCluster(Cluster):
         super().__exit__()
         self._delete()
 
-    def _start(self, place: str, module: Any, config: object) -> Connection:
+    def _start(self, place: str, module: Any, config: object) -> RemoteProcess:
         """Run a module in a pod."""
         command = [*self._release.command, "exec", "--stdin", f"--container={generated_objects.NAME}", place, "--"]
         return start_process(module, config, [*command, *generated_objects.PYTHON])
 
-    def _create(self, common: generated_objects.Pod, count: int) -> None:
+    def _create(self, common: generated_objects.PodBasics, count: int) -> None:
         if self._release.security_level() == "restricted":
             common = common.restricted()
         if not self._release.may_limit_resources():
@@ -119,7 +121,7 @@ def in_utc(lines: Iterable[str]) -> Iterator[str]:
         yield f"{utc(to_unix_s(at))} {text}"
 
 
-def _locate(calls: Connection, words: Sequence[str]) -> list[str]:
+def _locate(calls: RemoteProcess, words: Sequence[str]) -> list[str]:
     """Resolve the command's file paths inside the image."""
     found, problem = calls.locate(words)
     if problem:
@@ -127,7 +129,7 @@ def _locate(calls: Connection, words: Sequence[str]) -> list[str]:
     return list(found)
 
 
-def pod_links(nodes: Sequence[NodeProgram], addresses: dict[str, str], name: str) -> list[Link]:
+def pod_links(nodes: Sequence[NodeProgram], addresses: dict[str, str], name: str) -> list[ProxyLink]:
     """The proxy links for this pod. They make every node's address work the same way as in that node's own pod."""
     links = []
     for node in nodes:
@@ -136,10 +138,10 @@ def pod_links(nodes: Sequence[NodeProgram], addresses: dict[str, str], name: str
             ports[CLIENT_GATE] = _port(node.serves)
         for gate, port in ports.items():
             if node.name == name:
-                links.append(Link(gate, name, port, OUTSIDE, host=addresses[name]))
+                links.append(ProxyLink(gate, name, port, OUTSIDE, host=addresses[name]))
             else:
                 sender = OUTSIDE if gate == CLIENT_GATE else name
-                links.append(Link(port, node.name, gate, sender, to_host=addresses[node.name]))
+                links.append(ProxyLink(port, node.name, gate, sender, to_host=addresses[node.name]))
     return links
 
 

@@ -3,12 +3,12 @@
 import msgspec
 
 from raft_zmq.local.ports import HOST
-from raftlab.clusters.processes import Program
+from raftlab.clusters.processes import StartCommand
 
 OUTSIDE = "outside"  # sender of messages that network faults do not affect, such as client requests
 
 
-class Link(msgspec.Struct, frozen=True):
+class ProxyLink(msgspec.Struct, frozen=True):
     """A proxy address that leads to a node. `sender` is the only node that uses it, or "" if all nodes do."""
 
     port: int
@@ -19,7 +19,7 @@ class Link(msgspec.Struct, frozen=True):
     to_host: str = HOST
 
 
-class NodeProgram(Program, frozen=True):
+class NodeProgram(StartCommand, frozen=True):
     """How to start a node, and where it listens."""
 
     listens: str  # for other nodes

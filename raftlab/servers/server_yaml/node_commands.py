@@ -20,7 +20,7 @@ import msgspec
 
 from raft_zmq.local.ports import HOST, free_ports
 from raftlab.clusters.linux.namespaces import ADDRESS
-from raftlab.servers.server_yaml.addresses import Link, NodeProgram
+from raftlab.servers.server_yaml.addresses import NodeProgram, ProxyLink
 from raftlab.servers.server_yaml.command_files import find_files
 from raftlab.servers.server_yaml.server_format import PLACEHOLDER, ServerDescription
 
@@ -38,7 +38,7 @@ def own_hosts(count: int) -> dict[str, str]:
 
 def plan(
     server: ServerDescription, home: Path, data: Path, count: int, hosts: Mapping[str, str] | None = None
-) -> tuple[list[NodeProgram], list[Link]]:
+) -> tuple[list[NodeProgram], list[ProxyLink]]:
     """Choose ports for the nodes and the proxy. `home` contains server.yaml, and `data` holds all node data.
 
     Nodes that have their own IP addresses, `hosts`, need no proxy.
@@ -51,7 +51,7 @@ def plan(
     ports = free_ports((count + len(pairs)) * width + count)
     listens = {name: [ports.pop() for _ in range(width)] for name in names}
     serves = {name: server.port or (ports.pop() if server.has_client_address else listens[name][0]) for name in names}
-    links = [Link(ports.pop(), to, port, sender) for sender, to in pairs for port in listens[to]]
+    links = [ProxyLink(ports.pop(), to, port, sender) for sender, to in pairs for port in listens[to]]
     proxied = {pair: [link.port for link in links if (link.sender, link.to) == pair] for pair in pairs}
     same = {to: proxied.get(("", to), listens[to]) for to in names}
     nodes = []

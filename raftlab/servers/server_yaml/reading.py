@@ -18,13 +18,13 @@ from raftlab.servers.server_yaml.server_format import (
     Chart,
     Compare,
     HttpClient,
+    HttpRequest,
     Image,
-    Increment,
-    Read,
-    Request,
+    IncrementRequest,
+    ReadRequest,
     RunningServer,
     ServerDescription,
-    Write,
+    WriteRequest,
 )
 from raftlab.servers.server_yaml.wrapped_code import build_mit_node
 
@@ -32,8 +32,15 @@ SHELL = re.compile(r"^(?:\||\|\||&|&&|;|<|>|>>|2>|2>&1)$")  # words that only a 
 SCRIPT = re.compile(r"(?![-/])[\w./-]+\.(?:py|m?js|ts|rb|jar)")  # a script that an interpreter runs
 HEADER = re.compile(r"[\w!#$%&'*+.^`|~-]+: [\t -~]*", re.ASCII)  # RFC 9110, sections 5.1 and 5.5
 STRUCTS: dict[str, type] = {  # by field
-    **{"": ServerDescription, "client": HttpClient, "put": Write, "get": Read, "cas": Compare, "incr": Increment},
-    **dict.fromkeys(("append", "delete", "ready", "leader"), Request),
+    **{
+        "": ServerDescription,
+        "client": HttpClient,
+        "put": WriteRequest,
+        "get": ReadRequest,
+        "cas": Compare,
+        "incr": IncrementRequest,
+    },
+    **dict.fromkeys(("append", "delete", "ready", "leader"), HttpRequest),
 }
 BUILT_IN_CLIENTS = ("postgres", "redis", "valkey")  # they only put and get
 KNOWN = (
@@ -152,7 +159,9 @@ def _behavior_mistakes(server: Behavior, folder: Path | None) -> Iterator[tuple[
     for name, check in server.checks.items():
         yield (
             name,
-            _placeholder_problem(check, ("node",)) if isinstance(check, Request) else _command_problem(check, folder),
+            _placeholder_problem(check, ("node",))
+            if isinstance(check, HttpRequest)
+            else _command_problem(check, folder),
         )
 
 
@@ -189,7 +198,7 @@ def _request_problem(client: HttpClient) -> str:
     return ""
 
 
-def _placeholder_problem(request: Request, known: Sequence[str]) -> str:
+def _placeholder_problem(request: HttpRequest, known: Sequence[str]) -> str:
     """Describe a missing or unknown placeholder in the request; "" if there is none."""
     if "{node}" not in request.url:
         return "no {node} in url. Use it in place of the address, as in http://{node}/kv/{key}."

@@ -34,7 +34,7 @@ class _Fields(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     """Base class for the mappings in server.yaml."""
 
 
-class Request(_Fields, frozen=True, kw_only=True):
+class HttpRequest(_Fields, frozen=True, kw_only=True):
     """An HTTP request. `{node}`, `{key}` and `{value}` expand to the node's address and the operation's arguments.
 
     `done` identifies a successful response (default: any 2xx status except 202).
@@ -46,7 +46,7 @@ class Request(_Fields, frozen=True, kw_only=True):
     done: Done | None = None
 
 
-class Read(Request, frozen=True, kw_only=True):
+class ReadRequest(HttpRequest, frozen=True, kw_only=True):
     """The HTTP request that reads a key.
 
     `read` is the JSON path of the value (default: the whole response). It can contain `{key}`.
@@ -58,14 +58,14 @@ class Read(Request, frozen=True, kw_only=True):
     missing: Answers = (404,)
 
 
-class Write(Request, frozen=True, kw_only=True):
+class WriteRequest(HttpRequest, frozen=True, kw_only=True):
     """The HTTP request that writes a key. `read` and `missing` have no effect, but version 0.2.0 accepted them."""
 
     read: str = ""
     missing: Answers = ()
 
 
-class Compare(Request, frozen=True, kw_only=True):
+class Compare(HttpRequest, frozen=True, kw_only=True):
     """A compare-and-swap, which writes `{value}` if the key has the value `{expected}`.
 
     `mismatch` lists the responses to a failed comparison. `swapped` identifies a successful swap.
@@ -75,8 +75,8 @@ class Compare(Request, frozen=True, kw_only=True):
     swapped: Done | None = None
 
 
-class Increment(Request, frozen=True, kw_only=True):
-    """Adds 1 to a counter. `read` is the path of the new value in the response, as in `Read` (default: unchecked)."""
+class IncrementRequest(HttpRequest, frozen=True, kw_only=True):
+    """Adds 1 to a counter. `read` is the new value's path in the response, as in `ReadRequest` (default: none)."""
 
     read: str | None = None
 
@@ -87,17 +87,17 @@ class HttpClient(_Fields, frozen=True, kw_only=True):
     With `delete`, the clients delete their keys at the end. `headers` are sent with every request.
     """
 
-    put: Write
-    get: Read
+    put: WriteRequest
+    get: ReadRequest
     cas: Compare | None = None
-    append: Request | None = None
-    incr: Increment | None = None
-    delete: Request | None = None
+    append: HttpRequest | None = None
+    incr: IncrementRequest | None = None
+    delete: HttpRequest | None = None
     not_done: Answers = ()
     headers: Headers = {}
 
 
-Check = Annotated[str | Request | None, Meta(description="a command, or a mapping with url")]
+Check = Annotated[str | HttpRequest | None, Meta(description="a command, or a mapping with url")]
 
 
 class Behavior(_Fields, frozen=True, kw_only=True):
@@ -129,7 +129,7 @@ class Behavior(_Fields, frozen=True, kw_only=True):
         return tuple(op for op in MORE_OPERATIONS if getattr(self.client, op))
 
     @property
-    def checks(self) -> dict[str, str | Request]:
+    def checks(self) -> dict[str, str | HttpRequest]:
         """The commands or requests that check whether a node is ready, and whether it is the leader."""
         return {name: check for name, check in (("ready", self.ready), ("leader", self.leader)) if check is not None}
 

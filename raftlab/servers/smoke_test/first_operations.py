@@ -24,8 +24,8 @@ from raftlab.base import history, steady_clock
 from raftlab.experiments.platform import ServerFailedError
 from raftlab.servers.clients.client import finish
 from raftlab.servers.clients.drivers import ERRORS
-from raftlab.servers.clients.responses import Answer
-from raftlab.servers.cluster import Cluster, LocalCluster
+from raftlab.servers.clients.responses import ServerAnswer
+from raftlab.servers.cluster import ProcessCluster, ServerCluster
 from raftlab.servers.smoke_test.first_responses import COPY_S, SLOW_START, FirstAnswers, Problem
 from raftlab.servers.smoke_test.other_operations import try_operations
 from raftlab.verdict.explaining.finding_text import render
@@ -59,10 +59,10 @@ class WrongNamesError(RaftLabError):
     """The nodes reject a name in the client's requests, so neither more time nor another network can help."""
 
 
-def begin(cluster: Cluster, folder: Path) -> Trial:
+def begin(cluster: ServerCluster, folder: Path) -> Trial:
     """Start the nodes and run the smoke test, storing the evidence in `folder`. Raises RaftLabError."""
     limit_s = cluster.behavior.start_timeout_s
-    if isinstance(cluster, LocalCluster) and cluster.network.is_tentative:
+    if isinstance(cluster, ProcessCluster) and cluster.network.is_tentative:
         cluster.network.is_tentative = False
         try:
             return _begin(cluster, folder, min(limit_s, TENTATIVE_S))
@@ -79,7 +79,7 @@ def begin(cluster: Cluster, folder: Path) -> Trial:
     return _begin(cluster, folder, limit_s)
 
 
-def _begin(cluster: Cluster, folder: Path, limit_s: float) -> Trial:
+def _begin(cluster: ServerCluster, folder: Path, limit_s: float) -> Trial:
     folder = folder.resolve()
     tag = f"{os.urandom(2).hex()}-"
     began_s = time.monotonic()
@@ -94,7 +94,7 @@ def _begin(cluster: Cluster, folder: Path, limit_s: float) -> Trial:
 class Trial:
     """Writes to every node, and reads everything from every node."""
 
-    def __init__(self, cluster: Cluster, folder: Path, tag: str) -> None:
+    def __init__(self, cluster: ServerCluster, folder: Path, tag: str) -> None:
         self._cluster, self._nodes, self._folder, self._tag = cluster, cluster.nodes, folder, tag
         self._names = [node.name for node in cluster.nodes]
         self._catch_up_s = cluster.behavior.recovery_timeout_s  # for a node that serves stale reads
@@ -233,11 +233,11 @@ class Trial:
             f"`leader` must succeed for exactly one node, but it succeeds for {failures.count('')}.{said}", COPY_S
         )
 
-    def _try_operations(self, writes: dict[str, Answer]) -> Problem | None:
+    def _try_operations(self, writes: dict[str, ServerAnswer]) -> Problem | None:
         node, clients = next(name for name, write in writes.items() if write.result == "ok"), self._cluster.clients
 
-        def ask(op: str, key: str, value: str, expected: str) -> Answer:
-            return msgspec.convert(clients.ask(node, op, key, value, ANSWER_S, expected), Answer)
+        def ask(op: str, key: str, value: str, expected: str) -> ServerAnswer:
+            return msgspec.convert(clients.ask(node, op, key, value, ANSWER_S, expected), ServerAnswer)
 
         def read(key: str, wanted: str) -> str | None:
             get = partial(ask, "get", key, "", "")
@@ -245,7 +245,7 @@ class Trial:
 
         return try_operations(self._cluster.behavior.more_operations, f"{self._tag}check{self._number}", ask, read)
 
-    def _read(self, writes: dict[str, Answer]) -> FirstAnswers:
+    def _read(self, writes: dict[str, ServerAnswer]) -> FirstAnswers:
         """Read everything from every node."""
         writers = sorted(writes, key=lambda name: writes[name].result != "ok")
         reads = {name: self._read_from(name, writers) for name in self._names}
@@ -258,24 +258,24 @@ class Trial:
             unknown_names=self._cluster.unknown_names,
         )
 
-    def _read_from(self, node: str, writers: Sequence[str]) -> dict[str, Answer]:
+    def _read_from(self, node: str, writers: Sequence[str]) -> dict[str, ServerAnswer]:
         """Read each writer's value from the node. Stops after one response if the node does not serve reads."""
         first = self._ask(node, "get", writers[0])
         rest = writers[1:] if first.result == "ok" else []
         return {writers[0]: first} | {writer: self._ask(node, "get", writer) for writer in rest}
 
-    def _ask(self, node: str, op: OperationName, writer: str) -> Answer:
+    def _ask(self, node: str, op: OperationName, writer: str) -> ServerAnswer:
         """Write or read the value that was sent to the node `writer` in this attempt."""
         key = f"{self._tag}check{self._number}{writer}"
         return self._request(node, op, key, self._value(writer) if op == "put" else None)[1]
 
     def _request(
         self, node: str, op: OperationName, key: str, value: str | None = None
-    ) -> tuple[history.Operation, Answer]:
+    ) -> tuple[history.Operation, ServerAnswer]:
         """Send an operation to one node, and record what its response proves."""
         self._requests += 1
         begun = history.begin("check", self._requests, Invocation(op, key, value), steady_clock.now_ns())
-        answer = msgspec.convert(self._cluster.clients.ask(node, op, key, value or "", ANSWER_S), Answer)
+        answer = msgspec.convert(self._cluster.clients.ask(node, op, key, value or "", ANSWER_S), ServerAnswer)
         ended, write = finish(begun, node, answer, steady_clock.now_ns()), self._acknowledged.get(key)
         if answer.status or (answer.is_of_node and answer.result != "unknown" and self._acknowledged):
             self._responded.add(node)

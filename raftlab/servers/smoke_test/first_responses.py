@@ -8,7 +8,7 @@ from functools import cached_property
 import msgspec
 
 from raftlab.servers.clients.drivers import REFUSED
-from raftlab.servers.clients.responses import REDIRECTS, Answer
+from raftlab.servers.clients.responses import REDIRECTS, ServerAnswer
 from raftlab.servers.server_yaml import go_client_names
 from raftlab.servers.smoke_test import suggested_lines
 from raftlab.verdict.words import listed
@@ -21,7 +21,7 @@ UNKNOWN_OPERATION = re.compile(
     r"unknown op(eration)?\b(?! (outcome|result|status))|operaci.n desconocida", re.IGNORECASE
 )
 
-Answers = Mapping[str, Answer]  # by node
+Answers = Mapping[str, ServerAnswer]  # by node
 
 
 class Problem(msgspec.Struct, frozen=True):
@@ -112,12 +112,12 @@ class FirstAnswers(msgspec.Struct, dict=True):
         """The nodes that serve reads."""
         return [node for node in self.reads if self._read(node).result == "ok"]
 
-    def _read(self, node: str) -> Answer:
+    def _read(self, node: str) -> ServerAnswer:
         """The node's response to its first read."""
         return next(iter(self.reads[node].values()))
 
     @cached_property
-    def _shown(self) -> dict[str, Answer]:
+    def _shown(self) -> dict[str, ServerAnswer]:
         """The writes that took effect, each with a read response that proves it."""
         answers = ((writer, answer) for own in self.reads.values() for writer, answer in own.items())
         return {writer: answer for writer, answer in answers if answer.value == self.values[writer]}
@@ -250,7 +250,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return go_client_names.advice(self.unknown_names)
 
 
-def _said(answer: Answer) -> str:
+def _said(answer: ServerAnswer) -> str:
     return answer.said[:SAID_MAX]
 
 

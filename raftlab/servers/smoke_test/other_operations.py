@@ -3,11 +3,11 @@
 from collections.abc import Callable, Iterator, Sequence
 from typing import assert_never
 
-from raftlab.servers.clients.responses import Answer
+from raftlab.servers.clients.responses import ServerAnswer
 from raftlab.servers.server_yaml.server_format import MoreOperation
 from raftlab.servers.smoke_test.first_responses import SAID_MAX, WRONG_S, Problem
 
-Ask = Callable[[str, str, str, str], Answer]  # takes an operation, key, value, and the expected value for a cas
+Ask = Callable[[str, str, str, str], ServerAnswer]  # takes an operation, key, value, and the expected value for a cas
 Read = Callable[[str, str], str | None]  # waits for a key to have this value, and returns the last value read
 
 FIXES = {

@@ -17,7 +17,7 @@ from raft_zmq.events import BecameLeader, LogTruncated
 from raft_zmq.state_machine.replica import Replica
 from raftlab.base.rules import Rule
 from raftlab.simulation.core import invariants
-from raftlab.simulation.core.disk import Disk, Log, Snapshot
+from raftlab.simulation.core.disk import CoreDisk, Snapshot, SyncedLog
 from raftlab.simulation.core.invariants import LEADER, Seen, View
 from raftlab.simulation.core.options import Options
 from raftlab.verdict.verdict import Violation, of
@@ -32,7 +32,7 @@ class CheckedServer(Protocol):
     config: Options
     core: RaftCore
     replica: Replica
-    disk: Disk
+    disk: CoreDisk
 
 
 def view_of(server: CheckedServer) -> View:
@@ -84,8 +84,8 @@ class InvariantChecker:
         self.seen = Seen()
         self.ignored: frozenset[str] = frozenset()  # rule IDs
         self.counts_votes_at_once = True  # False: a server may become leader some time after the deciding vote
-        self.durable: dict[tuple[str, str], Log] = {}  # (node id, incarnation) -> synced log, wiped ones included
-        self.before_old_copy: dict[tuple[str, str], Log] = {}  # the same for disks that returned from an old copy
+        self.durable: dict[tuple[str, str], SyncedLog] = {}  # (node id, incarnation) -> synced log, wiped ones included
+        self.before_old_copy: dict[tuple[str, str], SyncedLog] = {}  # the same for disks that returned from an old copy
         self._views: dict[str, View] = {}
         self.memberships: dict[str, Memberships] = {}  # by node id: configurations used since the node last started
         self._term_at_start: dict[str, int] = {}  # a server forgets the votes for this term when it restarts
@@ -190,7 +190,7 @@ class InvariantChecker:
         """
         return getattr(server.core, "follower_term", -1) >= term and self.seen.leaders.get(term) != server.node_id
 
-    def _check_entries(self, before: View, after: View, ready: Ready, log: Log) -> None:
+    def _check_entries(self, before: View, after: View, ready: Ready, log: SyncedLog) -> None:
         entries = ready.entries
         reset_to = ready.reset_log_to
         if conflict := self._deleted_conflict(ready):
@@ -284,12 +284,12 @@ class InvariantChecker:
             previous_term = disk.log.term_at(ready.entries[0].index - 1)
             self._check(invariants.log_matching, self.seen, server.node_id, previous_term, ready.entries)
 
-    def sent(self, node_id: str, to: str, message: PeerMessage, disk: Disk) -> None:
+    def sent(self, node_id: str, to: str, message: PeerMessage, disk: CoreDisk) -> None:
         """Check that whatever a sent message promises is already on the sender's disk."""
         self._check(invariants.promise_is_durable, node_id, to, message, disk.hard_state, disk.log)
 
-    def disk_restored(self, node_id: str, disk: Disk) -> None:
-        """Record that a disk was restored from an old copy. The server may then vote again (see `Faults.old_copy`)."""
+    def disk_restored(self, node_id: str, disk: CoreDisk) -> None:
+        """Record that a disk was restored from an old copy. It may then vote again (see `CoreFaults.old_copy`)."""
         self.before_old_copy[node_id, disk.incarnation] = self.durable[node_id, disk.incarnation]
         self.durable[node_id, disk.incarnation] = disk.log
         for key in [key for key in self.seen.votes if key[:2] == (node_id, disk.incarnation)]:

@@ -9,7 +9,7 @@ from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire.commands import Get, OpenSession, Outcome, SessionCommand
 from raft_zmq.wire.invocations import Invocation, OperationName, Result, to_wire
 from raftlab.base.history import Operation, begin
-from raftlab.simulation.core.cluster import Cluster
+from raftlab.simulation.core.cluster import CoreCluster
 
 POLL_S = 0.001  # interval at which a client checks for a response
 ATTEMPT_S = 0.4  # request timeout, after which the client tries another server
@@ -23,10 +23,10 @@ _encode = msgspec.msgpack.Encoder().encode
 _decode_outcome = msgspec.msgpack.Decoder(Outcome).decode
 
 
-class Client:
+class CoreClient:
     """One client with its own session (thesis 6.3)."""
 
-    def __init__(self, world: Cluster, client_id: str) -> None:
+    def __init__(self, world: CoreCluster, client_id: str) -> None:
         self.world = world
         self.client_id = client_id
         self.rng = random.Random(f"{world.seed}/{client_id}")

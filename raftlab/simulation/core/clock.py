@@ -1,7 +1,7 @@
 """A simulated server's monotonic clock, with its own offset and rate. It can jump forward and freeze."""
 
 
-class Clock:
+class DriftingClock:
     """Converts between world time and local time. Like CLOCK_MONOTONIC, it never goes backward."""
 
     def __init__(self, offset_s: float = 0.0, rate: float = 1.0) -> None:

@@ -16,7 +16,7 @@ from raftlab.simulation.core.service import Respond
 CLIENT_DELAY_S = (0.001, 0.004)
 
 
-class Cluster(Environment):
+class CoreCluster(Environment):
     """The servers, and the network between them."""
 
     def __init__(self, seed: int | str, options: Options, make_raft: RaftFactory, inject: Inject) -> None:

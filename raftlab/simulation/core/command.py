@@ -9,7 +9,7 @@ import click
 
 from raftlab.simulation.core.faults import CONSEQUENCES, KINDS
 from raftlab.simulation.core.plan import draw
-from raftlab.simulation.core.run import Result, run_plan, run_seed
+from raftlab.simulation.core.run import CoreResult, run_plan, run_seed
 from raftlab.simulation.core.shrink import shrink
 from raftlab.simulation.core.trace import as_text
 from raftlab.verdict.printed_verdict import new_console, show_violation
@@ -51,7 +51,7 @@ def simulate(seeds: int, first_seed: int, jobs: int) -> None:
         raise SystemExit(1)
 
 
-def _explain(result: Result, only_seed: bool) -> None:
+def _explain(result: CoreResult, only_seed: bool) -> None:
     click.echo(f"\nseed {result.seed} FAILED: {result.failure}")
     if result.violation:
         show_violation(result.violation, "", new_console())

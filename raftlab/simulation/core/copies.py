@@ -22,7 +22,7 @@ ABSENCE_S = 2.0  # long enough for the other servers to elect a leader, if they 
 LEADER_LIVES_S = (0.0, 0.02, 0.1, 1.0)  # the first leader fails before, while or after the others catch up
 
 
-class Copy(msgspec.Struct, frozen=True):
+class DiskCopy(msgspec.Struct, frozen=True):
     """The part of a disk's copy that decides elections. Entries are (term, index), as logs are compared."""
 
     node_id: str
@@ -32,7 +32,7 @@ class Copy(msgspec.Struct, frozen=True):
     marks: tuple[Acknowledged, ...]
 
     @classmethod
-    def of(cls, node_id: str, incarnation: str, stored: Stored) -> Copy:
+    def of(cls, node_id: str, incarnation: str, stored: Stored) -> DiskCopy:
         last_entry = (stored.snapshot_term, stored.snapshot_index)
         if stored.entries:
             last_entry = max(last_entry, (stored.entries[-1].term, stored.entries[-1].index))
@@ -49,7 +49,7 @@ class Copy(msgspec.Struct, frozen=True):
 class Expected(msgspec.Struct, frozen=True):
     """Either the members of the `newest` copy elect a leader that has its whole log, or they elect nobody."""
 
-    newest: Copy
+    newest: DiskCopy
     elects: bool
     needs_stale_votes: bool = False
 
@@ -73,7 +73,7 @@ def schedule(rng: Random, names: Sequence[str], within_s: float) -> Iterator[tup
         at_s += gap_s * rng.uniform(0.5, 1.5)
 
 
-def expect(copies: Sequence[Copy]) -> Expected | None:
+def expect(copies: Sequence[DiskCopy]) -> Expected | None:
     """What the copies promise, if anything. A server without a copy returns with an empty disk."""
     if not copies or any(_is_voter_without_log(copy, copies) for copy in copies):
         return None
@@ -100,13 +100,13 @@ def most_telling[Backup](choices: Sequence[tuple[Backup, Expected]]) -> tuple[Ba
     return max(choices, key=lambda choice: (choice[1].needs_stale_votes, not choice[1].elects))
 
 
-def _is_voter_without_log(copy: Copy, copies: Sequence[Copy]) -> bool:
+def _is_voter_without_log(copy: DiskCopy, copies: Sequence[DiskCopy]) -> bool:
     """Such a server belongs to no cluster yet, so it accepts no evidence before its first entries."""
     is_voter = any(other.membership.is_voter(copy.node_id, copy.incarnation) for other in copies)
     return is_voter and copy.last_entry == (0, 0)
 
 
-def _groups(candidate: Copy, copies: Sequence[Copy]) -> Iterator[tuple[Copy, ...]]:
+def _groups(candidate: DiskCopy, copies: Sequence[DiskCopy]) -> Iterator[tuple[DiskCopy, ...]]:
     """Each set of voters whose logs would let them vote for the candidate."""
     voters = [
         copy
@@ -117,7 +117,7 @@ def _groups(candidate: Copy, copies: Sequence[Copy]) -> Iterator[tuple[Copy, ...
         yield from combinations(voters, size)
 
 
-def _may_win(candidate: Copy, group: Sequence[Copy]) -> bool:
+def _may_win(candidate: DiskCopy, group: Sequence[DiskCopy]) -> bool:
     """Whether this group may elect the candidate, as long as it hears from no other server."""
     marks = [mark for copy in (candidate, *group) for mark in copy.lasting_marks()]
     if any(candidate.last_entry < mark.position for mark in marks) and list(group) != [candidate]:
@@ -126,7 +126,7 @@ def _may_win(candidate: Copy, group: Sequence[Copy]) -> bool:
     return is_unanimous or _is_majority(candidate, _intact(group, marks))
 
 
-def _intact(copies: Sequence[Copy], marks: Sequence[Acknowledged]) -> list[str]:
+def _intact(copies: Sequence[DiskCopy], marks: Sequence[Acknowledged]) -> list[str]:
     return [
         copy.node_id
         for copy in copies
@@ -134,7 +134,7 @@ def _intact(copies: Sequence[Copy], marks: Sequence[Acknowledged]) -> list[str]:
     ]
 
 
-def _is_majority(candidate: Copy, names: Sequence[str]) -> bool:
+def _is_majority(candidate: DiskCopy, names: Sequence[str]) -> bool:
     return not any(won_by_a_majority(candidate.node_id, 0, candidate.membership, names))
 
 

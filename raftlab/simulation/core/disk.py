@@ -16,7 +16,7 @@ from raft_zmq.core.stored import Stored
 from raft_zmq.errors import StorageError
 
 
-class CorruptionError(StorageError):
+class CorruptDiskError(StorageError):
     """A synced record or snapshot is corrupt. The server must not start."""
 
 
@@ -38,11 +38,11 @@ def seal(chunks: Iterable[bytes]) -> bytes:
 def unseal(data: bytes) -> list[bytes]:
     """The chunks in a snapshot file. Raises CorruptionError."""
     if zlib.crc32(data[4:]).to_bytes(4) != data[:4]:
-        raise CorruptionError("the snapshot does not match its checksum")
+        raise CorruptDiskError("the snapshot does not match its checksum")
     return msgspec.msgpack.decode(data[4:], type=list[bytes])
 
 
-class Log:
+class SyncedLog:
     """The synced entries first_index … last_index, and the term of the entry before them."""
 
     def __init__(self) -> None:
@@ -89,13 +89,13 @@ class Log:
             self.first_index += count
 
 
-class Disk:
+class CoreDisk:
     """The data directory of one incarnation of a server."""
 
     def __init__(self, incarnation: str) -> None:
         self.incarnation = incarnation
         self.hard_state = HardState()
-        self.log = Log()
+        self.log = SyncedLog()
         self.snapshot = Snapshot(0, 0, Membership(), b"")  # initially contains only the initial members
         self.full = False
         self.failing_sync = False
@@ -177,7 +177,7 @@ class Disk:
         snapshot and is discarded (Figure 13, step 7).
         """
         if self.damage:
-            raise CorruptionError(self.damage)
+            raise CorruptDiskError(self.damage)
         snapshot = self.snapshot
         if self.log.term_at(snapshot.index) != snapshot.term:
             self.log.reset(snapshot.index, snapshot.term)

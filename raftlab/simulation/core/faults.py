@@ -1,7 +1,7 @@
 """The simulator's faults and administrative operations, one function per kind.
 
 A function raises ImpossibleError if its fault cannot be injected, for example because there is no leader. Such faults
-are not counted. To wait, a function yields a number of seconds. `Fault.seconds` is the fault's duration.
+are not counted. To wait, a function yields a number of seconds. `PlannedFault.seconds` is the fault's duration.
 """
 
 import random
@@ -15,14 +15,14 @@ import msgspec
 from raft_zmq.core.inputs import DiskChanged, ReportUnreachable, Tick
 from raft_zmq.core.membership import Member, Membership
 from raftlab.simulation.core import network
-from raftlab.simulation.core.disk import CorruptionError, Disk
+from raftlab.simulation.core.disk import CoreDisk, CorruptDiskError
 from raftlab.simulation.core.network import Conditions
 from raftlab.simulation.core.routes import Routes
 from raftlab.simulation.core.server import STAGES, Server
 from raftlab.simulation.core.simulation import Steps
 from raftlab.simulation.core.world import World, noop_command
 
-# The kinds of faults, by what they affect. Each kind is a method of `Faults`.
+# The kinds of faults, by what they affect. Each kind is a method of `CoreFaults`.
 NETWORK = "isolate lonely_leader split ring bridge deaf mute loss duplication delay unreachable"
 PROCESSES = "late_start crash crash_all crash_in_round pause"
 CLOCKS = "clock_jump clock_freeze clock_drift"
@@ -48,7 +48,7 @@ SPARE_SERVERS = 4  # maximum number of servers added to the initial members
 VOTERS_MIN = 2
 
 
-class Fault(msgspec.Struct, frozen=True):
+class PlannedFault(msgspec.Struct, frozen=True):
     """A planned fault. `choice` seeds the random choices, such as which server is affected."""
 
     at_s: float
@@ -67,10 +67,10 @@ def require(condition: object) -> None:
         raise ImpossibleError
 
 
-class Faults:
+class CoreFaults:
     """Injects only those faults that the simulated cluster can tolerate, and restarts crashed servers."""
 
-    def __init__(self, world: World, faults: Iterable[Fault]) -> None:
+    def __init__(self, world: World, faults: Iterable[PlannedFault]) -> None:
         self.world = world
         self.rng = random.Random(0)  # for the current fault
         self.seconds = 0.0  # duration of the current fault
@@ -81,7 +81,7 @@ class Faults:
         for fault in faults:
             world.at(fault.at_s, self._inject, fault)
 
-    def _inject(self, fault: Fault) -> None:
+    def _inject(self, fault: PlannedFault) -> None:
         if self.over:
             return
         self.rng = random.Random(fault.choice)
@@ -101,7 +101,7 @@ class Faults:
         self.world.counts["restart"] += 1
         try:
             server.start()
-        except CorruptionError as error:
+        except CorruptDiskError as error:
             self.world.note(server.node_id, "start_refused", str(error))
             self.world.wipe(server.node_id)
             server.start()
@@ -151,7 +151,7 @@ class Faults:
 
     # -- fault tolerance limits ----------------------------------------------------------------------------------------
 
-    def may_lose_disk(self, node_id: str, *older: Membership, others: Callable[[Disk], bool] = bool) -> bool:
+    def may_lose_disk(self, node_id: str, *older: Membership, others: Callable[[CoreDisk], bool] = bool) -> bool:
         """Whether every group of voters keeps a majority with intact disks if this server loses its disk.
 
         `others` is an extra condition on that majority's disks (default: none), and `older` lists additional
@@ -186,11 +186,13 @@ class Faults:
     def _members_in_use(self) -> set[str]:
         return {node_id for membership in self._memberships_in_use() for node_id in membership.node_ids()}
 
-    def _keeps_majority(self, group: Sequence[Member], lost: str = "", others: Callable[[Disk], bool] = bool) -> bool:
+    def _keeps_majority(
+        self, group: Sequence[Member], lost: str = "", others: Callable[[CoreDisk], bool] = bool
+    ) -> bool:
         disks = [self._intact_disk(member) for member in group if member.node_id != lost]
         return 2 * sum(disk is not None and others(disk) for disk in disks) > len(group)
 
-    def _intact_disk(self, member: Member) -> Disk | None:
+    def _intact_disk(self, member: Member) -> CoreDisk | None:
         server = self.world.servers.get(member.node_id)
         if server is None or member.node_id in self.retired or server.disk.damage or server.disk.outdated:
             return None
@@ -368,7 +370,7 @@ class Faults:
         yield self.seconds
         server.deliver(DiskChanged(False))
 
-    def _disk_to_damage(self) -> Disk:
+    def _disk_to_damage(self) -> CoreDisk:
         """Crash a server and return its disk, if the cluster can tolerate the loss."""
         server = self._some_server()
         require(self.may_lose_disk(server.node_id))
@@ -492,18 +494,18 @@ class Faults:
         self.world.servers[running[0]].crash("retired")
 
 
-def _makes_up_for(old: Disk, server: Server, other: Disk) -> bool:
+def _makes_up_for(old: CoreDisk, server: Server, other: CoreDisk) -> bool:
     return _exposes(old, other) or _covers(server, other)
 
 
-def _exposes(old: Disk, other: Disk) -> bool:
+def _exposes(old: CoreDisk, other: CoreDisk) -> bool:
     """Whether another disk has stored that the server acknowledged more than its old copy holds."""
     last_entry = old.log.term_at(old.log.last_index) or 0, old.log.last_index
     marks = (mark for mark in other.hard_state.acknowledged if mark.incarnation == old.incarnation)
     return any(mark.position > last_entry for mark in marks)
 
 
-def _covers(server: Server, other: Disk) -> bool:
+def _covers(server: Server, other: CoreDisk) -> bool:
     """Whether another disk holds the server's entire log and can no longer vote for anyone else in its term.
 
     Until a leader detects the old copy, the server's votes still count, and it may vote twice in its term.

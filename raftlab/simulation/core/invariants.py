@@ -15,7 +15,7 @@ from raft_zmq.core.messages import AppendReply, Entry, HardState, PeerMessage, S
 from raftlab.base import rules
 from raftlab.base.rules import Rule
 from raftlab.base.texts import Text
-from raftlab.simulation.core.disk import Log
+from raftlab.simulation.core.disk import SyncedLog
 
 CANDIDATE = "candidate"
 LEADER = "leader"
@@ -33,7 +33,7 @@ def checks[Invariant: Callable[..., Iterator[str]]](rule: Rule) -> Callable[[Inv
     return note
 
 
-LogView = Log | interface.LogView  # the synced log or the in-memory log
+LogView = SyncedLog | interface.LogView  # the synced log or the in-memory log
 
 
 class View(msgspec.Struct, frozen=True, gc=False):
@@ -329,7 +329,7 @@ def only_leaders_commit_first(seen: Seen, before: View, after: View) -> Iterator
 
 @checks(rules.COMMITTED_IS_DURABLE)
 def committed_is_durable(
-    node_id: str, index: int, term: int | None, membership: Membership, durable: Mapping[tuple[str, str], Log]
+    node_id: str, index: int, term: int | None, membership: Membership, durable: Mapping[tuple[str, str], SyncedLog]
 ) -> Iterator[str]:
     """Check that a majority of each group of voters has synced a committed entry.
 

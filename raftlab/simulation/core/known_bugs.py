@@ -27,7 +27,7 @@ from raft_zmq.errors import InvariantError
 from raft_zmq.requests.requests import Requests
 from raftlab.simulation.core.faults import ADDRESSES
 from raftlab.simulation.core.network import Conditions
-from raftlab.simulation.core.plan import Plan, draw
+from raftlab.simulation.core.plan import CorePlan, draw
 from raftlab.simulation.core.private_copy import PrivateCopy
 from raftlab.simulation.core.run import run_plan
 from raftlab.simulation.core.scripts import (
@@ -77,7 +77,7 @@ class Bug(msgspec.Struct, frozen=True):
 
         return property(broken) if isinstance(original, property) else broken
 
-    def plan(self, seed: int) -> Plan:
+    def plan(self, seed: int) -> CorePlan:
         """The plan of a seed, with the bug's options and kinds of faults."""
         plan = draw(seed)
         options = msgspec.structs.replace(plan.options, **self.options)

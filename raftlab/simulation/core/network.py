@@ -36,7 +36,7 @@ class Conditions(msgspec.Struct, frozen=True):
 NORMAL = Conditions()
 
 
-class Network:
+class CoreNetwork:
     """The network of a simulated cluster. Links are unidirectional."""
 
     def __init__(self, simulation: Simulation, seed: int | str, conditions: Conditions) -> None:

@@ -7,7 +7,7 @@ import random
 
 import msgspec
 
-from raftlab.simulation.core.faults import ADDRESSES, ALL, DISKS, MEMBERSHIP, NETWORK, PROCESSES, Fault
+from raftlab.simulation.core.faults import ADDRESSES, ALL, DISKS, MEMBERSHIP, NETWORK, PROCESSES, PlannedFault
 from raftlab.simulation.core.network import Conditions
 from raftlab.simulation.core.options import Options
 
@@ -30,17 +30,17 @@ FAST_SYNCS_S = ((0.0, 0.0), (0.0, 0.002), (0.001, 0.01))
 SLOW_SYNCS_S = ((0.25, 0.25), (1.0, 1.0), (0.05, 0.8))
 
 
-class Plan(msgspec.Struct, frozen=True):
+class CorePlan(msgspec.Struct, frozen=True):
     """Everything that determines a run."""
 
     seed: int
     options: Options
-    faults: tuple[Fault, ...]
+    faults: tuple[PlannedFault, ...]
     chaos_s: float
     restores_disks: bool = False  # at the end, from copies of different ages, which rewrites the run's history
 
 
-def draw(seed: int) -> Plan:
+def draw(seed: int) -> CorePlan:
     """Generate the plan for a seed. The result depends only on this file and the list of faults."""
     rng = random.Random(f"{seed}/plan")
     options = _draw_options(rng)
@@ -51,7 +51,7 @@ def draw(seed: int) -> Plan:
     faults += _draw_moves(random.Random(f"{seed}/addresses"), chaos_s)
     if not options.established:
         faults.append(_draw_fault(rng, ["late_start"], 0.0))
-    return Plan(seed, options, tuple(sorted(faults, key=lambda fault: fault.at_s)), chaos_s, restores_disks=True)
+    return CorePlan(seed, options, tuple(sorted(faults, key=lambda fault: fault.at_s)), chaos_s, restores_disks=True)
 
 
 def _draw_kinds(rng: random.Random, options: Options) -> list[str]:
@@ -64,15 +64,15 @@ def _draw_kinds(rng: random.Random, options: Options) -> list[str]:
     return kinds or ["crash"]
 
 
-def _draw_moves(rng: random.Random, chaos_s: float) -> list[Fault]:
+def _draw_moves(rng: random.Random, chaos_s: float) -> list[PlannedFault]:
     """Generate address changes for some of the runs."""
     number = rng.randint(1, 4) if rng.random() < MOVES else 0
     return [_draw_fault(rng, ADDRESSES.split(), chaos_s) for _ in range(number)]
 
 
-def _draw_fault(rng: random.Random, kinds: list[str], chaos_s: float) -> Fault:
+def _draw_fault(rng: random.Random, kinds: list[str], chaos_s: float) -> PlannedFault:
     seconds = rng.choice([0.05, 0.3, 1.0, 2.5]) * rng.uniform(0.5, 1.5)
-    return Fault(rng.uniform(0.0, chaos_s), rng.choice(kinds), seconds, rng.getrandbits(32))
+    return PlannedFault(rng.uniform(0.0, chaos_s), rng.choice(kinds), seconds, rng.getrandbits(32))
 
 
 def _draw_options(rng: random.Random) -> Options:

@@ -13,13 +13,13 @@ from raft_zmq.addresses.book import AddressBook
 from raft_zmq.addresses.reach import Reach, Stage
 from raft_zmq.core.membership import Member
 from raft_zmq.wire.frames import Contact
-from raftlab.simulation.core.cluster import Cluster
+from raftlab.simulation.core.cluster import CoreCluster
 
 CHECK_S = 0.1  # interval at which a server checks its connections
 PORT = 1
 
 
-class Link(msgspec.Struct):
+class Route(msgspec.Struct):
     """A connection from one server to another. `process` is the remote end, or None while disconnected."""
 
     address: str
@@ -31,7 +31,7 @@ class Link(msgspec.Struct):
 class Routes:
     """The address books and connections of all servers."""
 
-    def __init__(self, world: Cluster) -> None:
+    def __init__(self, world: CoreCluster) -> None:
         self._world = world
         self._make_book, self._make_reach = world.inject(AddressBook), world.inject(Reach)
         self._moves = 0
@@ -40,7 +40,7 @@ class Routes:
         self._settings: dict[str, dict[str, str]] = {}  # addresses in the settings of each server
         self._saved: dict[str, tuple[Contact, ...]] = {}  # by disk incarnation
         self._books: dict[str, tuple[Any, AddressBook]] = {}  # with the process
-        self._links: dict[tuple[str, str], Link] = {}
+        self._links: dict[tuple[str, str], Route] = {}
         self._check()
 
     def move(self, node_ids: Iterable[str], informed: str) -> None:
@@ -113,30 +113,30 @@ class Routes:
         now_s = self._world.now_s
         if link.reach.has_failed(now_s, book.try_s(to)):
             book.failed(to)
-            self._links[node_id, to] = Link(book.contact(to).peer_address, self._make_reach(now_s))
+            self._links[node_id, to] = Route(book.contact(to).peer_address, self._make_reach(now_s))
 
-    def _link_at(self, node_id: str, to: str, address: str) -> Link:
+    def _link_at(self, node_id: str, to: str, address: str) -> Route:
         """Return the link between two servers. It is a new one if the address has changed."""
         link = self._links.get((node_id, to))
         if link is None or link.address != address:
-            link = self._links[node_id, to] = Link(address, self._make_reach(self._world.now_s))
+            link = self._links[node_id, to] = Route(address, self._make_reach(self._world.now_s))
         return link
 
-    def _disconnect_if_process_ended(self, link: Link) -> None:
+    def _disconnect_if_process_ended(self, link: Route) -> None:
         peer = self._world.servers.get(link.server)
         is_same_process = peer is not None and peer.up and peer.core is link.process
         if link.server and not is_same_process:
             link.server, link.process = "", None
             link.reach.changed(self._world.now_s, connected=False)
 
-    def _connect(self, node_id: str, link: Link) -> None:
+    def _connect(self, node_id: str, link: Route) -> None:
         at_address = self._at.get(link.address, "")
         found = self._world.servers.get(self._swapped.get(at_address, at_address))
         if found is not None and found.up and not self._world.network.is_cut(node_id, found.node_id):
             link.server, link.process = found.node_id, found.core
             link.reach.changed(self._world.now_s, connected=True)
 
-    def _greet(self, node_id: str, to: str, link: Link, book: AddressBook) -> None:
+    def _greet(self, node_id: str, to: str, link: Route, book: AddressBook) -> None:
         """Exchange the known addresses, and learn which server is at the other end."""
         if self._world.network.is_cut(node_id, link.server):
             return

@@ -10,8 +10,8 @@ from raft_zmq.errors import InvariantError
 from raftlab.base.rules import LINEARIZABILITY
 from raftlab.simulation.core.checker import ViolationError
 from raftlab.simulation.core.failure import explain
-from raftlab.simulation.core.faults import Faults
-from raftlab.simulation.core.plan import Plan, draw
+from raftlab.simulation.core.faults import CoreFaults
+from raftlab.simulation.core.plan import CorePlan, draw
 from raftlab.simulation.core.server import Inject, Server, no_bug
 from raftlab.simulation.core.simulation import UndecidedError
 from raftlab.simulation.core.trace import utc
@@ -29,7 +29,7 @@ STABLE_S = 2.0  # the leader must then stay in place for this long (rule 27 in d
 CLIENTS_S = 1.5  # how long clients continue after the faults, while the last delayed messages arrive
 
 
-class Result(msgspec.Struct):
+class CoreResult(msgspec.Struct):
     """The result of a seed. `failure` is "" if the run passed; `violation` explains a violated rule."""
 
     seed: int
@@ -38,14 +38,14 @@ class Result(msgspec.Struct):
     violation: Violation | None = None
 
 
-def run_seed(seed: int) -> Result:
+def run_seed(seed: int) -> CoreResult:
     return run_plan(draw(seed))[0]
 
 
-def run_plan(plan: Plan, inject: Inject = no_bug) -> tuple[Result, World]:
+def run_plan(plan: CorePlan, inject: Inject = no_bug) -> tuple[CoreResult, World]:
     """Run a plan to completion or to its first failure. Also returns the world, for inspection."""
     world = World(plan.seed, plan.options, inject=inject)
-    result = Result(plan.seed, world.counts)
+    result = CoreResult(plan.seed, world.counts)
     try:
         _run(plan, world)
     except Exception as error:  # noqa: BLE001 - any exception in the core fails the run
@@ -61,8 +61,8 @@ def run_plan(plan: Plan, inject: Inject = no_bug) -> tuple[Result, World]:
     return result, world
 
 
-def _run(plan: Plan, world: World) -> None:
-    faults = Faults(world, plan.faults)
+def _run(plan: CorePlan, world: World) -> None:
+    faults = CoreFaults(world, plan.faults)
     world.start()
     backups = VolumeSnapshots(world, plan.chaos_s + CLIENTS_S)
     world.run_for(plan.chaos_s)
@@ -100,7 +100,7 @@ def _leader_stays(world: World) -> None:
         raise InvariantError(f"{leader.node_id} lost its leadership of term {term} in a healthy cluster")
 
 
-def _works_without_a_minority(world: World, faults: Faults) -> None:
+def _works_without_a_minority(world: World, faults: CoreFaults) -> None:
     """Kill a minority of the voters. The rest must keep committing, even if an operator tries to remove one of them."""
     limit_s = _agreement_s_max(world)
     world.run(until=world.agreed, limit_s=limit_s)  # no change is in progress, so that any minority may fail

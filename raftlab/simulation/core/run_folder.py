@@ -18,7 +18,7 @@ from raft_zmq.wire.commands import describe
 from raftlab.simulation.core.server import Server
 from raftlab.simulation.core.trace import BEGIN_S, Line, own_fields, show, utc
 from raftlab.simulation.core.world import World
-from raftlab.verdict.facts import RaftLog
+from raftlab.verdict.facts import RecentLog
 from raftlab.verdict.parsers.lines import write_lines
 from raftlab.verdict.reading.gather import MESSAGES_FILE, SIMULATOR_FILE
 from raftlab.verdict.verdict import Violation
@@ -59,7 +59,7 @@ def write_run(
     write_lines(folder / SIMULATOR_FILE, [found | {"logs": raft_logs, "crashes": crashes}])
 
 
-def _raft_log(server: Server) -> RaftLog:
+def _raft_log(server: Server) -> RecentLog:
     status, log = server.core.status(), server.core.log
     first = max(log.first_index, min(status.commit_index, log.last_index) - COMMITTED_KEPT)
     entries = tuple(
@@ -67,7 +67,7 @@ def _raft_log(server: Server) -> RaftLog:
         for entry in log.entries(first, log.last_index)
     )
     role = status.role.value if server.up else "down"
-    return RaftLog(server.node_id, role, status.term, status.commit_index, first, entries)
+    return RecentLog(server.node_id, role, status.term, status.commit_index, first, entries)
 
 
 def _messages(trace: Iterable[Line]) -> list[Fields]:

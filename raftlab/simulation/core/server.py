@@ -32,11 +32,11 @@ from raft_zmq.requests.requests import Requests
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raftlab.simulation.core.checker import InvariantChecker
-from raftlab.simulation.core.clock import Clock
-from raftlab.simulation.core.disk import CorruptionError, Disk, Snapshot, seal, unseal
-from raftlab.simulation.core.network import Network
+from raftlab.simulation.core.clock import DriftingClock
+from raftlab.simulation.core.disk import CoreDisk, CorruptDiskError, Snapshot, seal, unseal
+from raftlab.simulation.core.network import CoreNetwork
 from raftlab.simulation.core.options import Options
-from raftlab.simulation.core.service import Service
+from raftlab.simulation.core.service import PendingRequests
 from raftlab.simulation.core.simulation import Simulation
 from raftlab.simulation.core.trace import own_fields
 
@@ -69,7 +69,7 @@ class Environment(Simulation):
         self.first_members = tuple(f"n{number}" for number in range(1, options.servers + 1))
         self.rng = random.Random(f"{seed}/world")
         self.disk_rng = random.Random(f"{seed}/disk")
-        self.network = Network(self, seed, options.conditions)
+        self.network = CoreNetwork(self, seed, options.conditions)
         self.checker = InvariantChecker()
         self.watchers: list[Callable[[Server], None]] = []  # called after each round of a server
         self.on_crash: Callable[[Server], None] = lambda _server: None  # called after a crash
@@ -83,7 +83,7 @@ class Server:
         self.node_id = node_id
         options = world.options
         offset_s = world.rng.uniform(0, 100)
-        self.clock = Clock(offset_s, 1 + world.rng.uniform(-options.drift_max, options.drift_max))
+        self.clock = DriftingClock(offset_s, 1 + world.rng.uniform(-options.drift_max, options.drift_max))
         self.uniform = random.Random(f"{world.seed}/{node_id}").uniform  # for election timeouts
         self.up = False  # whether the process is running
         self.sync_s = options.sync_s  # minimum and maximum duration of a sync
@@ -99,9 +99,9 @@ class Server:
         """Use an empty disk with a new incarnation. The server must be down."""
         assert not self.up, f"{self.node_id} is running; crash it first"
         self._disks += 1
-        self.use_disk(Disk(f"{self.node_id}.{self._disks}"))
+        self.use_disk(CoreDisk(f"{self.node_id}.{self._disks}"))
 
-    def use_disk(self, disk: Disk) -> None:
+    def use_disk(self, disk: CoreDisk) -> None:
         self.disk = disk
         first_members = self.world.first_members
         self.config = msgspec.structs.replace(
@@ -134,7 +134,7 @@ class Server:
         self.up = True
         self.world.network.receivers[self.node_id] = self.deliver
         make_requests = partial(self.world.make_requests, waiting_bytes_max=self.config.uncommitted_bytes_max)
-        self.service = Service(self.core, self.replica, make_requests, self._deliver_request, self.world.counts)
+        self.service = PendingRequests(self.core, self.replica, make_requests, self._deliver_request, self.world.counts)
         self.world.checker.started(self, stored)
         log = self.core.log
         self._log(
@@ -151,7 +151,7 @@ class Server:
         self._process_inputs()
 
     def crash(self, why: str) -> str:
-        """Stop immediately, possibly losing an unsynced write. Returns that write's fate (see `Disk.crash`)."""
+        """Stop immediately, possibly losing an unsynced write. Returns that write's fate (see `CoreDisk.crash`)."""
         self.up = False
         self.world.network.receivers.pop(self.node_id, None)
         fate = self.disk.crash(self.world.disk_rng)
@@ -427,7 +427,7 @@ class Server:
         data = self.disk.take_received()
         try:
             chunks = unseal(data)
-        except CorruptionError as error:
+        except CorruptDiskError as error:
             self.world.note(self.node_id, "snapshot_rejected", str(error))
             return SnapshotFailed(chunk.last_index)
         snapshot = Snapshot(chunk.last_index, chunk.last_term, decode(chunk.membership), data)

@@ -26,7 +26,7 @@ REQUESTS_MAX = 1_000_000  # the simulated clients stay far below it
 Respond = Callable[[wire.Response], None]
 
 
-class Service:
+class PendingRequests:
     """The pending requests of a server. They are lost in a crash, and the clients retry them.
 
     `deliver` passes an input to the server. `counts` tallies the membership changes that the leader accepted.

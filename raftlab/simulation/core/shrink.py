@@ -5,9 +5,9 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
-from raftlab.simulation.core.faults import Fault
+from raftlab.simulation.core.faults import PlannedFault
 from raftlab.simulation.core.options import Options
-from raftlab.simulation.core.plan import Plan
+from raftlab.simulation.core.plan import CorePlan
 from raftlab.simulation.core.run import run_plan
 
 
@@ -16,11 +16,11 @@ def kind_of(failure: str) -> str:
     return re.sub(r"\b[nc]?\d[\d.]*\b", "#", failure.split("\n", 1)[0])
 
 
-def shrink(plan: Plan) -> Plan:
+def shrink(plan: CorePlan) -> CorePlan:
     """The shortest plan found with the same kind of failure."""
     failure = run_plan(plan)[0].failure
 
-    def fails(candidate: Plan) -> bool:
+    def fails(candidate: CorePlan) -> bool:
         return kind_of(run_plan(candidate)[0].failure) == kind_of(failure)
 
     for name in Options.__struct_fields__:
@@ -29,7 +29,7 @@ def shrink(plan: Plan) -> Plan:
         if candidate != plan and fails(candidate):
             plan = candidate
 
-    def with_faults(faults: Sequence[Fault]) -> Plan:
+    def with_faults(faults: Sequence[PlannedFault]) -> CorePlan:
         return msgspec.structs.replace(plan, faults=tuple(faults))
 
     return with_faults(fewest(plan.faults, lambda faults: fails(with_faults(faults))))

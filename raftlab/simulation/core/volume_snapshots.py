@@ -8,13 +8,13 @@ from random import Random
 
 from raftlab.simulation.core import copies
 from raftlab.simulation.core.checker import InvariantChecker
-from raftlab.simulation.core.copies import ABSENCE_S, BACKUPS, LEADER_LIVES_S, Copy, Expected
-from raftlab.simulation.core.disk import Disk
-from raftlab.simulation.core.faults import SPARE_SERVERS, Faults
+from raftlab.simulation.core.copies import ABSENCE_S, BACKUPS, LEADER_LIVES_S, DiskCopy, Expected
+from raftlab.simulation.core.disk import CoreDisk
+from raftlab.simulation.core.faults import SPARE_SERVERS, CoreFaults
 from raftlab.simulation.core.server import Server
 from raftlab.simulation.core.world import World
 
-Backup = dict[str, Disk]  # by server
+Backup = dict[str, CoreDisk]  # by server
 
 STEP_S = 0.005  # about a round trip
 
@@ -38,7 +38,7 @@ class VolumeSnapshots:
             disk.crash(self._rng)
             disk.full = disk.flips_next_chunk = False
 
-    def restore(self, faults: Faults, limit_s: float) -> None:
+    def restore(self, faults: CoreFaults, limit_s: float) -> None:
         """Restart from a backup that promises something, and check that promise. The newest copy starts last."""
         choices = [(backup, expected) for backup in self._backups if (expected := self._expect(backup))]
         if not choices:
@@ -59,7 +59,7 @@ class VolumeSnapshots:
         self._fail_first_leader(faults, newest, limit_s)
         world.run(until=world.agreed, limit_s=limit_s)
 
-    def _fail_first_leader(self, faults: Faults, newest: Copy, limit_s: float) -> None:
+    def _fail_first_leader(self, faults: CoreFaults, newest: DiskCopy, limit_s: float) -> None:
         world = self._world
         leader = world.run(until=world.leader, limit_s=limit_s)
         if self._rng.random() < 0.5:
@@ -81,7 +81,7 @@ class VolumeSnapshots:
             world.run_for(STEP_S)
 
     def _expect(self, backup: Backup) -> Expected | None:
-        expected = copies.expect([Copy.of(name, disk.incarnation, disk.load()) for name, disk in backup.items()])
+        expected = copies.expect([DiskCopy.of(name, disk.incarnation, disk.load()) for name, disk in backup.items()])
         if expected is None or not expected.elects:
             return expected
         # A longer log of a later term may still lack a committed entry (Figure 8), and marks lag by a heartbeat.
@@ -89,12 +89,12 @@ class VolumeSnapshots:
         known = (min(disk.hard_state.commit_index, disk.log.last_index) for disk in backup.values())
         return expected if max(known) <= committed else None
 
-    def _last_committed(self, disk: Disk) -> int:
+    def _last_committed(self, disk: CoreDisk) -> int:
         committed = self._world.checker.seen.committed
         indexes = range(min(disk.log.last_index, len(committed)), 0, -1)
         return next((index for index in indexes if disk.log.has(index, committed[index - 1].entry_term)), 0)
 
-    def _replace_disks(self, faults: Faults, backup: Backup, expected: Expected) -> None:
+    def _replace_disks(self, faults: CoreFaults, backup: Backup, expected: Expected) -> None:
         world = self._world
         world.note("world", "all_disks_restored", f"newest: {expected.newest.node_id}")
         world.counts["unanimous_election"] += expected.needs_stale_votes
@@ -115,7 +115,7 @@ class VolumeSnapshots:
             else:
                 server.replace_disk()
 
-    def _start_late(self, faults: Faults, server: Server) -> None:
+    def _start_late(self, faults: CoreFaults, server: Server) -> None:
         self._world.run_for(ABSENCE_S)
         faults.retired.discard(server.node_id)
         faults.restart(server)

@@ -18,8 +18,8 @@ from raft_zmq.core.interface import RaftFactory
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.raft import Raft
 from raft_zmq.wire.commands import AdvanceClock, OpenSession
-from raftlab.simulation.core.clients import Client
-from raftlab.simulation.core.cluster import Cluster
+from raftlab.simulation.core.clients import CoreClient
+from raftlab.simulation.core.cluster import CoreCluster
 from raftlab.simulation.core.disk import Snapshot
 from raftlab.simulation.core.invariants import Seen
 from raftlab.simulation.core.options import Options
@@ -30,14 +30,14 @@ BOOTSTRAP_INTERVAL_S = 2.0
 GROWTH_INTERVAL_S = 0.3
 
 
-class World(Cluster):
+class World(CoreCluster):
     """A cluster with clients, started according to its options."""
 
     def __init__(
         self, seed: int | str, options: Options, make_raft: RaftFactory = Raft, inject: Inject = no_bug
     ) -> None:
         super().__init__(seed, options, make_raft, inject)
-        self.clients: list[Client] = []
+        self.clients: list[CoreClient] = []
 
     @classmethod
     def cluster(
@@ -70,7 +70,7 @@ class World(Cluster):
 
     def start_clients(self, count: int) -> None:
         for number in range(1, count + 1):
-            self.clients.append(Client(self, f"c{number}"))
+            self.clients.append(CoreClient(self, f"c{number}"))
             self.clients[-1].start()
 
     def stop_clients(self, limit_s: float = 30.0) -> None:

@@ -26,7 +26,7 @@ from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader
 from raft_zmq.wire.client_messages import Write
 from raftlab.base import rules
 from raftlab.simulation.core.checker import CheckedServer, InvariantChecker
-from raftlab.simulation.core.disk import Disk
+from raftlab.simulation.core.disk import CoreDisk
 from raftlab.simulation.core.invariants import won_by_a_majority
 from raftlab.simulation.core.violated import violated
 from raftlab.simulation.nodes.cluster import SimulatedCluster
@@ -88,7 +88,7 @@ class Checker:
                 raise InvariantError(f"{node.name} is idle, but counts {leaked_bytes} bytes of writes")
 
     def _forget_promises(self, node: SimulatedNode, incarnation: str) -> None:
-        self.rules.disk_restored(node.name, cast(Disk, self.disks[node.name, incarnation]))
+        self.rules.disk_restored(node.name, cast(CoreDisk, self.disks[node.name, incarnation]))
 
     def _check_snapshot(self, name: str, snapshot: SnapshotReader) -> None:
         """Check sessions, locks and metadata. Comparing values is slow, so it waits until a node loads them."""
@@ -284,7 +284,7 @@ class CheckedRaft(Raft):
         for observe in checker.before_receive:
             observe(self._node, item)
         if (item.sender, item.incarnation) not in self._rules.before_old_copy:  # it may have lost what it promised
-            disk = cast(Disk, checker.disks[item.sender, item.incarnation])
+            disk = cast(CoreDisk, checker.disks[item.sender, item.incarnation])
             self._rules.sent(item.sender, self.node_id, message, disk)
 
         if isinstance(message, VoteRequest | VoteReply):

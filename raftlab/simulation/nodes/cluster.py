@@ -35,8 +35,8 @@ from raftlab.simulation.nodes.invariants import Invariants
 from raftlab.simulation.nodes.network import Machine, Network
 from raftlab.simulation.nodes.node import SimulatedNode
 from raftlab.simulation.nodes.processes import Scheduler, Wakeup
-from raftlab.simulation.nodes.service import Service
-from raftlab.simulation.nodes.workloads import CLIENT_ERRORS, Workload
+from raftlab.simulation.nodes.service import SimulatedService
+from raftlab.simulation.nodes.workloads import CLIENT_ERRORS, SimulatedWorkload
 
 WAIT_S = 10.0  # default timeout for all waits: 20 maximum election timeouts
 CHECK_S = 0.01  # polling interval for conditions
@@ -77,12 +77,12 @@ class SimulatedCluster:
         self._ips = (f"127.0.1.{number}" for number in itertools.count(1))  # loopback, in case a real client gets one
 
         self._client_machine = Machine(CLIENTS)
-        self.service: Service | None = None
+        self.service: SimulatedService | None = None
         self.client_hosts: list[SimulatedHost] = []
         self.client_errors: Counter[str] = Counter()  # workload errors, by class name
-        self.workloads: dict[Workload, list[SimulatedHost]] = {}  # with the processes of their clients
+        self.workloads: dict[SimulatedWorkload, list[SimulatedHost]] = {}  # with the processes of their clients
         self._wakeups: dict[SimulatedHost, Wakeup] = {}  # of each client's latest pause between two steps
-        self._stopped: set[Workload] = set()
+        self._stopped: set[SimulatedWorkload] = set()
 
         initial = [self.add_node(f"n{number}") for number in range(1, nodes + 1)]
         self._settings = {"members": ",".join(node.member for node in initial), **settings}
@@ -189,7 +189,7 @@ class SimulatedCluster:
 
     def start_service(self) -> None:
         """Put the nodes behind a Service. From now on, a new client knows only its address by default."""
-        self.service = Service(next(self._ips), self, self.network, self.random("service"))
+        self.service = SimulatedService(next(self._ips), self, self.network, self.random("service"))
 
     def client_host(self) -> SimulatedHost:
         """A new client process. `host.start_thread` runs code in it, and `host.kill` terminates it."""
@@ -208,14 +208,14 @@ class SimulatedCluster:
         """A real client in its own process, configured as by `client_config`."""
         return RaftClient(self.client_config(*names), timeout_s=timeout_s, host=self.client_host())
 
-    def start_workload[W: Workload](self, workload: W) -> W:
+    def start_workload[W: SimulatedWorkload](self, workload: W) -> W:
         """Run the workload's clients in the background until `stop_workloads` or `check`."""
         self.workloads[workload] = [self.client_host() for _ in range(workload.clients)]
         for number, host in enumerate(self.workloads[workload], 1):
             host.start_thread("client", partial(self._work, workload, f"w{len(self.workloads)}c{number}", host))
         return workload
 
-    def wait_for_steps(self, workload: Workload, count: int = 20, within_s: float = WAIT_S) -> None:
+    def wait_for_steps(self, workload: SimulatedWorkload, count: int = 20, within_s: float = WAIT_S) -> None:
         """Wait until this many more steps of the workload have succeeded."""
         wanted = workload.steps + count
         self.run_until(lambda: workload.steps >= wanted, f"{count} more steps of {type(workload).__name__}", within_s)
@@ -237,7 +237,7 @@ class SimulatedCluster:
             self.wait_for_steps(workload, wanted - workload.steps)
             self._stop(workload)
 
-    def _stop(self, workload: Workload) -> None:
+    def _stop(self, workload: SimulatedWorkload) -> None:
         """Let each client finish its step."""
         self._stopped.add(workload)
         hosts = self.workloads[workload]
@@ -248,7 +248,7 @@ class SimulatedCluster:
                 host.process.wake(self._wakeups[host])
         self.run_until(lambda: not any(host.process.threads for host in hosts), "idle clients", 6 * WAIT_S)
 
-    def _work(self, workload: Workload, name: str, host: SimulatedHost) -> None:
+    def _work(self, workload: SimulatedWorkload, name: str, host: SimulatedHost) -> None:
         client = RaftClient(self.client_config(), timeout_s=workload.timeout_s, host=host)
         while workload not in self._stopped:
             try:

@@ -10,7 +10,7 @@ from raft_zmq.storage.replay import segment_path
 from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader, meta_in
 from raft_zmq.storage.snapshots import SNAPSHOT_NAME
 from raftlab.base import rules
-from raftlab.simulation.core.disk import Log
+from raftlab.simulation.core.disk import SyncedLog
 from raftlab.simulation.core.violated import violated
 from raftlab.simulation.nodes.disk import File, offline
 from raftlab.simulation.nodes.node import SimulatedNode
@@ -27,7 +27,7 @@ class Durable:
     def __init__(self, node: SimulatedNode, incarnation: str, on_snapshot: Callable[[SnapshotReader], None]) -> None:
         self.incarnation = incarnation
         self.hard_state = HardState()
-        self.log = Log()
+        self.log = SyncedLog()
         self.is_given_up = False  # the node has found that it is an old copy, and deletes it
         self._name = node.name
         self._disk = node.disk

@@ -75,7 +75,7 @@ class EventLoop(asyncio.BaseEventLoop):
                     coroutine.close()
 
 
-class LoopPoller(zeromq.Poller):
+class SimulatedLoopPoller(zeromq.SimulatedPoller):
     """Calls `on_signal` in the running loop when a message arrives, and never blocks."""
 
     def __init__(self, process: Process, loop: asyncio.AbstractEventLoop, on_signal: Callable[[], None]) -> None:

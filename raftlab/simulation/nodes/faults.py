@@ -49,7 +49,7 @@ _POLL_S = 0.05
 _SNAPSHOT_FILES = ("snapshot", "received", "copy")  # by the start of their names
 _SNAPSHOT_CALLS = ("create", "pwrite", "fdatasync", "rename", "unlink")
 
-Fault = Callable[["Faults", SimulatedNode], Steps]
+Fault = Callable[["MachineFaults", SimulatedNode], Steps]
 KINDS: dict[str, Fault] = {}
 
 
@@ -83,7 +83,7 @@ def _broken_snapshot() -> Iterator[bytes]:
     return iter(list(_broken_chunks()))
 
 
-class Faults:
+class MachineFaults:
     """Injects faults and, like Kubernetes, restarts nodes that have exited for a legitimate reason."""
 
     def __init__(self, cluster: SimulatedCluster) -> None:

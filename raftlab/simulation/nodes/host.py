@@ -21,7 +21,7 @@ from raft_zmq.transport.poller import Poller
 from raft_zmq.wire.client_messages import InjectFault
 from raftlab.simulation.core.trace import BEGIN_S
 from raftlab.simulation.nodes import zeromq
-from raftlab.simulation.nodes.event_loop import EventLoop, LoopPoller
+from raftlab.simulation.nodes.event_loop import EventLoop, SimulatedLoopPoller
 from raftlab.simulation.nodes.network import Machine, Network
 from raftlab.simulation.nodes.processes import Process, Wakeup
 
@@ -71,14 +71,14 @@ class SimulatedHost(NodeHost):
         return cast(sockets.Context, self.sockets)
 
     def new_poller(self) -> Poller:
-        return cast(Poller, zeromq.Poller(self.process))
+        return cast(Poller, zeromq.SimulatedPoller(self.process))
 
     def new_loop(self) -> EventLoop:
         """An event loop for an AsyncClient with this host."""
         return EventLoop(self.process, self.now_s)
 
     def new_loop_poller(self, loop: AbstractEventLoop, on_signal: Callable[[], None]) -> Poller:
-        return cast(Poller, LoopPoller(self.process, loop, on_signal))
+        return cast(Poller, SimulatedLoopPoller(self.process, loop, on_signal))
 
     def thread_id(self) -> int:
         return id(getcurrent())

@@ -27,7 +27,7 @@ from raftlab.simulation.nodes.checker import Checker
 from raftlab.simulation.nodes.cluster import WAIT_S
 from raftlab.simulation.nodes.node import SimulatedNode
 from raftlab.simulation.nodes.store_workloads import LockCycles
-from raftlab.simulation.nodes.workloads import CLIENT_ERRORS, Workload, Writes
+from raftlab.simulation.nodes.workloads import CLIENT_ERRORS, SimulatedWorkload, Writes
 
 KIB = 1 << 10
 MIB = 1 << 20
@@ -120,7 +120,7 @@ class Minority:
         self._ballast_bytes = BALLAST_BYTES if has_fast_network else 0  # data that makes snapshots slow to read
         self._link_bytes_per_s = rng.choice(SLOW_BYTES_PER_S)
         self._bulk = self._draw_bulk_writes()
-        self._loads: dict[str, Workload] = {
+        self._loads: dict[str, SimulatedWorkload] = {
             "bulk writes": self._bulk,
             "small writes": Writes(clients=1, value_bytes=100, keys=1, pause_s=0.1),
             "locks": LockCycles(),

@@ -22,7 +22,7 @@ _decode_command = msgspec.msgpack.Decoder(commands.Command).decode
 _decode_chunk = msgspec.msgpack.Decoder(list[bytes]).decode
 
 
-class Session(NamedTuple):
+class ModelSession(NamedTuple):
     """An open session."""
 
     nonce: bytes
@@ -31,7 +31,7 @@ class Session(NamedTuple):
     executed: frozenset[int] = frozenset()  # the numbers above `acknowledged`
 
 
-class Claim(NamedTuple):
+class ModelClaim(NamedTuple):
     """A holder of a lock, or a waiter."""
 
     token: int
@@ -46,8 +46,8 @@ class ModelState(NamedTuple):
     membership: Membership
     values_hash: int
     cluster_time_ms: int
-    sessions: dict[int, Session]
-    locks: dict[tuple[bytes, bytes], Claim]  # by name and owner, oldest first
+    sessions: dict[int, ModelSession]
+    locks: dict[tuple[bytes, bytes], ModelClaim]  # by name and owner, oldest first
 
 
 class Model:
@@ -64,8 +64,8 @@ class Model:
         self._values: dict[bytes, bytes] = {}
         self._values_hash = 0
         self._time_ms = 0
-        self._sessions: dict[int, Session] = {}
-        self._locks: dict[tuple[bytes, bytes], Claim] = {}
+        self._sessions: dict[int, ModelSession] = {}
+        self._locks: dict[tuple[bytes, bytes], ModelClaim] = {}
 
     @property
     def revision(self) -> int:
@@ -90,11 +90,11 @@ class Model:
         """Raise InvariantError if the node's state is wrong. Reading all its values is slow."""
         expected = self.states[replica.last_applied]
         sessions = {
-            each.session_id: Session(each.nonce, each.last_used_ms, each.acknowledged, frozenset(each.outcomes))
+            each.session_id: ModelSession(each.nonce, each.last_used_ms, each.acknowledged, frozenset(each.outcomes))
             for each in replica._sessions.frozen()  # noqa: SLF001
         }
         locks = {
-            (each.name, each.owner): Claim(each.token, each.ttl_ms, each.expires_ms, frozenset(each.keys))
+            (each.name, each.owner): ModelClaim(each.token, each.ttl_ms, each.expires_ms, frozenset(each.keys))
             for each in replica.locks.frozen()
         }
         values_hash = _hash_values(replica) if with_values else expected.values_hash
@@ -116,11 +116,11 @@ class Model:
                     self._session_command(command)
             case commands.OpenSession(nonce):
                 key = next((key for key, known in sessions.items() if known.nonce == nonce), id_of(nonce, index))
-                sessions[key] = sessions.get(key, Session(nonce, 0))._replace(last_used_ms=self._time_ms)
+                sessions[key] = sessions.get(key, ModelSession(nonce, 0))._replace(last_used_ms=self._time_ms)
             case commands.CloseSession(session_id):
                 sessions.pop(session_id, None)
             case commands.ClaimLock(name, owner, ttl_ms) | commands.CountedClaim(name, owner, ttl_ms):
-                claim = locks.get((name, owner), Claim(index, ttl_ms))
+                claim = locks.get((name, owner), ModelClaim(index, ttl_ms))
                 locks[name, owner] = claim._replace(ttl_ms=ttl_ms, expires_ms=None)
                 self.renewed_s[owner] = proposed_s
             case commands.ReleaseLock(name, owner):
@@ -156,7 +156,7 @@ class Model:
         if command.number > acknowledged and command.number not in session.executed:
             self._execute(commands.decode_operation(command.operation))
         executed = frozenset(number for number in (*session.executed, command.number) if number > acknowledged)
-        self._sessions[command.session_id] = Session(session.nonce, self._time_ms, acknowledged, executed)
+        self._sessions[command.session_id] = ModelSession(session.nonce, self._time_ms, acknowledged, executed)
 
     def _execute(self, operation: commands.Operation) -> None:
         """Apply a key-value operation to the model. Of the workloads' operations, only those with locks can fail."""

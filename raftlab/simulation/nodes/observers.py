@@ -11,7 +11,7 @@ from raftlab.base import rules
 from raftlab.simulation.core.violated import violated
 from raftlab.simulation.nodes import situations
 from raftlab.simulation.nodes.model import Model
-from raftlab.simulation.nodes.workloads import Workload
+from raftlab.simulation.nodes.workloads import SimulatedWorkload
 
 SMALL = b"random/"  # the keys of RandomOperations
 FAR_BYTES = 1 << 20
@@ -20,7 +20,7 @@ _NEW_WATCH_SHARE = 0.25  # of the other steps
 _PREFIX_READ_SHARE = 0.5  # of the reads; the others are scans
 
 
-class Observer(Workload):
+class Observer(SimulatedWorkload):
     """Watches a prefix, sometimes from far behind, and reads ranges of keys."""
 
     clients = 1

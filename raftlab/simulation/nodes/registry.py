@@ -15,9 +15,9 @@ from raft_zmq.errors import InvariantError, LockBusyError, NotDoneError, Operati
 from raft_zmq.waiting import wait
 from raft_zmq.wire.commands import PutWhileHeld
 from raftlab.simulation.nodes import situations
-from raftlab.simulation.nodes.registry_history import LOST, REFUSED, Operation, check_linearizable
+from raftlab.simulation.nodes.registry_history import LOST, REFUSED, RegistryCall, check_linearizable
 from raftlab.simulation.nodes.store_workloads import PAUSE_S, TTL_S
-from raftlab.simulation.nodes.workloads import Workload
+from raftlab.simulation.nodes.workloads import SimulatedWorkload
 
 PREFIX = b"registry/"
 KEYS = tuple(PREFIX + name for name in (b"a/1", b"a/2", b"b/1", b"b/2"))
@@ -26,15 +26,15 @@ EXPIRY_S_MAX = 10 * TTL_S  # on a healthy cluster
 _RELEASE_SHARE = 0.7  # the other locks must expire
 
 
-class Registry(Workload):
+class Registry(SimulatedWorkload):
     """Workers register under locks, while others overwrite, delete and compare all keys."""
 
     pause_s = PAUSE_S
 
     def __init__(self) -> None:
-        self.history: list[Operation] = []
+        self.history: list[RegistryCall] = []
         self._numbers = itertools.count()
-        self._abandoned: list[tuple[Lock, Operation]] = []  # each with its end
+        self._abandoned: list[tuple[Lock, RegistryCall]] = []  # each with its end
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
         rng.choice((self._register, self._register, self._put_if_unchanged, self._delete))(client, rng)
@@ -55,7 +55,7 @@ class Registry(Workload):
         if not lock.token:
             return
 
-        end = Operation("end_lock", client.host.now_s() + lock.left_s, token=lock.token)
+        end = RegistryCall("end_lock", client.host.now_s() + lock.left_s, token=lock.token)
         self.history.append(end)
         self._abandoned.append((lock, end))
         for key in rng.sample(KEYS, 2):
@@ -73,35 +73,39 @@ class Registry(Workload):
     def _put_while_held(self, client: RaftClient, key: bytes, lock: Lock) -> None:
         """Send the operation itself, because `client.put` would not once the lock has expired."""
         put = PutWhileHeld(key, HELD + b"%d" % next(self._numbers), lock.name, lock.token)
-        operation = Operation("put", client.host.now_s(), key, put.value, lock.token)
+        operation = RegistryCall("put", client.host.now_s(), key, put.value, lock.token)
         self._record(client, operation, lambda: LOST if client.write(put) else True)
 
     def _put_if_unchanged(self, client: RaftClient, rng: Random) -> None:
         values = self._read(client)
         client.host.sleep(rng.uniform(0, PAUSE_S))
         key, value = rng.choice(KEYS), b"%d" % next(self._numbers)
-        operation = Operation("put_if_unchanged", client.host.now_s(), key, value, expected=frozenset(values.items()))
+        operation = RegistryCall(
+            "put_if_unchanged", client.host.now_s(), key, value, expected=frozenset(values.items())
+        )
         self._record(client, operation, lambda: client.transact(expect=values, put={key: value}))
 
     def _delete(self, client: RaftClient, rng: Random) -> None:
         prefix = rng.choice((PREFIX, PREFIX + b"a/", PREFIX + b"b/"))
-        operation = Operation("delete_prefix", client.host.now_s(), prefix)
+        operation = RegistryCall("delete_prefix", client.host.now_s(), prefix)
         self._record(client, operation, lambda: client.delete_prefix(prefix))
 
     def _read(self, client: RaftClient) -> Values:
         call_s, values = client.host.now_s(), client.get_prefix(PREFIX)
-        self.history.append(Operation("read", call_s, return_s=client.host.now_s(), output=frozenset(values.items())))
+        self.history.append(
+            RegistryCall("read", call_s, return_s=client.host.now_s(), output=frozenset(values.items()))
+        )
         return values
 
     def _has_ended(self, client: RaftClient, lock: Lock) -> bool:
         call_s, holder = client.host.now_s(), client.holder(lock.name)
         ended = holder is None or holder.token != lock.token
         self.history.append(
-            Operation("has_ended", call_s, token=lock.token, return_s=client.host.now_s(), output=ended)
+            RegistryCall("has_ended", call_s, token=lock.token, return_s=client.host.now_s(), output=ended)
         )
         return ended
 
-    def _record(self, client: RaftClient, operation: Operation, write: Callable[[], object]) -> None:
+    def _record(self, client: RaftClient, operation: RegistryCall, write: Callable[[], object]) -> None:
         self.history.append(operation)
         try:
             operation.output = write()

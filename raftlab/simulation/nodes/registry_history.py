@@ -21,7 +21,7 @@ Kind = Literal["put", "put_if_unchanged", "delete_prefix", "read", "end_lock", "
 
 
 @dataclass(eq=False)
-class Operation:
+class RegistryCall:
     """One call. Without a `return_s`, it has no output, and may take effect at any time or never."""
 
     kind: Kind
@@ -34,7 +34,7 @@ class Operation:
     output: object = None
 
 
-class Stored(NamedTuple):
+class RegistryValue(NamedTuple):
     """A key, with the token of the lock to which it belongs, or 0."""
 
     key: bytes
@@ -42,10 +42,10 @@ class Stored(NamedTuple):
     token: int
 
 
-class State(NamedTuple):
+class RegistryState(NamedTuple):
     """All keys, and the tokens of the locks that have ended."""
 
-    stored: frozenset[Stored] = frozenset()
+    stored: frozenset[RegistryValue] = frozenset()
     ended: frozenset[int] = frozenset()
 
     @property
@@ -53,7 +53,7 @@ class State(NamedTuple):
         return frozenset((each.key, each.value) for each in self.stored)
 
 
-def effect(state: State, operation: Operation) -> tuple[State, object]:
+def effect(state: RegistryState, operation: RegistryCall) -> tuple[RegistryState, object]:
     """The specification: the state after an operation, and its output."""
     match operation.kind:
         case "read":
@@ -62,29 +62,29 @@ def effect(state: State, operation: Operation) -> tuple[State, object]:
             return state, operation.token in state.ended
         case "end_lock":
             kept = frozenset(each for each in state.stored if each.token != operation.token)
-            return State(kept, state.ended | {operation.token}), None
+            return RegistryState(kept, state.ended | {operation.token}), None
         case "delete_prefix":
             kept = frozenset(each for each in state.stored if not each.key.startswith(operation.key))
-            return State(kept, state.ended), len(state.stored - kept)
+            return RegistryState(kept, state.ended), len(state.stored - kept)
         case "put_if_unchanged" if state.pairs != operation.expected:
             return state, False
         case "put" | "put_if_unchanged":
-            return _put(state, Stored(operation.key, operation.value, operation.token))
+            return _put(state, RegistryValue(operation.key, operation.value, operation.token))
 
 
-def _put(state: State, new: Stored) -> tuple[State, object]:
+def _put(state: RegistryState, new: RegistryValue) -> tuple[RegistryState, object]:
     old = {each for each in state.stored if each.key == new.key}
     if new.token in state.ended:
         return state, LOST
     if any(each.token not in (0, new.token) for each in old):
         return state, REFUSED
-    return State(state.stored - old | {new}, state.ended), True
+    return RegistryState(state.stored - old | {new}, state.ended), True
 
 
-def check_linearizable(history: Sequence[Operation]) -> None:
+def check_linearizable(history: Sequence[RegistryCall]) -> None:
     """Search depth-first for an order that explains every output (Wing & Gong 1993). Raises InvariantError."""
     history = sorted(history, key=lambda operation: operation.return_s)
-    start = (tuple(range(len(history))), State())
+    start = (tuple(range(len(history))), RegistryState())
     seen, branches = {start}, [iter([start])]
     furthest = 0  # all operations before it fit one order
     while branches:
@@ -105,8 +105,8 @@ def check_linearizable(history: Sequence[Operation]) -> None:
 
 
 def _longer_orders(
-    history: Sequence[Operation], remaining: tuple[int, ...], state: State
-) -> Iterator[tuple[tuple[int, ...], State]]:
+    history: Sequence[RegistryCall], remaining: tuple[int, ...], state: RegistryState
+) -> Iterator[tuple[tuple[int, ...], RegistryState]]:
     """Yield the remaining operations and the state after each operation that can come next."""
     first_return_s = history[remaining[0]].return_s
     for position, number in enumerate(remaining):

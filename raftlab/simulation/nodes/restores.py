@@ -17,13 +17,13 @@ from raft_zmq.wire.commands import ClaimLock
 from raftlab.simulation.nodes import situations
 from raftlab.simulation.nodes.checker import Checker
 from raftlab.simulation.nodes.registry import EXPIRY_S_MAX, HELD
-from raftlab.simulation.nodes.workloads import Workload
+from raftlab.simulation.nodes.workloads import SimulatedWorkload
 
 START_DELAYS_S = (0.0, 0.3)  # clients wake just before a fault, but backups must also start during one
 _RECOVERY_SHARE = 0.3  # of the rebuilds; the others restore a backup
 
 
-class Restores(Workload):
+class Restores(SimulatedWorkload):
     """An administrator who creates backups, and later rebuilds the cluster."""
 
     clients = 1

@@ -17,12 +17,12 @@ from raftlab.simulation.core.trace import Line
 from raftlab.simulation.nodes.checker import Checker
 from raftlab.simulation.nodes.cluster import SimulatedCluster
 from raftlab.simulation.nodes.corruption import check_damage_is_detected
-from raftlab.simulation.nodes.faults import KINDS, Faults
+from raftlab.simulation.nodes.faults import KINDS, MachineFaults
 from raftlab.simulation.nodes.minority import CATCH_UP_S, Minority
 from raftlab.simulation.nodes.model import CLOCK_DRIFT_MAX, Model
 from raftlab.simulation.nodes.observers import Observer
 from raftlab.simulation.nodes.promises.costly import CostlyCluster
-from raftlab.simulation.nodes.promises.fairness import PROMISED_CELLS, Cell, check_cell
+from raftlab.simulation.nodes.promises.fairness import PROMISED_CELLS, FairnessCell, check_cell
 from raftlab.simulation.nodes.promises.loop_files import watch_loop_files
 from raftlab.simulation.nodes.promises.order import check_writes_keep_their_order
 from raftlab.simulation.nodes.promises.ready import check_ready_is_true
@@ -31,8 +31,8 @@ from raftlab.simulation.nodes.registry import Registry
 from raftlab.simulation.nodes.restores import Restores
 from raftlab.simulation.nodes.situations import Situations
 from raftlab.simulation.nodes.store_workloads import LockHolders, Transfers, Watchers
-from raftlab.simulation.nodes.volume_snapshots import VolumeSnapshots
-from raftlab.simulation.nodes.workloads import WORKLOADS, NewClients, Workload, Writes
+from raftlab.simulation.nodes.volume_snapshots import NodeVolumeSnapshots
+from raftlab.simulation.nodes.workloads import WORKLOADS, NewClients, SimulatedWorkload, Writes
 
 KIB = 1 << 10
 MIB = 1 << 20
@@ -83,7 +83,7 @@ PROMISES = {
 }
 
 
-class Plan(msgspec.Struct, frozen=True):
+class NodesPlan(msgspec.Struct, frozen=True):
     """The parameters generated from a seed. `load` is one of:
 
     - light: small writes, on tiny segments and snapshots;
@@ -103,11 +103,11 @@ class Plan(msgspec.Struct, frozen=True):
     settings: dict[str, Any]
     slow_followers: bool = False  # they apply slowly during the faults, so that a new leader starts with a backlog
     promises: tuple[str, ...] = ()  # keys of PROMISES, which are checked after the faults
-    cell: Cell | None = None  # of the fairness table, which is checked last
+    cell: FairnessCell | None = None  # of the fairness table, which is checked last
     has_service: bool = False  # clients know only its address
 
 
-class Result(msgspec.Struct):
+class NodesResult(msgspec.Struct):
     """The result of a seed. `failure` is "" if it passed."""
 
     seed: int
@@ -116,7 +116,7 @@ class Result(msgspec.Struct):
     simulated_s: float = 0.0
 
 
-def draw(seed: int, load: str = "") -> Plan:
+def draw(seed: int, load: str = "") -> NodesPlan:
     """The plan of a seed, optionally with this load."""
     rng = Random(f"{seed}/plan")
     drawn_load = rng.choice(LOADS)  # even if a load is given, so that the later draws stay the same
@@ -142,7 +142,7 @@ def draw(seed: int, load: str = "") -> Plan:
     faults += tuple(kind for kind, share in shares.items() if rng.random() < share)
     cell = rng.choice(PROMISED_CELLS)
     has_service = rng.random() < SERVICE_SHARE
-    return Plan(
+    return NodesPlan(
         seed,
         nodes,
         load,
@@ -156,7 +156,7 @@ def draw(seed: int, load: str = "") -> Plan:
     )
 
 
-def run_seed(seed: int) -> Result:
+def run_seed(seed: int) -> NodesResult:
     """Run a seed, and collect its garbage once at the end: a cluster has reference cycles and holds megabytes."""
     gc.disable()
     try:
@@ -166,13 +166,13 @@ def run_seed(seed: int) -> Result:
         gc.enable()
 
 
-def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
+def run_plan(plan: NodesPlan) -> tuple[NodesResult, list[Line]]:
     """Run the plan to completion or to its first failure. Returns the result and all events."""
-    result = Result(plan.seed)
+    result = NodesResult(plan.seed)
 
     with _new_cluster(plan) as cluster:
         situations = Situations(cluster)
-        backups = VolumeSnapshots(cluster, FAULTS_S)
+        backups = NodeVolumeSnapshots(cluster, FAULTS_S)
         try:
             watch_loop_files(cluster)
             _run(plan, cluster)
@@ -192,22 +192,22 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
         return result, cluster.scheduler.trace
 
 
-def check_plan(plan: Plan, ignored: frozenset[str]) -> None:
+def check_plan(plan: NodesPlan, ignored: frozenset[str]) -> None:
     """Run the plan without the Service, the promises and the rules with these IDs, and raise its first failure."""
     with _new_cluster(plan) as cluster:
         cluster.ignored = ignored
         _run(msgspec.structs.replace(plan, has_service=False), cluster)
 
 
-def _new_cluster(plan: Plan) -> SimulatedCluster:
+def _new_cluster(plan: NodesPlan) -> SimulatedCluster:
     limit_bytes = MEMORY_LIMIT_BYTES if plan.load == "filling" else 0
     options = {"network_bytes_per_s": NETWORK_BYTES_PER_S, "memory_limit_bytes": limit_bytes, **plan.settings}
     return SimulatedCluster(plan.seed, plan.nodes, start=False, **options)
 
 
-def _run(plan: Plan, cluster: SimulatedCluster) -> None:
+def _run(plan: NodesPlan, cluster: SimulatedCluster) -> None:
     checker = Checker(cluster)
-    faults = Faults(cluster)
+    faults = MachineFaults(cluster)
     for node in cluster:
         node.clock_rate = 1 + faults.rng.uniform(-CLOCK_DRIFT_MAX, CLOCK_DRIFT_MAX)
         node.machine.preempted_share = PREEMPTED_SHARE
@@ -248,7 +248,7 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
         restores.run()
 
 
-def _restore_all_disks(plan: Plan, finished: SimulatedCluster, backups: VolumeSnapshots) -> None:
+def _restore_all_disks(plan: NodesPlan, finished: SimulatedCluster, backups: NodeVolumeSnapshots) -> None:
     # With the same seed, an empty disk would get the incarnation of the original.
     with _new_cluster(msgspec.structs.replace(plan, seed=plan.seed + 1)) as cluster:
         try:
@@ -257,7 +257,7 @@ def _restore_all_disks(plan: Plan, finished: SimulatedCluster, backups: VolumeSn
             finished.scheduler.trace += cluster.scheduler.trace
 
 
-def _check_promises(plan: Plan, finished: SimulatedCluster) -> None:
+def _check_promises(plan: NodesPlan, finished: SimulatedCluster) -> None:
     for name in plan.promises:
         with _cluster_after(finished, name, is_built_in=plan.seed % 2 == 0) as cluster:
             PROMISES[name](cluster, cluster.random(name))
@@ -281,7 +281,7 @@ def _cluster_after(finished: SimulatedCluster, promise: str, *, is_built_in: boo
             finished.scheduler.trace += cluster.scheduler.trace
 
 
-def _workloads(plan: Plan, model: Model) -> list[Workload]:
+def _workloads(plan: NodesPlan, model: Model) -> list[SimulatedWorkload]:
     """Create the plan's workloads. Watchers come first, so that they stop while others still write."""
     workloads = [new() for new in WORKLOADS]
     if plan.load == "store":

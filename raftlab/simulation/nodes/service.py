@@ -15,7 +15,7 @@ TIMEOUT_S = 12
 FAILURE_THRESHOLD = 2
 
 
-class Service:
+class SimulatedService:
     """Probes the nodes as the kubelet does, so `ready` has a stalled node for long, and a restarted one late."""
 
     def __init__(self, ip: str, nodes: Iterable[SimulatedNode], network: Network, rng: Random) -> None:

@@ -17,7 +17,7 @@ from raft_zmq.state_machine.kv import PAGE_PAIRS_MAX
 from raft_zmq.wire.commands import Change, ClaimLock, ReleaseLock, Transact
 from raftlab.simulation.nodes import situations
 from raftlab.simulation.nodes.model import CLOCK_DRIFT_MAX, Model
-from raftlab.simulation.nodes.workloads import Workload
+from raftlab.simulation.nodes.workloads import SimulatedWorkload
 
 LOCK = b"job"
 LAST_WRITER = b"job/token"
@@ -41,7 +41,7 @@ PADDING = {b"bank/m%d" % number: b"" for number in range(PAGE_PAIRS_MAX)}
 logging.getLogger("raft_zmq.client").addHandler(logging.NullHandler())  # outages are expected here
 
 
-class LockHolders(Workload):
+class LockHolders(SimulatedWorkload):
     """Clients contend for a lock and write under it. Some stall just before writing, and some never release it."""
 
     pause_s = PAUSE_S
@@ -130,7 +130,7 @@ class LockHolders(Workload):
             raise InvariantError(f"another client wrote under the lock while token {lock.token} held it")
 
 
-class LockCycles(Workload):
+class LockCycles(SimulatedWorkload):
     """One client that acquires and releases a lock of its own, one request per step."""
 
     clients = 1
@@ -144,7 +144,7 @@ class LockCycles(Workload):
         """Check nothing, because only the speed of this workload matters."""
 
 
-class Transfers(Workload):
+class Transfers(SimulatedWorkload):
     """Clients move money between accounts and number the transfers. Every read must be current and complete."""
 
     pause_s = PAUSE_S
@@ -193,7 +193,7 @@ class Transfers(Workload):
             self._acknowledged.add(number)
 
 
-class Watchers(Workload):
+class Watchers(SimulatedWorkload):
     """Clients mirror the accounts of `Transfers`. Some are so slow that nodes compact changes they still need."""
 
     clients = 2

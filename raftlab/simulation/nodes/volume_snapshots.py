@@ -9,7 +9,7 @@ from raft_zmq import events
 from raft_zmq.errors import InvariantError
 from raft_zmq.storage.storage import Storage
 from raftlab.simulation.core import copies
-from raftlab.simulation.core.copies import ABSENCE_S, BACKUPS, LEADER_LIVES_S, Copy, Expected
+from raftlab.simulation.core.copies import ABSENCE_S, BACKUPS, LEADER_LIVES_S, DiskCopy, Expected
 from raftlab.simulation.nodes import situations
 from raftlab.simulation.nodes.cluster import SimulatedCluster
 from raftlab.simulation.nodes.disk import File, offline
@@ -20,7 +20,7 @@ Files = dict[Path, File]
 Backup = dict[str, Files]  # by node
 
 
-class VolumeSnapshots:
+class NodeVolumeSnapshots:
     """Takes several backups that start within `within_s`. It does not affect the cluster that it copies."""
 
     def __init__(self, cluster: SimulatedCluster, within_s: float) -> None:
@@ -71,10 +71,10 @@ def _expect(cluster: SimulatedCluster, backup: Backup) -> Expected | None:
     return copies.expect([_read(cluster[name], files) for name, files in backup.items()])
 
 
-def _read(node: SimulatedNode, files: Files) -> Copy:
+def _read(node: SimulatedNode, files: Files) -> DiskCopy:
     directory, disk = node.settings["data_dir"], offline(deepcopy(files))
     with Storage(directory, cluster_id="raft", node_id=node.name, disk=disk) as storage:
-        return Copy.of(node.name, storage.identity.incarnation, storage.stored)
+        return DiskCopy.of(node.name, storage.identity.incarnation, storage.stored)
 
 
 def _check_event(expected: Expected, node: SimulatedNode, event: events.Event) -> None:

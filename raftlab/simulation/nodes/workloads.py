@@ -1,6 +1,6 @@
 """Workloads for simulated clients, and the checks on their results.
 
-To add a workload, subclass `Workload` and add it to `WORKLOADS`. Every seed then runs and checks it.
+To add a workload, subclass `SimulatedWorkload` and add it to `WORKLOADS`. Every seed then runs and checks it.
 """
 
 import itertools
@@ -30,7 +30,7 @@ from raftlab.verdict.linearizability import SearchOutcome, check_history
 CLIENT_ERRORS = (NotDoneError, OutcomeUnknownError, RejectedError, OperationError)
 
 
-class Workload:
+class SimulatedWorkload:
     """Each of `clients` clients repeats `step`, using a real RaftClient in its own thread.
 
     Write ordinary blocking code. `client.host.now_s()` and `client.host.sleep()` use simulated time, which is the same
@@ -58,7 +58,7 @@ class Workload:
         raise NotImplementedError
 
 
-class RandomOperations(Workload):
+class RandomOperations(SimulatedWorkload):
     """All operations on a few keys. Their history must be linearizable."""
 
     def __init__(self, keys: int = 4, tag: str = "random") -> None:
@@ -113,7 +113,7 @@ class NewClients(RandomOperations):
             super().step(new_client, name, rng)
 
 
-class Writes(Workload):
+class Writes(SimulatedWorkload):
     """Clients that write as fast as they can, each to its own keys. No acknowledged write may be lost."""
 
     def __init__(self, clients: int = 4, value_bytes: int = 16 << 10, keys: int = 64, pause_s: float = 0.0) -> None:
@@ -149,7 +149,7 @@ class Writes(Workload):
         return (b"%d," % number).ljust(self.value_bytes, b".")
 
 
-class ConcurrentWrites(Workload):
+class ConcurrentWrites(SimulatedWorkload):
     """A client with several writes in flight in one session, as with asyncio. Each appends its number to one key."""
 
     clients = 1
@@ -202,4 +202,4 @@ def _now_ns(client: RaftClient) -> int:
     return round(client.host.now_s() * 1e9)
 
 
-WORKLOADS: tuple[Callable[[], Workload], ...] = (RandomOperations, ConcurrentWrites)
+WORKLOADS: tuple[Callable[[], SimulatedWorkload], ...] = (RandomOperations, ConcurrentWrites)

@@ -42,7 +42,7 @@ class Context:
         self.on_receive: Callable[[], object] = lambda: None
 
     def socket(self, kind: int) -> Socket:
-        classes = {zmq.ROUTER: Router, zmq.DEALER: Dealer, zmq.PAIR: Monitor}
+        classes = {zmq.ROUTER: Router, zmq.DEALER: Dealer, zmq.PAIR: SimulatedMonitor}
         socket = classes[zmq.SocketType(kind)](self)
         self.sockets[socket] = None
         return socket
@@ -56,7 +56,7 @@ class Context:
             socket.close()
 
 
-class Frame(msgspec.Struct, gc=False):
+class SimulatedFrame(msgspec.Struct, gc=False):
     """A received frame."""
 
     buffer: bytes
@@ -71,19 +71,19 @@ class Pollable:
     """An object that a Poller can wait on."""
 
     def __init__(self) -> None:
-        self.inbox: deque[Frame] = deque()
-        self.poller: Poller | None = None
+        self.inbox: deque[SimulatedFrame] = deque()
+        self.poller: SimulatedPoller | None = None
         self.needs_recheck = False  # a real socket might not signal its next message (raft_zmq/transport/poller.py)
 
     def deliver(self, message: Message) -> None:
         for data in message:
-            self.inbox.append(Frame(data, True))
+            self.inbox.append(SimulatedFrame(data, True))
         self.inbox[-1].more = False
         if self.poller is not None:
             self.poller.wake()
 
 
-class Poller:
+class SimulatedPoller:
     """Blocks a thread until one of its sockets has a message."""
 
     def __init__(self, process: Process) -> None:
@@ -161,7 +161,7 @@ class Socket(Pollable):
             return _POLLIN if self.inbox else 0
         return self.options.get(option, 0)
 
-    def recv(self, _flags: int = 0, copy: bool = True) -> Frame | bytes:
+    def recv(self, _flags: int = 0, copy: bool = True) -> SimulatedFrame | bytes:
         self.needs_recheck = bool(self.inbox)
         if not self.inbox:
             raise zmq.Again
@@ -248,7 +248,7 @@ class Dealer(Socket):
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
-        self.events: Monitor | None = None
+        self.events: SimulatedMonitor | None = None
         self._stream: Stream | None = None
         self._handshaking: Stream | None = None
         self._waiting: list[Message] = []
@@ -354,7 +354,7 @@ class Dealer(Socket):
             self.events.deliver([_MONITOR_EVENT.pack(event, 0), b""])
 
 
-class Monitor(Socket):
+class SimulatedMonitor(Socket):
     """Receives the events of a Dealer."""
 
     def connect(self, endpoint: str) -> None:

@@ -14,7 +14,7 @@ from raftlab.verdict.verdict import Checked, Violation
 from raftlab.verdict.words import counted, entry, violation
 
 
-class Proof(NamedTuple):
+class DeletionProof(NamedTuple):
     """Why the leader has the first deleted entry, and the other lines that show it."""
 
     entry_term: int
@@ -35,7 +35,7 @@ def truncates_only_a_conflict(run: Run) -> Checked | None:
     return Checked(deletions, counted(deletions, "deletion"), violations)
 
 
-def needless_deletions(run: Run) -> Iterator[tuple[Line[LogTruncated], Proof]]:
+def needless_deletions(run: Run) -> Iterator[tuple[Line[LogTruncated], DeletionProof]]:
     """The deletions of entries that the leader certainly had. The others are not necessarily correct."""
     elections = {line.term: line for line in run.of(BecameLeader)}
     first_applied: dict[tuple[str, int, int], Line[Checkpoint]] = {}  # by node, process and the entry's term
@@ -55,24 +55,24 @@ def needless_deletions(run: Run) -> Iterator[tuple[Line[LogTruncated], Proof]]:
                 yield line, proof
 
 
-def _from_terms(deleted: LogTruncated, won: Line[BecameLeader] | None) -> Proof | None:
+def _from_terms(deleted: LogTruncated, won: Line[BecameLeader] | None) -> DeletionProof | None:
     index, term = deleted.terms[0]
     if deleted.leader_term == term:
-        return Proof(term, "The entry that replaced it has the same index and term.")
+        return DeletionProof(term, "The entry that replaced it has the same index and term.")
     if deleted.leader_term:
         return None
     if index == 1:
         return None  # two attempts to create a cluster may use the same term, and a node drops the one that lost
 
     if term == deleted.term:
-        return Proof(term, f"Only that leader creates entries of term {term}, and it never deletes one.")
+        return DeletionProof(term, f"Only that leader creates entries of term {term}, and it never deletes one.")
     if won and won.event.last_log_term == term and won.event.last_log_index >= index:
         last = entry(won.event.last_log_index, term)
-        return Proof(term, f"{won.node} won term {won.term} with a log up to {last}.", (won,))
+        return DeletionProof(term, f"{won.node} won term {won.term} with a log up to {last}.", (won,))
     return None
 
 
-def _from_applied(deleted: LogTruncated, applied: Line[Checkpoint] | None) -> Proof | None:
+def _from_applied(deleted: LogTruncated, applied: Line[Checkpoint] | None) -> DeletionProof | None:
     """Try to prove from an applied entry of the current term that the leader has the deleted entries.
 
     Nodes before 0.8.0 log no terms, but all entries after one of the current term are also of that term.
@@ -82,10 +82,10 @@ def _from_applied(deleted: LogTruncated, applied: Line[Checkpoint] | None) -> Pr
 
     known = entry(applied.event.index, deleted.term)
     reason = f"{applied.node} had applied {known}, so all its later entries came from that leader."
-    return Proof(deleted.term, reason, (applied,))
+    return DeletionProof(deleted.term, reason, (applied,))
 
 
-def _violation(line: Line[LogTruncated], proof: Proof) -> Violation:
+def _violation(line: Line[LogTruncated], proof: DeletionProof) -> Violation:
     index = line.event.first_index
     return violation(
         line,

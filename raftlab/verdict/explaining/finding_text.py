@@ -15,7 +15,7 @@ from raftlab.verdict.verdict import Violation
 from raftlab.verdict.words import capitalized, clock, counted, listed
 
 
-class Kind(NamedTuple):
+class FindingKind(NamedTuple):
     """The text shared by all findings with the same ID."""
 
     title: str
@@ -28,12 +28,12 @@ RETRIED = "A retried request is applied twice."
 STALE_BY_DESIGN = "If reads may be stale by design, add `stale_reads: true` to the server file."
 
 # Most serious first. A crash or a misrouted response also causes the symptoms listed below it.
-KINDS: dict[type[f.Finding], Kind] = {
-    f.MisroutedResponse: Kind(
+KINDS: dict[type[f.Finding], FindingKind] = {
+    f.MisroutedResponse: FindingKind(
         "A client gets the response to another request",
         ("Concurrent requests share a buffer or a response channel.", "A connection is reused after a timeout."),
     ),
-    f.LostWrite: Kind(
+    f.LostWrite: FindingKind(
         "An acknowledged write is lost",
         (
             "The write is acknowledged before it is replicated.",
@@ -42,7 +42,7 @@ KINDS: dict[type[f.Finding], Kind] = {
             "A restart, snapshot or log truncation drops data.",
         ),
     ),
-    f.WriteWithoutQuorum: Kind(
+    f.WriteWithoutQuorum: FindingKind(
         "A write is acknowledged without a quorum",
         (
             "Replication is asynchronous.",
@@ -51,11 +51,11 @@ KINDS: dict[type[f.Finding], Kind] = {
             "The other nodes were not voters yet: set `ready` in server.yaml.",
         ),
     ),
-    f.SplitBrain: Kind(
+    f.SplitBrain: FindingKind(
         "More than one node is the primary (split brain)",
         ("The old primary is not demoted or fenced after a failover.",),
     ),
-    f.DivergedReplicas: Kind(
+    f.DivergedReplicas: FindingKind(
         "Replicas have diverged",
         (
             "A node skips or loses entries during a restart or a snapshot.",
@@ -63,18 +63,18 @@ KINDS: dict[type[f.Finding], Kind] = {
             "A node has stopped replicating, but still serves reads.",
         ),
     ),
-    f.DuplicateWrite: Kind(
+    f.DuplicateWrite: FindingKind(
         "A write is applied twice", (RETRIED, "A restart replays entries that were already applied.")
     ),
-    f.CounterOutOfRange: Kind(
+    f.CounterOutOfRange: FindingKind(
         "A counter does not match its increments",
         (RETRIED, FALSE_FAILURE, "An increment is lost.", "The read is stale."),
     ),
-    f.AbortedRead: Kind(
+    f.AbortedRead: FindingKind(
         "A failed write is visible",
         (FALSE_FAILURE, "Reads see uncommitted entries."),
     ),
-    f.UnwrittenValue: Kind(
+    f.UnwrittenValue: FindingKind(
         "A read returns a value that was never written",
         (
             "The key had a value before the run (see `raftlab verify --initial-value`).",
@@ -82,7 +82,7 @@ KINDS: dict[type[f.Finding], Kind] = {
             MIXED_UP,
         ),
     ),
-    f.StaleRead: Kind(
+    f.StaleRead: FindingKind(
         "A read returns a stale value",
         (
             "A follower serves reads from its own state.",
@@ -91,15 +91,15 @@ KINDS: dict[type[f.Finding], Kind] = {
             "A read that times out returns an empty result.",
         ),
     ),
-    f.NotLinearizable: Kind(
+    f.NotLinearizable: FindingKind(
         "The history is not linearizable",
         ("Nodes apply writes in different orders.", "A write is lost or applied twice.", FALSE_FAILURE, MIXED_UP),
     ),
-    f.NodeCrashed: Kind(
+    f.NodeCrashed: FindingKind(
         "A node crashes",
         ("An assertion fails, or an error is not handled.", "The node cannot read its own files after a crash."),
     ),
-    f.WritesUnavailable: Kind(
+    f.WritesUnavailable: FindingKind(
         "The cluster does not accept writes",
         (
             "No leader is elected.",
@@ -108,7 +108,7 @@ KINDS: dict[type[f.Finding], Kind] = {
             "The nodes keep their state only in memory, or must be told to rejoin.",
         ),
     ),
-    f.NodeUnresponsive: Kind(
+    f.NodeUnresponsive: FindingKind(
         "A node stops responding", ("The node is deadlocked.", "The node does not rejoin the cluster.")
     ),
 }

@@ -9,18 +9,18 @@ from collections.abc import Callable, Iterable
 from itertools import islice
 
 from raftlab.verdict.explaining.answers import clients, elections, entries
-from raftlab.verdict.explaining.answers.scene import Record, Scene
-from raftlab.verdict.explaining.episodes.episode import Claim
+from raftlab.verdict.explaining.answers.scene import CheckedRun, Scene
+from raftlab.verdict.explaining.episodes.episode import Statement
 from raftlab.verdict.explaining.finding_text import operations_of
 from raftlab.verdict.explaining.situations import CLIENT_SCENARIO
 from raftlab.verdict.verdict import Violation
 
 SENTENCES_MAX = 2
 
-Question = Callable[[Scene], Iterable[Claim]]
+Question = Callable[[Scene], Iterable[Statement]]
 
 
-def _proof(scene: Scene) -> Iterable[Claim]:
+def _proof(scene: Scene) -> Iterable[Statement]:
     """Return the claims that prove that the scene's situation occurred."""
     return scene.chapter.claims
 
@@ -77,7 +77,7 @@ QUESTIONS: dict[str, tuple[Question, ...]] = {
 }
 
 
-def answer(scene: Scene, subject: str) -> list[Claim]:
+def answer(scene: Scene, subject: str) -> list[Statement]:
     """Return up to `SENTENCES_MAX` claims that say what the nodes and clients did in the scene.
 
     `subject` is the situation's title or the experiment's name, and selects the questions. If none of them has an
@@ -97,7 +97,7 @@ def relevance(scene: Scene, subject: str) -> float:
     return next((1 / place for place, question in questions if _first_answers(scene, [question])), 0.0)
 
 
-def of_violation(record: Record, violation: Violation) -> Claim:
+def of_violation(record: CheckedRun, violation: Violation) -> Statement:
     """Turn a violation into a claim that cites its log lines and client operations.
 
     The claim may cite nothing, because the simulator also checks state that no node logs.
@@ -105,9 +105,9 @@ def of_violation(record: Record, violation: Violation) -> Claim:
     lines = tuple(line for line in record.lines if line.place in violation.evidence)
     operations = operations_of(violation.finding) if violation.finding else ()
     notes = tuple(clients.noted(operation, record.to_utc) for operation in operations)
-    return Claim(violation.ts, violation.what, lines, notes)
+    return Statement(violation.ts, violation.what, lines, notes)
 
 
-def _first_answers(scene: Scene, questions: Iterable[Question]) -> list[Claim]:
+def _first_answers(scene: Scene, questions: Iterable[Question]) -> list[Statement]:
     """Ask the questions in order, and return the first `SENTENCES_MAX` claims that they yield in total."""
     return list(islice((told for question in questions for told in question(scene)), SENTENCES_MAX))

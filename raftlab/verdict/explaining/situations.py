@@ -10,7 +10,7 @@ import msgspec
 from raft_zmq.events import Event
 from raftlab.base.history import Operation
 from raftlab.verdict.explaining.episodes.chronicle import chronicle
-from raftlab.verdict.explaining.episodes.episode import Claim, Episode
+from raftlab.verdict.explaining.episodes.episode import Episode, Statement
 from raftlab.verdict.explaining.episodes.restarts import ALL_NODES_STOP
 from raftlab.verdict.explaining.episodes.writes import last_agreement, recorded_writes
 from raftlab.verdict.explaining.fault_words import describe, fault_label, faults_of
@@ -40,7 +40,7 @@ class Chapter(NamedTuple):
     duty: str = ""
     tests: tuple[str, ...] = ()
     is_cut_short: bool = False
-    claims: tuple[Claim, ...] = ()
+    claims: tuple[Statement, ...] = ()
     is_scripted: bool = True
     fault: Fault | None = None  # of an experiment
 
@@ -81,7 +81,7 @@ def recovered_ts(fault: Fault) -> str:
 def _of_the_lab(run: Run, scenario: FaultScenario) -> Iterator[Chapter]:
     timed = [found for found in scenario.reached if found.begin]
     for found in timed:
-        proof = Claim(found.begin, found.proof, _recorded_lines(found), found.notes)
+        proof = Statement(found.begin, found.proof, _recorded_lines(found), found.notes)
         title = capitalized(found.title)
         yield Chapter(title, found.begin, found.end, found.action, found.duty, found.tests, claims=(proof,))
 

@@ -39,7 +39,7 @@ class ContradictionError(Exception):
         self.until = until
 
 
-class Period:
+class ValuePeriod:
     """The interval during which a key holds a value. With no writer, it is the interval before the first write.
 
     `readers` observed the value. If one of them replaced it, `next` is the period that followed. `unobserved`
@@ -52,7 +52,7 @@ class Period:
         self.value = value
         self.writer = writer
         self.readers = readers
-        self.next: Period | None = None
+        self.next: ValuePeriod | None = None
         self.unobserved: Sequence[Operation] = ()
 
     def steps(self) -> Iterator[Sequence[Operation]]:
@@ -72,7 +72,7 @@ class Chain:
 
     __slots__ = ("first_end", "last_call", "periods")
 
-    def __init__(self, first: Period) -> None:
+    def __init__(self, first: ValuePeriod) -> None:
         self.periods = [first]
         while period := self.periods[-1].next:
             self.periods.append(period)
@@ -101,7 +101,7 @@ class Chain:
         return min(operation.end for operation in operations if operation.call == self.last_call)
 
 
-class Write(NamedTuple):
+class OrderedWrite(NamedTuple):
     """A value in a valid order, and the earliest time at which the key can have it."""
 
     value: State
@@ -169,7 +169,7 @@ class Periods:
         last = deque(self._each_write(), maxlen=1).pop()
         return last.value, [last.writer][:writes_max] if last.writer else []
 
-    def _each_write(self) -> Iterator[Write]:
+    def _each_write(self) -> Iterator[OrderedWrite]:
         """Yield the initial state, and then the writes in a valid order.
 
         They come one at a time, because the values of many appends do not fit into memory together.
@@ -181,7 +181,7 @@ class Periods:
             (operation.end + operation.call, number) for number, operation in enumerate(self.others, start=len(places))
         ]
 
-        last = Write(None, None, -math.inf)
+        last = OrderedWrite(None, None, -math.inf)
         yield last
         now = -math.inf
         for _, number in sorted(places):
@@ -192,7 +192,7 @@ class Periods:
             for operations in steps:
                 now = max([now, *(operation.call for operation in operations)])
                 if operations and operations[0].is_write and operations[0] is not last.writer:
-                    last = Write(_written(last.value, operations[0]), operations[0], now)
+                    last = OrderedWrite(_written(last.value, operations[0]), operations[0], now)
                     yield last
 
     def _fits_failed_swaps(self, required: Sequence[Operation]) -> bool:
@@ -203,7 +203,7 @@ class Periods:
 
         times: dict[State, tuple[float, float]] = {}
         expected = set(map(_expected, failed))
-        for write, following in pairwise(chain(self._each_write(), [Write(None, None, math.inf)])):
+        for write, following in pairwise(chain(self._each_write(), [OrderedWrite(None, None, math.inf)])):
             if write.value not in expected:
                 continue
             if write.value in times:
@@ -322,9 +322,9 @@ class _KnownValues:
         return appends[::-1]
 
 
-def _periods(readers: Readers, writers: Writers) -> dict[State, Period]:
+def _periods(readers: Readers, writers: Writers) -> dict[State, ValuePeriod]:
     """Return the period of each value that only one operation can have written."""
-    periods: dict[State, Period] = {}
+    periods: dict[State, ValuePeriod] = {}
     for value, found_by in readers.items():
         writer = writers.get(value)
         if value in writers and (writer is None or value is None):
@@ -334,11 +334,11 @@ def _periods(readers: Readers, writers: Writers) -> dict[State, Period]:
         changes = [reader for reader in found_by if reader.op != "get" and not reader.changed_nothing]
         if len(changes) > 1:
             raise ContradictionError  # several swaps replaced this value
-        periods[value] = Period(value, writer, found_by)
+        periods[value] = ValuePeriod(value, writer, found_by)
     return periods
 
 
-def _link(periods: dict[State, Period], unobserved: dict[State, list[Operation]], may_be_empty: bool) -> None:
+def _link(periods: dict[State, ValuePeriod], unobserved: dict[State, list[Operation]], may_be_empty: bool) -> None:
     """Link each period to the one that a swap or append started from it."""
     for period in periods.values():
         writer = period.writer
@@ -353,7 +353,7 @@ def _link(periods: dict[State, Period], unobserved: dict[State, list[Operation]]
             periods[before].next = period
 
 
-def _chains(periods: dict[State, Period]) -> list[Chain]:
+def _chains(periods: dict[State, ValuePeriod]) -> list[Chain]:
     followers = {period.next.value for period in periods.values() if period.next}
     chains = [Chain(period) for value, period in periods.items() if value not in followers]
     if sum(len(value_chain.periods) for value_chain in chains) < len(periods):

@@ -31,7 +31,7 @@ class HistoryEntry(msgspec.Struct):
     time: Int64 = -1
 
 
-class Call(msgspec.Struct):
+class JepsenCall(msgspec.Struct):
     """An operation's invocation, its position, and its completion if the history contains one."""
 
     number: int
@@ -47,18 +47,18 @@ def is_jepsen(path: Path) -> bool:
     return "process" in (json_object(text) or {})
 
 
-def read_calls(path: Path) -> list[Call]:
+def read_calls(path: Path) -> list[JepsenCall]:
     """The client operations. Raises ValueError, RecursionError or msgspec.DecodeError."""
     entries = msgspec.convert(_values(path), list[HistoryEntry], strict=False)  # accepts times such as 5.0
     _separate_times(entries)
 
-    calls: list[Call] = []
-    latest: dict[int, Call] = {}  # a client has only one operation at a time
+    calls: list[JepsenCall] = []
+    latest: dict[int, JepsenCall] = {}  # a client has only one operation at a time
     for number, entry in enumerate(entries):
         if not isinstance(entry.process, int):
             continue
         if entry.type == "invoke":
-            latest[entry.process] = Call(number, entry)
+            latest[entry.process] = JepsenCall(number, entry)
             calls.append(latest[entry.process])
         elif call := latest.pop(entry.process, None):
             call.end = entry

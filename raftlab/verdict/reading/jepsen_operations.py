@@ -12,7 +12,7 @@ from raft_zmq.wire.invocations import Invocation, Result
 from raftlab.base.history import Operation, Output, begin
 from raftlab.verdict.facts import ANY_VALUE, Histories, Model
 from raftlab.verdict.parsers.edn import Name, read_edn
-from raftlab.verdict.parsers.jepsen_file import Call, HistoryEntry, read_calls
+from raftlab.verdict.parsers.jepsen_file import HistoryEntry, JepsenCall, read_calls
 from raftlab.verdict.words import shortened
 
 RESULTS: dict[str, Result] = {"ok": "ok", "fail": "fail", "info": "unknown"}
@@ -31,10 +31,10 @@ class Part(NamedTuple):
     value: Any
 
 
-class Exchange(NamedTuple):
+class JepsenExchange(NamedTuple):
     """A part's invocation, and its completion if the result is ok."""
 
-    call: Call
+    call: JepsenCall
     id: str | int
     request: Part
     response: Part | None
@@ -58,7 +58,7 @@ def read_jepsen(path: Path, initial_value: str | None = None) -> Histories:
 class Translator:
     """Maps a history's values to strings so that distinct values stay distinct: 4 is not "4", and :on is not "on"."""
 
-    def __init__(self, exchanges: Sequence[Exchange]) -> None:
+    def __init__(self, exchanges: Sequence[JepsenExchange]) -> None:
         requests = [exchange.request for exchange in exchanges]
         read = [exchange.response.value for exchange in exchanges if exchange.response and exchange.request.f in READS]
         written = [part.value for part in requests if part.f not in READS]
@@ -82,7 +82,7 @@ class Translator:
         except ValueError:
             raise ValueError(f"the initial value `{edn}` is not valid for a {self.model}") from None
 
-    def operation(self, exchange: Exchange) -> Operation:
+    def operation(self, exchange: JepsenExchange) -> Operation:
         """Convert a Jepsen invocation and its completion to an operation in this project's format.
 
         Each part of a transaction may take effect at any point during the transaction. Raises ValueError.
@@ -160,7 +160,7 @@ def _element(value: Any) -> str:
     return msgspec.json.encode(int(value) if is_whole else value, enc_hook=lambda name: {"edn": name.written}).decode()
 
 
-def _exchanges(calls: Sequence[Call]) -> Iterable[Exchange]:
+def _exchanges(calls: Sequence[JepsenCall]) -> Iterable[JepsenExchange]:
     # A set element can itself be a pair, so only the reads reveal whether the history has keys.
     has_adds = any(call.begin.f == "add" for call in calls)
     reads = [call for call in calls if has_adds and call.begin.f in READS]
@@ -171,7 +171,7 @@ def _exchanges(calls: Sequence[Call]) -> Iterable[Exchange]:
         responses = _parts(call.end, has_keys) if call.end and call.end.type == "ok" else [None] * len(requests)
         for number, (request, response) in enumerate(zip(requests, responses, strict=True)):
             name = f"{call.number}.{number}" if len(requests) > 1 else call.number
-            yield Exchange(call, name, request, response)
+            yield JepsenExchange(call, name, request, response)
 
 
 def _parts(entry: HistoryEntry, has_keys: bool) -> Sequence[Part]:

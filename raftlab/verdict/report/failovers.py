@@ -27,7 +27,7 @@ class Failover(msgspec.Struct, frozen=True):
     stopped_later: bool = False  # the old leader shut down between that line and the election
 
 
-class Row(msgspec.Struct, frozen=True):
+class FailoverRow(msgspec.Struct, frozen=True):
     """What happened at `ts`, and the election that followed.
 
     `failover_s` is None if the logs do not show it, or if an `obstacle` kept the nodes from electing a leader.
@@ -41,7 +41,7 @@ class Row(msgspec.Struct, frozen=True):
     obstacle: str = ""
 
 
-def rows_of(run: Run, zero_s: float, gaps: Sequence[Gap]) -> list[Row]:
+def rows_of(run: Run, zero_s: float, gaps: Sequence[Gap]) -> list[FailoverRow]:
     """Return the rows in chronological order. The Unix time `zero_s` is displayed as 0 s."""
     faults = faults_of(run)
     failovers = list(failovers_of(run, faults))
@@ -50,7 +50,7 @@ def rows_of(run: Run, zero_s: float, gaps: Sequence[Gap]) -> list[Row]:
     for fault in faults:
         elected = next((failover.elected for failover in failovers if failover.fault is fault), None)
         failover_s = unix_s(elected) - to_unix_s(fault.ts) if elected else None
-        rows.append(Row(fault.ts, describe(fault), fault.effect, elected, failover_s))
+        rows.append(FailoverRow(fault.ts, describe(fault), fault.effect, elected, failover_s))
     rows += [_without_fault(failover) for failover in failovers if failover.fault is None]
     rows = [_unless_hidden(_unless_hindered(row, faults, run), gaps) for row in rows]
 
@@ -94,7 +94,7 @@ def _cause(faults: Sequence[Fault], leader: Line[BecameLeader], deposed: Line[Ev
     return just_ended
 
 
-def _unless_hindered(row: Row, faults: Sequence[Fault], run: Run) -> Row:
+def _unless_hindered(row: FailoverRow, faults: Sequence[Fault], run: Run) -> FailoverRow:
     """Replace the row's failover time with the reason, if faults prevented an election in the meantime.
 
     While no election is possible, the time measures the faults instead of Raft.
@@ -135,7 +135,7 @@ def _lasts_beyond(fault: Fault, ts: str) -> bool:
     return not fault.end_ts or ts < fault.end_ts
 
 
-def _unless_hidden(row: Row, gaps: Sequence[Gap]) -> Row:
+def _unless_hidden(row: FailoverRow, gaps: Sequence[Gap]) -> FailoverRow:
     """Remove the row's failover time if a log has a gap during the failover.
 
     A node whose log has a gap may have won an earlier election.
@@ -146,13 +146,13 @@ def _unless_hidden(row: Row, gaps: Sequence[Gap]) -> Row:
     return row
 
 
-def _without_fault(failover: Failover) -> Row:
+def _without_fault(failover: Failover) -> FailoverRow:
     elected = failover.elected
     resigned = failover.resigned
     if resigned is None:
-        return Row(elected.ts, f"An election ended at {clock(elected.ts)}.", elected=elected)
+        return FailoverRow(elected.ts, f"An election ended at {clock(elected.ts)}.", elected=elected)
 
     text = f"At {clock(resigned.ts)}, {resigned.node} {sentence(resigned.raw)}."
     if failover.stopped_later:
         text += " It then shut down."
-    return Row(resigned.ts, text, elected=elected, failover_s=unix_s(elected) - unix_s(resigned))
+    return FailoverRow(resigned.ts, text, elected=elected, failover_s=unix_s(elected) - unix_s(resigned))

@@ -3,12 +3,12 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from raftlab.verdict.facts import RaftLog
+from raftlab.verdict.facts import RecentLog
 
 COLUMNS = 12
 
 
-class Cell(NamedTuple):
+class LogCell(NamedTuple):
     """One node's entry. For a real node, `command` is the digest up to this entry, if it logged one."""
 
     term: int | None
@@ -17,15 +17,15 @@ class Cell(NamedTuple):
     is_deleted: bool = False  # by the time of the next table
 
 
-UNKNOWN = Cell(None, "", is_committed=False)
+UNKNOWN = LogCell(None, "", is_committed=False)
 
 
-class Row(NamedTuple):
+class LogRow(NamedTuple):
     """A node's log. A cell is None where the node is known to have no entry."""
 
     node: str
     state: str
-    cells: list[Cell | None]
+    cells: list[LogCell | None]
     ts: str = ""  # the moment that it shows, if it is derived from events
 
 
@@ -34,14 +34,14 @@ class Table(NamedTuple):
 
     title: str
     columns: Sequence[range]
-    rows: list[Row]
+    rows: list[LogRow]
 
 
 def describe_state(role: str, term: int) -> str:
     return f"{role.replace('_', '-')}, term {term}" if term else role
 
 
-def side_by_side(logs: Sequence[RaftLog]) -> Table | None:
+def side_by_side(logs: Sequence[RecentLog]) -> Table | None:
     """Return the entries around the first conflict, or else around the commit index. None if all logs are empty."""
     entries = [{index: (term, command) for index, term, command in log.entries} for log in logs]
     known = sorted(set().union(*entries))
@@ -54,7 +54,7 @@ def side_by_side(logs: Sequence[RaftLog]) -> Table | None:
 
     rows = []
     for log, own in zip(logs, entries, strict=True):
-        cells = [Cell(*own[index], index <= log.commit_index) if index in own else None for index in indexes]
+        cells = [LogCell(*own[index], index <= log.commit_index) if index in own else None for index in indexes]
         ends = f", log ends at {max(own)}" if own and max(own) < first else ""
-        rows.append(Row(log.node, describe_state(log.role, log.term) + ends, cells))
+        rows.append(LogRow(log.node, describe_state(log.role, log.term) + ends, cells))
     return Table("Logs at the violation", [range(index, index + 1) for index in indexes], rows)

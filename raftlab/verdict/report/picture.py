@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from raftlab.verdict.explaining.answers.clients import HISTORY
 from raftlab.verdict.report.quotes import Quote
-from raftlab.verdict.report.requests import Request, alike, describe
+from raftlab.verdict.report.requests import TimelineRequest, alike, describe
 from raftlab.verdict.report.states import NodeState
 from raftlab.verdict.report.timeline import Timeline
 from raftlab.verdict.words import clock, utc
@@ -38,7 +38,7 @@ class Mark(NamedTuple):
     text: str
 
 
-class Row(NamedTuple):
+class PictureRow(NamedTuple):
     """A node's roles, and the numbers of its quoted log lines."""
 
     node: str
@@ -63,7 +63,7 @@ class Picture(NamedTuple):
     """
 
     ticks: list[Mark]
-    rows: list[Row]
+    rows: list[PictureRow]
     faults: list[Bar]
     more_faults: int
     served: list[Bar] | None
@@ -88,7 +88,7 @@ def draw(
     period: tuple[float, float],
     quotes: Sequence[Quote],
     violated: float | None,
-    requests: Sequence[Request] = (),
+    requests: Sequence[TimelineRequest] = (),
     *,
     has_time_of_day: bool = False,
 ) -> Picture:
@@ -103,7 +103,7 @@ def draw(
     unplaced = {number: quote for number, quote in numbered.items() if number not in placed}
 
     rows = [
-        Row(lane.name, list(_roles(lane.states, scale, timeline.end)), _marks(lane.name, unplaced, scale))
+        PictureRow(lane.name, list(_roles(lane.states, scale, timeline.end)), _marks(lane.name, unplaced, scale))
         for lane in timeline.nodes
     ]
     faults = [
@@ -132,7 +132,7 @@ def _roles(states: Sequence[NodeState], scale: _Scale, run_end: float) -> Iterat
             yield Bar(*scale.place(state.at, until), state.role, state.term)
 
 
-def _request_row(group: Sequence[Request], quotes: Mapping[int, Quote], scale: _Scale) -> RequestRow:
+def _request_row(group: Sequence[TimelineRequest], quotes: Mapping[int, Quote], scale: _Scale) -> RequestRow:
     numbers = [
         number
         for number, quote in quotes.items()

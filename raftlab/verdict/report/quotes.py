@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from raft_zmq.events import Applied, BecameCandidate, BecamePreCandidate, Event, FaultInjected, NodeStopped
 from raft_zmq.sentences import sentence
-from raftlab.verdict.explaining.episodes.episode import Claim
+from raftlab.verdict.explaining.episodes.episode import Statement
 from raftlab.verdict.parsers.node_events import Line
 from raftlab.verdict.times import to_unix_s
 
@@ -19,7 +19,7 @@ class Quote(NamedTuple):
     clock: str = ""  # the time of day, if it is shown instead
 
 
-def quotes_of(claims: Iterable[Claim], axis_begin_s: float) -> list[Quote]:
+def quotes_of(claims: Iterable[Statement], axis_begin_s: float) -> list[Quote]:
     """Quote each log line and note that the claims cite, once and in chronological order.
 
     Lines with the same time keep the order in which they are first cited.

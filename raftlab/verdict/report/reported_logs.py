@@ -19,7 +19,7 @@ from raftlab.verdict.facts import NodeLog, Run
 from raftlab.verdict.inferences.logged_faults import kills_of
 from raftlab.verdict.parsers.node_events import Line, has
 from raftlab.verdict.report.latency import duration
-from raftlab.verdict.report.logs import COLUMNS, UNKNOWN, Cell, Row, Table, describe_state
+from raftlab.verdict.report.logs import COLUMNS, UNKNOWN, LogCell, LogRow, Table, describe_state
 from raftlab.verdict.report.states import gaps_of, states_of
 from raftlab.verdict.report.timeline import Lane
 from raftlab.verdict.times import to_unix_s
@@ -90,11 +90,11 @@ class _Reported:
                 break
         self.last_index = min(ends, default=None)
 
-    def cell(self, index: int) -> Cell | None:
+    def cell(self, index: int) -> LogCell | None:
         if index in self.entries:
-            return Cell(*self.entries[index], index <= self.commit_index)
+            return LogCell(*self.entries[index], index <= self.commit_index)
         if term := self._inferred_term(index):
-            return Cell(term, "", index <= self.commit_index)
+            return LogCell(term, "", index <= self.commit_index)
         return None if self.last_index is not None and index > self.last_index else UNKNOWN
 
     def edges(self) -> Iterator[int]:
@@ -181,9 +181,9 @@ class _View(NamedTuple):
     state: str
     reported: _Reported
 
-    def row(self, cells: list[Cell | None], table_ts: str) -> Row:
+    def row(self, cells: list[LogCell | None], table_ts: str) -> LogRow:
         later = f", {duration(to_unix_s(self.ts) - to_unix_s(table_ts))} later" if self.ts != table_ts else ""
-        return Row(self.node, self.state + later, cells, self.ts)
+        return LogRow(self.node, self.state + later, cells, self.ts)
 
 
 class _Viewer:
@@ -311,11 +311,11 @@ def _columns(reports: Sequence[_Reported], first: int, last: int) -> list[range]
     return columns[skipped : skipped + COLUMNS]
 
 
-def _is_conflict(cells: Sequence[Cell]) -> bool:
+def _is_conflict(cells: Sequence[LogCell]) -> bool:
     return any(cell.is_deleted for cell in cells) or len({cell.term for cell in cells if cell.term}) > 1
 
 
-def _plain_cell(reported: _Reported, index: int) -> Cell | None:
+def _plain_cell(reported: _Reported, index: int) -> LogCell | None:
     cell = reported.cell(index)
     return cell._replace(command="", is_deleted=index in reported.deleted) if cell else None
 

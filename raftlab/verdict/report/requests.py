@@ -15,7 +15,7 @@ IN_FLIGHT_S = 1.0  # a request that is this young when the run ends may only hav
 _OUTCOMES = {"ok": "succeeded", "fail": "failed", "unknown": "got no response"}
 
 
-class Request(NamedTuple):
+class TimelineRequest(NamedTuple):
     """A request on the timeline's axis. `at` is the time of its response, or else when it was sent.
 
     `node` is "" if any node may have received it.
@@ -28,7 +28,7 @@ class Request(NamedTuple):
     result: str
 
 
-def notable_requests(run: Run, timeline: Timeline, axis_begin_s: float) -> list[Request]:
+def notable_requests(run: Run, timeline: Timeline, axis_begin_s: float) -> list[TimelineRequest]:
     """Select them from the whole history, because the timeline of a long run has only a sample."""
     shift_s = utc_offset_s(run)[0] - axis_begin_s
     nodes = {lane.name for lane in timeline.nodes}
@@ -40,11 +40,11 @@ def notable_requests(run: Run, timeline: Timeline, axis_begin_s: float) -> list[
         if is_direct or not (operation.result == "ok" or is_in_flight):
             at = (operation.return_ or operation.call) / 1e9 + shift_s
             node = client.removeprefix(PROBE) if is_direct else operation.node
-            found.append(Request(sent, at, node if node in nodes else "", operation.is_write, operation.result))
+            found.append(TimelineRequest(sent, at, node if node in nodes else "", operation.is_write, operation.result))
     return found
 
 
-def alike(requests: Sequence[Request], begin: float, end: float) -> Iterator[list[Request]]:
+def alike(requests: Sequence[TimelineRequest], begin: float, end: float) -> Iterator[list[TimelineRequest]]:
     """Group the requests that were sent in this period by their node and result."""
     groups = defaultdict(list)
     for request in requests:
@@ -53,7 +53,7 @@ def alike(requests: Sequence[Request], begin: float, end: float) -> Iterator[lis
     yield from groups.values()
 
 
-def describe(group: Sequence[Request]) -> str:
+def describe(group: Sequence[TimelineRequest]) -> str:
     """Describe a group of requests: "12 writes to n1 got no response"."""
     writes = sum(request.is_write for request in group)
     counts = {"write": writes, "read": len(group) - writes}

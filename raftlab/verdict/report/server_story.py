@@ -12,7 +12,7 @@ from raftlab.verdict.facts import Run
 from raftlab.verdict.report.foreign import election_topic
 from raftlab.verdict.report.latency import duration
 from raftlab.verdict.report.quotes import Quote
-from raftlab.verdict.report.timeline import Event, Timeline, begin_s
+from raftlab.verdict.report.timeline import Timeline, TimelineEvent, begin_s
 from raftlab.verdict.times import seconds, to_unix_s, utc_offset_s
 from raftlab.verdict.verdict import Verdict
 from raftlab.verdict.words import counted
@@ -132,17 +132,17 @@ def _printed(timeline: Timeline, begin: float, end: float) -> list[Quote]:
     return [Quote(event.at, timeline.nodes[event.node].name, event.text) for event in shown]
 
 
-def _about_elections(printed: list[Event]) -> list[Event]:
+def _about_elections(printed: list[TimelineEvent]) -> list[TimelineEvent]:
     """Each node's first line on each topic, because an isolated candidate repeats itself. Ordered by topic."""
-    first: dict[tuple[int, int], Event] = {}
+    first: dict[tuple[int, int], TimelineEvent] = {}
     for event in printed:
         if (topic := election_topic(event.text)) is not None:
             first.setdefault((topic, event.node), event)
     return [first[key] for key in sorted(first, key=lambda key: key[0])]
 
 
-def _in_turns(printed: list[Event]) -> list[Event]:
-    by_node: dict[int, list[Event]] = {}
+def _in_turns(printed: list[TimelineEvent]) -> list[TimelineEvent]:
+    by_node: dict[int, list[TimelineEvent]] = {}
     for event in printed:
         by_node.setdefault(event.node, []).append(event)
     return [event for turn in zip_longest(*by_node.values()) for event in turn if event]

@@ -9,9 +9,9 @@ from typing import NamedTuple
 from raft_zmq.events import LogTruncated
 from raftlab.base import rules
 from raftlab.verdict.explaining import outcomes
-from raftlab.verdict.explaining.answers.scene import Record, Scene
+from raftlab.verdict.explaining.answers.scene import CheckedRun, Scene
 from raftlab.verdict.explaining.broken_rules import first_violation
-from raftlab.verdict.explaining.episodes.episode import Claim
+from raftlab.verdict.explaining.episodes.episode import Statement
 from raftlab.verdict.explaining.fault_words import faults_before
 from raftlab.verdict.explaining.situations import Chapter, situations_of
 from raftlab.verdict.facts import Run
@@ -108,7 +108,7 @@ class _Narrator:
         self._verdict = verdict
         self._timeline = timeline
         self._begin_s = begin_s(verdict)
-        self._record = Record(run, verdict)
+        self._record = CheckedRun(run, verdict)
         self._requests = notable_requests(run, timeline, self._begin_s)
 
     def untimed_story(self, title: str, proof: str) -> Story:
@@ -133,7 +133,7 @@ class _Narrator:
         tell = self._scripted if chapter.is_scripted else self._unscripted
         return tell(story, chapter, failure)
 
-    def _unscripted(self, story: Story, chapter: Chapter, failure: list[Claim]) -> Story:
+    def _unscripted(self, story: Story, chapter: Chapter, failure: list[Statement]) -> Story:
         """Complete the story of a chapter that the lab did not cause, using times of day.
 
         People remember what they did by the time of day, not by the seconds since the first log line.
@@ -147,10 +147,10 @@ class _Narrator:
             gaps=self._gaps(chapter.begin, chapter.end),
         )
 
-    def _scripted(self, story: Story, chapter: Chapter, failure: list[Claim]) -> Story:
+    def _scripted(self, story: Story, chapter: Chapter, failure: list[Statement]) -> Story:
         begin, end = chapter.begin, chapter.end
         scene = Scene(self._record, chapter)
-        stopped = [Claim(end, "The scenario stopped here.", ())] if chapter.is_cut_short else []
+        stopped = [Statement(end, "The scenario stopped here.", ())] if chapter.is_cut_short else []
         claims = [*(failure or self._answer(scene)), *stopped]
         outcome, quotes = self._told(claims, self._in_run_time)
         shown = self._around(claims, quotes, self._period(chapter))
@@ -209,7 +209,7 @@ class _Narrator:
 
         at = max(map(unix_s, lines)) - self._begin_s
         begin, end = self._ts(max(at - LEAD_IN_S, 0)), self._ts(min(at + LEAD_IN_S, self._timeline.end))
-        shown = Claim(ending.ts, ending.summary, tuple(line for line in lines if line.ts >= begin))
+        shown = Statement(ending.ts, ending.summary, tuple(line for line in lines if line.ts >= begin))
         chapter = Chapter(story.title, begin, end, "", claims=(shown,))
         return self._unscripted(story._replace(period=self._period(chapter)), chapter, [])
 
@@ -224,16 +224,16 @@ class _Narrator:
 
     # -- claims --------------------------------------------------------------------------------------------------------
 
-    def _failure(self, violations: Sequence[Violation], heading: str) -> Iterator[Claim]:
+    def _failure(self, violations: Sequence[Violation], heading: str) -> Iterator[Statement]:
         if violations:
             names = ", ".join(dict.fromkeys(found.rule for found in violations))
             first = outcomes.of_violation(self._record, violations[0])
             yield first._replace(text=f"{heading}: {names}. {first.text}")
 
-    def _answer(self, scene: Scene) -> list[Claim]:
+    def _answer(self, scene: Scene) -> list[Statement]:
         return outcomes.answer(scene, self._tried.name or scene.chapter.title) if self._run.logs else []
 
-    def _told(self, claims: Sequence[Claim], with_times: Callable[[str], str]) -> tuple[str, list[Quote]]:
+    def _told(self, claims: Sequence[Statement], with_times: Callable[[str], str]) -> tuple[str, list[Quote]]:
         shown, omitted = claims[:CLAIMS_MAX], claims[CLAIMS_MAX:]
         sentences = [with_times(self._sentence(claim.text)) for claim in shown]
         if omitted:
@@ -253,7 +253,7 @@ class _Narrator:
         claims = (check.claim for check in self._verdict.checks if check.rule_id != rules.EXPECTATION.id)
         return self._tried.lesson or _RAFTS_DUTY if self._run.logs else " ".join(claims)
 
-    def _logs(self, chapter: Chapter, claims: Sequence[Claim]) -> tuple[Table, ...]:
+    def _logs(self, chapter: Chapter, claims: Sequence[Statement]) -> tuple[Table, ...]:
         """Draw the Raft logs before and after what the story tells, if it is about them."""
         for claim in claims:
             if claim.logs_until:
@@ -278,7 +278,7 @@ class _Narrator:
     def _period(self, chapter: Chapter) -> Period:
         return self._at(chapter.begin), self._at(chapter.end)
 
-    def _around(self, claims: Sequence[Claim], quotes: Sequence[Quote], period: Period) -> Period:
+    def _around(self, claims: Sequence[Statement], quotes: Sequence[Quote], period: Period) -> Period:
         """Return the seconds that the claims are about. They end with the evidence, even after the period."""
         begin, end = period
         times = [*(self._at(claim.ts) for claim in claims), *(quote.at for quote in quotes)]

@@ -30,7 +30,7 @@ from raftlab.verdict.verdict import Verdict, Violation
 from raftlab.verdict.words import in_order
 
 
-class Event(msgspec.Struct, array_like=True):
+class TimelineEvent(msgspec.Struct, array_like=True):
     """A log line that the reader can step through. `node` is an index into the list of nodes."""
 
     at: float
@@ -43,7 +43,7 @@ class Event(msgspec.Struct, array_like=True):
     place: str = ""  # file and line number
 
 
-class Period(msgspec.Struct):
+class FaultPeriod(msgspec.Struct):
     """A fault on the time axis, with its description."""
 
     begin: float
@@ -64,7 +64,7 @@ class Lane(msgspec.Struct):
         return next((state for state in reversed(self.states) if state.at <= at), NodeState(role="unknown"))
 
 
-class Moment(msgspec.Struct):
+class ViolationMark(msgspec.Struct):
     """A violation on the time axis; `at` is None if its time is unknown.
 
     `spread` is the time between the first and the last log line that prove it, 0 without such lines.
@@ -86,9 +86,9 @@ class Timeline(msgspec.Struct, kw_only=True):
     zero: float
     end: float
     nodes: list[Lane]
-    events: list[Event]
-    faults: list[Period]
-    violations: list[Moment]
+    events: list[TimelineEvent]
+    faults: list[FaultPeriod]
+    violations: list[ViolationMark]
     first_violation: int | None  # the one that the report opens on
     clients: list[str]  # the first client in each row of operations
     keys: list[str]
@@ -157,36 +157,40 @@ def begin_s(verdict: Verdict) -> float:
     return math.floor(to_unix_s(first_ts) * 1000 + ROUNDING_MS) / 1000
 
 
-def _events(logs: Sequence[NodeLog], begin: float, evidence: set[str]) -> Iterator[Event]:
+def _events(logs: Sequence[NodeLog], begin: float, evidence: set[str]) -> Iterator[TimelineEvent]:
     """Yield all events except `applied`, which the states cover unless it is evidence."""
     for number, log in enumerate(logs):
         for line in log.events:
             if line.place in evidence or not isinstance(line.event, Applied):
                 fields = {name: value for name, value in line.raw.items() if name not in HEAD}
                 at, proves = unix_s(line) - begin, line.place in evidence
-                yield Event(at, number, line.raw["event"], line.term, sentence(line.raw), fields, proves, line.place)
+                yield TimelineEvent(
+                    at, number, line.raw["event"], line.term, sentence(line.raw), fields, proves, line.place
+                )
 
 
 def _output(
-    run: Run, faults: Sequence[Fault], violations: Sequence[Moment], begin: float, nodes: list[str]
-) -> Iterator[Event]:
+    run: Run, faults: Sequence[Fault], violations: Sequence[ViolationMark], begin: float, nodes: list[str]
+) -> Iterator[TimelineEvent]:
     """Yield the output of the system under test around faults and violations."""
     moments = [at_s for fault in faults for at_s in foreign.moments_of(fault)]
     moments += [begin + violation.at for violation in violations if violation.at is not None]
     for line in foreign.output_of(run, moments):
         fields = {name: value for name, value in line.items() if name not in (*HEAD, "text")}
         at, text = to_unix_s(line["ts"]) - begin, f"printed: {sentence(line)}"
-        yield Event(at, nodes.index(line["node"]), line["event"], 0, text, fields, False)
+        yield TimelineEvent(at, nodes.index(line["node"]), line["event"], 0, text, fields, False)
 
 
-def _unlogged(found: Sequence[Violation], moments: Sequence[Moment], nodes: list[str]) -> Iterator[Event]:
+def _unlogged(
+    found: Sequence[Violation], moments: Sequence[ViolationMark], nodes: list[str]
+) -> Iterator[TimelineEvent]:
     """Yield an event for each violation without a log line as evidence. The simulator also checks unlogged state."""
     for violation, moment in zip(found, moments, strict=True):
         if moment.at is not None and violation.node in nodes and not violation.evidence:
             text = moment.what.removeprefix(f"{violation.node} ")
             if text == moment.what:
                 text = f"violated {violation.rule}: {text}"
-            yield Event(moment.at, nodes.index(violation.node), "violation", violation.term, text, {}, True)
+            yield TimelineEvent(moment.at, nodes.index(violation.node), "violation", violation.term, text, {}, True)
 
 
 def _messages(folder: Path, nodes: list[str]) -> Iterator[Message]:
@@ -206,22 +210,22 @@ def _messages(folder: Path, nodes: list[str]) -> Iterator[Message]:
             yield one["sent"], one["received"], numbers[one["from"]], numbers[one["to"]], one["kind"], one["text"]
 
 
-def _period(fault: Fault, begin: float, zero: float, run_end: float) -> Period:
+def _period(fault: Fault, begin: float, zero: float, run_end: float) -> FaultPeriod:
     """Place a fault on the time axis, with its description. A fault without an end lasts until the end of the run."""
     at = to_unix_s(fault.ts) - begin
     end = to_unix_s(fault.end_ts) - begin if fault.end_ts else run_end
     effect = f" Effect: {fault.effect}." if fault.effect else ""
     text = with_run_times(describe_fault(fault), fault.ts, at - zero)
-    return Period(at, end, fault.action, fault.nodes, fault_label(fault), text + effect)
+    return FaultPeriod(at, end, fault.action, fault.nodes, fault_label(fault), text + effect)
 
 
-def _moment(violation: Violation, begin: float, zero: float, proofs: dict[str, float]) -> Moment:
+def _moment(violation: Violation, begin: float, zero: float, proofs: dict[str, float]) -> ViolationMark:
     at = to_unix_s(violation.ts) - begin if violation.ts else None
     times = [proofs[place] for place in violation.evidence if place in proofs]
     spread = max(times) - min(times) if times else 0.0
     shown_at = None if at is None else at - zero
     what, *why = (with_run_times(text, violation.ts, shown_at) for text in (violation.what, *violation.why))
-    return Moment(at, spread, violation.node, violation.rule, violation.section, what, tuple(why))
+    return ViolationMark(at, spread, violation.node, violation.rule, violation.section, what, tuple(why))
 
 
 def _operation(

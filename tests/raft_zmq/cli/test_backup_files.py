@@ -201,7 +201,7 @@ def test_terminal_is_no_way_for_a_backup(command: str, tmp_path: Path) -> None:
 def send(monkeypatch: pytest.MonkeyPatch, content: bytes) -> None:
     parts = [SnapshotPart(len(content), content)]
     monkeypatch.setattr(
-        backup_files, "receive", lambda _client, _node, consume: consume(parts) or backup_source.Copy("", 1)
+        backup_files, "receive", lambda _client, _node, consume: consume(parts) or backup_source.SnapshotCopy("", 1)
     )
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from raft_zmq.keys import key_folder
-from raft_zmq.keys.pairs import Role
+from raft_zmq.keys.pairs import ClientRole
 from raft_zmq.local import folder
 from raftlab.classroom import spreadsheet
 
@@ -12,7 +12,7 @@ from raftlab.classroom import spreadsheet
     ("name", "write"),
     [
         ("marks.csv", lambda file: (spreadsheet.check_closed(file), spreadsheet.write(file, b"admin"))),
-        ("clients.yaml", lambda file: key_folder.generate(file.parent, {"admin": Role.ADMIN})),
+        ("clients.yaml", lambda file: key_folder.generate(file.parent, {"admin": ClientRole.ADMIN})),
         ("client.yaml", lambda file: folder._write(file, "admin")),
     ],
 )

@@ -370,9 +370,9 @@ import sys
 from pathlib import Path
 import click
 from raft_zmq.cli import ctl
-from raft_zmq.cli.context import Control
+from raft_zmq.cli.context import GlobalOptions
 ctl.raftctl.get_command(None, "get")
-control = Control()
+control = GlobalOptions()
 control.config = Path(sys.argv[1])
 with click.Context(ctl.raftctl):
     control.client()

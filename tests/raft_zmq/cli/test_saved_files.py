@@ -9,7 +9,7 @@ import pytest
 
 from raft_zmq import own_files
 from raft_zmq.keys import key_folder
-from raft_zmq.keys.pairs import Role
+from raft_zmq.keys.pairs import ClientRole
 
 
 @pytest.fixture
@@ -43,7 +43,7 @@ def test_replaced_file_survives(tmp_path, synced):
 
 
 def test_keys_survive_with_their_new_directories(tmp_path, synced):
-    key_folder.generate(tmp_path / "etc" / "keys", {"app": Role.ADMIN})
+    key_folder.generate(tmp_path / "etc" / "keys", {"app": ClientRole.ADMIN})
 
     paths = list(tmp_path.rglob("*"))
     assert len(paths) == 4

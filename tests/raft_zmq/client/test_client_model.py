@@ -17,7 +17,7 @@ from hypothesis.stateful import (
 
 from raft_zmq import CompactedError, Holder, LockLostError, NotDoneError
 from tests.raft_zmq.client.programs import CANCELLED, ENDED, Async, Blocking, restore
-from tests.support.simulated_cluster import Cluster
+from tests.support.simulated_cluster import AdministeredCluster
 
 KEYS = (b"a", b"b")
 TTL_S = 30  # so long that no lock passes on by expiring
@@ -42,7 +42,7 @@ class Lifecycle(RuleBasedStateMachine):
 
     @initialize(seed=st.integers(1, 1000))
     def start(self, seed):
-        self.cluster = Cluster(seed)
+        self.cluster = AdministeredCluster(seed)
         self.cluster.folder, self.file = self.folder, self.folder / "backup"
         self.programs = [kind(self.cluster, timeout_s=WITHIN_S) for kind in (Blocking, Async)]
         self.observer = self.cluster.client(timeout_s=WITHIN_S)

@@ -49,7 +49,7 @@ class NameServer:
         self._scheduler.at(max(0.0, self._busy_until_s[address] - self._scheduler.now_s), then)
 
     def search(self, address):
-        search = families.Search(address)
+        search = families.AddressSearch(address)
         if not self.is_silent:
             self._scheduler.at(self.lookup_s, setattr, search, "ip_address", self.resolve(address))
         return search

@@ -5,7 +5,7 @@ import pytest
 from raft_zmq.client.config import ClientConfig, Endpoint, as_config, load, parse_endpoint, to_yaml
 from raft_zmq.errors import SettingsError
 from raft_zmq.keys.key_folder import generate, load_client_keys
-from raft_zmq.keys.pairs import Role
+from raft_zmq.keys.pairs import ClientRole
 
 
 @pytest.fixture
@@ -26,7 +26,7 @@ def test_endpoints_may_have_names(write):
 
 
 def test_printed_config_can_be_loaded(write, tmp_path):
-    generate(tmp_path / "keys", {"lab": Role.ADMIN})
+    generate(tmp_path / "keys", {"lab": ClientRole.ADMIN})
     printed = ClientConfig(
         cluster_id="c", endpoints=(Endpoint("n1", "h:1"),), keys=load_client_keys(tmp_path / "keys", "lab")
     )

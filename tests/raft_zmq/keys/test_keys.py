@@ -12,9 +12,9 @@ import zmq
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.keys import key_folder, pairs
-from raft_zmq.keys.pairs import ClientUser, Role
+from raft_zmq.keys.pairs import ClientRole, ClientUser
 
-CLIENTS = {"root": Role.ADMIN, "app": Role.READ_WRITE, "viewer": Role.READ_ONLY}
+CLIENTS = {"root": ClientRole.ADMIN, "app": ClientRole.READ_WRITE, "viewer": ClientRole.READ_ONLY}
 OLD, NEW = "o" * 32, "n" * 32
 
 
@@ -41,13 +41,13 @@ def test_a_client_is_known_by_its_derived_key(folder: Path) -> None:
     client = key_folder.load_client_keys(folder, "app")
     node = key_folder.load_node_keys(folder)
     assert client.servers[0] == node.own.public
-    assert key_folder.KeyRing(folder).client_of(client.own.public.decode()) == ClientUser("app", Role.READ_WRITE)
+    assert key_folder.KeyRing(folder).client_of(client.own.public.decode()) == ClientUser("app", ClientRole.READ_WRITE)
 
 
 def test_a_revoked_client_is_not_accepted(folder: Path) -> None:
     client = key_folder.load_client_keys(folder, "app")
     (folder / "clients.yaml").write_text("app: {role: none}\nroot: {role: admin}")
-    assert key_folder.KeyRing(folder).client_of(client.own.public.decode()).role is Role.NONE
+    assert key_folder.KeyRing(folder).client_of(client.own.public.decode()).role is ClientRole.NONE
     with pytest.raises(SettingsError, match="app is revoked"):
         key_folder.load_client_keys(folder, "app")
 
@@ -100,7 +100,7 @@ def test_file_from_the_charts_record_revokes_a_listed_client(folder: Path) -> No
     (folder / "revoked.app").touch()
     ring.refresh()
 
-    assert (ring.client_of(key).role, ring.current.revoked) == (Role.NONE, {"app"})
+    assert (ring.client_of(key).role, ring.current.revoked) == (ClientRole.NONE, {"app"})
     with pytest.raises(SettingsError, match="app is revoked"):
         key_folder.load_client_keys(folder, "app")
 
@@ -119,16 +119,16 @@ def test_old_keys_folder_keeps_clients_and_roles(tmp_path: Path) -> None:
     (tmp_path / "clients.yaml").write_text(listed)
     with pytest.raises(SettingsError, match=rf"`raftctl keys generate --dir {tmp_path}`, which keeps the clients"):
         key_folder.load_node_keys(tmp_path)
-    assert key_folder.generate(tmp_path, {"viewer": Role.READ_ONLY}) == ["ops", "shop", "viewer"]
+    assert key_folder.generate(tmp_path, {"viewer": ClientRole.READ_ONLY}) == ["ops", "shop", "viewer"]
     roles = {name: record.role for name, record in key_folder.read_clients(tmp_path).items()}
-    assert roles == {"ops": Role.ADMIN, "shop": Role.READ_WRITE, "viewer": Role.READ_ONLY}
+    assert roles == {"ops": ClientRole.ADMIN, "shop": ClientRole.READ_WRITE, "viewer": ClientRole.READ_ONLY}
     assert key_folder.load_client_keys(tmp_path, "shop").servers == (key_folder.load_node_keys(tmp_path).own.public,)
 
 
 def test_comments_in_the_list_of_clients_stay(tmp_path: Path) -> None:
     """Somebody wrote the list first, and then creates the secret."""
     (tmp_path / "clients.yaml").write_text("# of the shop\nshop: {role: read-write}  # ask Ann\n")
-    assert key_folder.generate(tmp_path, {"ops": Role.ADMIN}) == ["shop", "ops"]
+    assert key_folder.generate(tmp_path, {"ops": ClientRole.ADMIN}) == ["shop", "ops"]
     text = (tmp_path / "clients.yaml").read_text()
     assert text == "# of the shop\nshop: {role: read-write}  # ask Ann\n\nops:\n  role: admin\n"
 
@@ -149,7 +149,7 @@ def test_a_folder_that_cannot_be_written_is_named(tmp_path: Path) -> None:
 @pytest.mark.parametrize("name", ["", "../n1", ".hidden", "n 1", "x" * 254])
 def test_names_of_clients_are_checked(name: str, tmp_path: Path) -> None:
     with pytest.raises(SettingsError, match=r"^The client name"):
-        key_folder.generate(tmp_path / "keys", {name: Role.ADMIN})
+        key_folder.generate(tmp_path / "keys", {name: ClientRole.ADMIN})
     assert not (tmp_path / "keys").exists()
 
 

@@ -8,7 +8,7 @@ import zmq
 from raft_zmq.client.config import ClientConfig, Endpoint, load, to_yaml
 from raft_zmq.client.engine import Engine
 from raft_zmq.keys import key_folder, proof
-from raft_zmq.keys.pairs import Role, client_pair, node_pair
+from raft_zmq.keys.pairs import ClientRole, client_pair, node_pair
 from raft_zmq.node.new_keys import NewKeys
 from raft_zmq.wire import codec
 from raft_zmq.wire.client_messages import Done, Status
@@ -23,7 +23,7 @@ ADDED, USED = f"{OLD}\nnext {NEW}", f"{OLD}\n{NEW}"
 @pytest.fixture
 def folder(tmp_path):
     """A keys directory after the step `add`."""
-    key_folder.generate(tmp_path, {"app": Role.READ_WRITE, "nightly": Role.READ_ONLY})
+    key_folder.generate(tmp_path, {"app": ClientRole.READ_WRITE, "nightly": ClientRole.READ_ONLY})
     (tmp_path / "cluster.secret").write_text(ADDED)
     return tmp_path
 

@@ -9,7 +9,7 @@ from raft_zmq.client.steps import run
 from raft_zmq.client.store import Store
 from raft_zmq.node import kept_log
 from raft_zmq.state_machine.kv import KeyValueStore
-from raftlab.simulation.nodes.workloads import CLIENT_ERRORS, Workload, Writes
+from raftlab.simulation.nodes.workloads import CLIENT_ERRORS, SimulatedWorkload, Writes
 from tests.support.sampling import nightly
 
 KIB, MIB = 1 << 10, 1 << 20
@@ -26,7 +26,7 @@ def steady(bytes_per_s: float, value_bytes: int = 256 * KIB) -> Writes:
     return Writes(clients=1, value_bytes=value_bytes, keys=1, pause_s=value_bytes / bytes_per_s)
 
 
-class SmallWrites(Workload):
+class SmallWrites(SimulatedWorkload):
     """Records the latency of its slowest write."""
 
     clients, pause_s, slowest_s = 1, 0.1, 0.0

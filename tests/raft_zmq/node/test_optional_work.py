@@ -15,7 +15,7 @@ from raft_zmq import OperationError, RejectedError, events
 from raft_zmq.cli import backup_source
 from raft_zmq.cli.backup import backup
 from raft_zmq.cli.backup_files import save
-from raft_zmq.cli.context import Control
+from raft_zmq.cli.context import GlobalOptions
 from raft_zmq.core.membership import Member
 from raft_zmq.errors import NotDoneError, RaftLabError
 from raft_zmq.node.memory_watch import MemoryWatch
@@ -268,7 +268,7 @@ class FullDevice(io.RawIOBase):
 
 def test_stream_counts_as_a_backup_only_once_it_is_written(simulate, monkeypatch):
     cluster, device = simulate(), FullDevice()
-    control = Control(cluster.client_host())
+    control = GlobalOptions(cluster.client_host())
     monkeypatch.setattr(control, "client", cluster.client)
     monkeypatch.setattr(sys, "stdout", io.TextIOWrapper(io.BufferedWriter(device, 1 << 20), encoding="utf-8"))
 

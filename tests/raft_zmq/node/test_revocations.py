@@ -6,7 +6,7 @@ import pytest
 
 from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.keys import key_folder
-from raft_zmq.keys.pairs import NODE, Role
+from raft_zmq.keys.pairs import NODE, ClientRole
 from raft_zmq.node.revocations import RETRY_S, Revocations
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
@@ -49,7 +49,7 @@ def kinds(responses):
 
 
 def test_leader_records_a_revocation_once(start):
-    node = start(leading_node(), Role.NONE)
+    node = start(leading_node(), ClientRole.NONE)
     check(node)
     check(node)
     assert node.revocations.status() == wire.RevokedClients(unrecorded=("client",))
@@ -61,13 +61,13 @@ def test_leader_records_a_revocation_once(start):
 
 
 def test_nothing_is_recorded_until_the_upgrade_is_final(start):
-    node = start(leading_node(version=3), Role.NONE)
+    node = start(leading_node(version=3), ClientRole.NONE)
     check(node)
     assert not revocations_in_log(node)
 
 
 def test_follower_asks_the_leader_until_the_revocation_is_recorded(start):
-    node = start(Node(), Role.NONE)
+    node = start(Node(), ClientRole.NONE)
     node.receive("n2", append(1, (1, 1)))
     for _ in range(2):
         check(node)
@@ -77,7 +77,7 @@ def test_follower_asks_the_leader_until_the_revocation_is_recorded(start):
 
 @pytest.mark.parametrize(("cluster", "recorded"), [("b", 1), ("another", 0)])
 def test_leader_with_an_old_list_records_what_its_cluster_asks_for(start, cluster, recorded):
-    node = start(leading_node(), Role.ADMIN)
+    node = start(leading_node(), ClientRole.ADMIN)
     node.revocations.receive(RevokeRequest(("client",)), cluster)
     check(node)
     assert len(revocations_in_log(node)) == recorded
@@ -85,7 +85,7 @@ def test_leader_with_an_old_list_records_what_its_cluster_asks_for(start, cluste
 
 def test_requests_that_overlap_the_revocation(start):
     """Only a write that precedes it in the log succeeds. The other client's queued writes keep their order."""
-    node = start(leading_node(), Role.ADMIN)
+    node = start(leading_node(), ClientRole.ADMIN)
     node.call(wire.Watch(101, b"", node.replica.last_applied, 5.0))
     node.submit(logged := node.write(Put(b"a", b"")), wire.Read(102, encode(Get(b"a"))))
     queued, *others = (node.write(Put(b"b", b"%d" % number)) for number in range(4))
@@ -105,11 +105,11 @@ def test_starting_node_enforces_an_entry_that_it_has_not_applied(start, version,
     """In version 2, a client could have sent these bytes."""
     node = Node(version=version)
     node.receive("n2", append(1, (1, 1), [Entry(2, 1, EntryKind.COMMAND, REVOCATION)]))
-    assert start(node, Role.ADMIN).keys.revoked == refused
+    assert start(node, ClientRole.ADMIN).keys.revoked == refused
 
 
 def test_reused_name_is_reported_once(start):
-    node = start(leading_node(), Role.ADMIN)
+    node = start(leading_node(), ClientRole.ADMIN)
     node.propose(REVOCATION, ticket=0)
     node.replicate()
     check(node)

@@ -13,7 +13,7 @@ import pytest
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.config import ClientConfig, Endpoint
 from raft_zmq.keys import key_folder
-from raft_zmq.keys.pairs import ClientKeys, Role
+from raft_zmq.keys.pairs import ClientKeys, ClientRole
 from raft_zmq.node import Node, key_watch
 from raft_zmq.settings import Settings, load
 from raft_zmq.storage.journal import JOURNAL_FILE
@@ -64,7 +64,7 @@ def test_write_and_its_file_name_are_synced_before_the_response(tmp_path, monkey
 def test_running_node_accepts_a_new_cluster_secret(tmp_path, monkeypatch):
     monkeypatch.setattr(key_watch, "KEYS_INTERVAL_S", 0.01)
     keys_dir = tmp_path / "keys"
-    key_folder.generate(keys_dir, {"root": Role.ADMIN})
+    key_folder.generate(keys_dir, {"root": ClientRole.ADMIN})
     journal = tmp_path / "data" / JOURNAL_FILE
 
     def reloads() -> int:

@@ -8,7 +8,7 @@ import pytest
 
 from raft_zmq.requests.waits import Watches
 from raftlab.simulation.nodes.promises.costly import CostlyCluster
-from raftlab.simulation.nodes.promises.fairness import PROMISED_CELLS, Cell, check_cell
+from raftlab.simulation.nodes.promises.fairness import PROMISED_CELLS, FairnessCell, check_cell
 from raftlab.simulation.nodes.promises.loads import LOADS
 
 RESPONSE_S = 50e-6
@@ -24,7 +24,7 @@ def test_client_is_served_within_its_bound(cell):
 
 @pytest.mark.parametrize(("seed", "load"), [(5, "a slow apply"), (72440, "an import")])
 def test_bound_covers_the_first_burst_of_a_load(seed, load):
-    cell = Cell("a transaction", load, "slow")
+    cell = FairnessCell("a transaction", load, "slow")
     with CostlyCluster(seed, cell.is_built_in) as cluster:
         check_cell(cluster, cell)
 

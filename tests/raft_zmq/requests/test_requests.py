@@ -17,7 +17,7 @@ from raft_zmq.requests import requests
 from raft_zmq.requests.reads import QUERY_BYTES_MAX
 from raft_zmq.requests.requests import Requests
 from raft_zmq.requests.responses import OVERLOADED_RETRY_S, Admission, Pending, Responses
-from raft_zmq.requests.writes import MemoryShortage, Writes
+from raft_zmq.requests.writes import MemoryShortage, WriteQueue
 from raft_zmq.state_machine.replica import SESSION_EXPIRED
 from raft_zmq.wire.client_messages import (
     Busy,
@@ -287,7 +287,7 @@ ARRIVALS = st.lists(st.tuples(st.sampled_from([b"a", b"b"]), st.sampled_from([1,
 
 @given(turns=st.lists(ARRIVALS, max_size=5), count=st.integers(2, 8))
 def test_writes_of_a_connection_keep_their_order(turns, count):
-    writes = Writes(World().responses, 1 << 20, lambda: 3, is_store=True)
+    writes = WriteQueue(World().responses, 1 << 20, lambda: 3, is_store=True)
     added = []
     taken = []
 

@@ -9,7 +9,7 @@ import pytest
 from raft_zmq.errors import SettingsError
 from raft_zmq.measures import Counters
 from raft_zmq.requests.responses import Admission, Pending, Responses
-from raft_zmq.requests.writes import Writes
+from raft_zmq.requests.writes import WriteQueue
 from raft_zmq.state_machine.errors import ApplyError, UnknownEntryError
 from raft_zmq.state_machine.loading import new_machine
 from raft_zmq.state_machine.replica import SESSION_EXPIRED, Replica
@@ -63,7 +63,7 @@ def test_each_kind_of_entry_has_its_protocol_version():
 def test_leader_proposes_only_what_all_members_understand(command, version, is_store, response):
     responses = Responses(Admission(1, 1), Counters())
     responses.admission.admit("client", 1)
-    writes = Writes(responses, 1 << 20, lambda: version, is_store=is_store)
+    writes = WriteQueue(responses, 1 << 20, lambda: version, is_store=is_store)
     writes.add(Pending(b"", "client", Write(1, encode(command)), 0.0), encode(command), "")
     assert len(writes) == (response is None)
     assert (response or "{}") in repr(responses.take())

@@ -10,10 +10,10 @@ import pytest
 import zmq
 
 from raft_zmq.keys import key_folder, pairs
-from raft_zmq.keys.pairs import Role
+from raft_zmq.keys.pairs import ClientRole
 from raft_zmq.transport import sockets
 from raft_zmq.transport.dealer import ClientConnection
-from raft_zmq.transport.monitor import Change
+from raft_zmq.transport.monitor import ConnectionChange
 from raft_zmq.wire import codec
 from raft_zmq.wire.client_messages import (
     ChangeMembers,
@@ -36,7 +36,7 @@ from raft_zmq.wire.frames import CLIENT_BATCH_MAX, ClientHeader
 from tests.raft_zmq.transport.transport_world import Node, client_of, until
 from tests.support.ports import free_port
 
-CLIENTS = {"root": Role.ADMIN, "app": Role.READ_WRITE, "viewer": Role.READ_ONLY}
+CLIENTS = {"root": ClientRole.ADMIN, "app": ClientRole.READ_WRITE, "viewer": ClientRole.READ_ONLY}
 
 
 @pytest.fixture(scope="module")
@@ -108,7 +108,7 @@ def test_a_client_is_known_by_its_key(name: str, secure: Node, keys_dir: Path) -
         assert requests == [Read(1, b"q"), Status(2)]
         secure.port.send(routing_id, [Done(2, b"two"), Redirect(1, "n2", "host:1")])
         assert responses_of(secure, connection, 2) == [Done(2, b"two"), Redirect(1, "n2", "host:1")]
-        assert connection.monitor.changes() == [Change.CONNECTED]
+        assert connection.monitor.changes() == [ConnectionChange.CONNECTED]
     assert secure.counters.requests_received == 2
     assert secure.counters.responses_sent == 2
     assert secure.counters.keys_admitted == 1
@@ -167,7 +167,7 @@ def test_large_responses_go_in_several_messages(plain: Node) -> None:
         until(lambda: plain.batches, plain)
         plain.port.send(plain.batches[0][0], responses)
         assert responses_of(plain, connection, 30) == responses
-        assert connection.monitor.changes() == [Change.CONNECTED]
+        assert connection.monitor.changes() == [ConnectionChange.CONNECTED]
 
 
 def test_client_that_does_not_read_never_blocks_nodes(plain: Node) -> None:
@@ -194,7 +194,7 @@ def test_node_reserves_open_files_for_itself(secure: Node, keys_dir: Path, monke
         with client_of(secure, keys):
             until(lambda: secure.counters.keys_rejected["too_many_connections"], secure)
     with client_of(secure, keys) as connection:
-        until(lambda: Change.CONNECTED in connection.changes(), secure)
+        until(lambda: ConnectionChange.CONNECTED in connection.changes(), secure)
 
 
 # Roles
@@ -238,11 +238,11 @@ def test_a_role_allows_what_it_says(name, allowed, rejected, secure, keys_dir):
 def test_unknown_key_is_rejected_with_a_reason(secure: Node, keys_dir: Path) -> None:
     known = key_folder.load_client_keys(keys_dir, "app")
     public, secret = zmq.curve_keypair()
-    changes: list[Change] = []
+    changes: list[ConnectionChange] = []
     with client_of(secure, pairs.ClientKeys(pairs.KeyPair(public, secret), known.servers)) as connection:
         connection.send([Status(1)])
         until(lambda: changes.extend(connection.monitor.changes()) or changes, secure)
-        assert changes == [Change.REJECTED]
+        assert changes == [ConnectionChange.REJECTED]
         assert connection.monitor.given_up_at <= time.monotonic()
     assert not secure.batches
     assert secure.counters.keys_rejected == {"unknown_key": 1}

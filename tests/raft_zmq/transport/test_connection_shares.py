@@ -7,14 +7,14 @@ from contextlib import ExitStack, closing
 import pytest
 
 from raft_zmq.keys import key_folder
-from raft_zmq.keys.pairs import Role
+from raft_zmq.keys.pairs import ClientRole
 from raft_zmq.transport import connections, sockets
-from raft_zmq.transport.monitor import Change
+from raft_zmq.transport.monitor import ConnectionChange
 from raft_zmq.wire.client_messages import Status
 from tests.raft_zmq.transport.transport_world import Node, client_of, until
 
 SHARE = 3  # while one file is free
-CLIENTS = {"root": Role.ADMIN, "leaky": Role.READ_WRITE, "shop": Role.READ_WRITE}
+CLIENTS = {"root": ClientRole.ADMIN, "leaky": ClientRole.READ_WRITE, "shop": ClientRole.READ_WRITE}
 
 
 class World:
@@ -34,11 +34,11 @@ class World:
         link = opened.enter_context(client_of(node, key_folder.load_client_keys(self.keys_dir, name)))
         changes = []
         until(lambda: changes.extend(link.changes()) or changes, node)
-        if changes == [Change.OVER_LIMIT]:
+        if changes == [ConnectionChange.OVER_LIMIT]:
             opened.close()
             return None
 
-        assert changes == [Change.CONNECTED]
+        assert changes == [ConnectionChange.CONNECTED]
         if speaks:
             node.batches.clear()
             link.send([Status(1)])

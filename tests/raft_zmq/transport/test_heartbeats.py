@@ -9,7 +9,7 @@ from collections.abc import Iterator
 import pytest
 import zmq
 
-from raft_zmq.transport.monitor import Change
+from raft_zmq.transport.monitor import ConnectionChange
 from raft_zmq.transport.peer_link import GREETING_INTERVAL_S, SILENCE_S, PeerLink
 from tests.raft_zmq.transport import zmtp
 from tests.raft_zmq.transport.transport_world import Node, client_of, until
@@ -48,7 +48,7 @@ def test_link_fails_when_its_greetings_stay_unanswered(node: Node) -> None:
     """As behind a proxy that keeps the connection open."""
     now_s = 0.0
     with contextlib.closing(PeerLink(node.context, node.member.peer_address, None, lambda: now_s)) as link:
-        until(lambda: Change.CONNECTED in link.changes())
+        until(lambda: ConnectionChange.CONNECTED in link.changes())
         link.greet(b"")
         assert [link.has_failed(waited_s, 1.0) for waited_s in (SILENCE_S - 1, SILENCE_S)] == [False, True]
         assert not link.reaches_node

@@ -29,7 +29,7 @@ NewNode = Callable[..., Node]
 @pytest.fixture(scope="module")
 def keys_dir(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("keys")
-    key_folder.generate(folder, {"admin": pairs.Role.ADMIN})
+    key_folder.generate(folder, {"admin": pairs.ClientRole.ADMIN})
     return folder
 
 
@@ -397,7 +397,7 @@ def test_member_with_an_invalid_address_is_reported(address: str, new_node: NewN
 def test_peers_with_other_keys_are_named(
     first: str, second: str, keys_dir: Path, new_node: NewNode, tmp_path: Path
 ) -> None:
-    key_folder.generate(tmp_path / "keys", {"admin": pairs.Role.ADMIN})
+    key_folder.generate(tmp_path / "keys", {"admin": pairs.ClientRole.ADMIN})
     folders = {"curve": keys_dir, "other": tmp_path / "keys", "none": None}
     n1, n2 = new_node("n1", folders[first]), new_node("n2", folders[second])
     for node in (n1, n2):

@@ -12,7 +12,7 @@ from raft_zmq.addresses.book import AddressBook, Contact
 from raft_zmq.cli.ctl import raftctl
 from raft_zmq.core.membership import Member
 from raft_zmq.node.faults import Faults
-from raft_zmq.node.network import Network
+from raft_zmq.node.network import NodeNetwork
 from raft_zmq.observability.log import EventLog
 from raft_zmq.settings import Settings
 from raft_zmq.transport import families
@@ -76,7 +76,7 @@ def test_node_logs_the_name_of_a_peer(tmp_path):
     log = EventLog("n1", "warning", stream)
     mailbox = socket.socket()
     settings = Settings(**lone_node(tmp_path))
-    network = Network(settings, "i1", AddressBook(Contact("n1")), log, print, Faults(print), mailbox)
+    network = NodeNetwork(settings, "i1", AddressBook(Contact("n1")), log, print, Faults(print), mailbox)
     network.peers.set_members([Member("n2", peer_address=f"{HOST}:6001")])
 
     deadline_s = time.monotonic() + TIMEOUT_S

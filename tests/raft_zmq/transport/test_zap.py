@@ -46,7 +46,7 @@ class Desk:
 @pytest.fixture(scope="module")
 def desk(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Desk]:
     folder = tmp_path_factory.mktemp("keys")
-    key_folder.generate(folder, {"app": pairs.Role.READ_WRITE})
+    key_folder.generate(folder, {"app": pairs.ClientRole.READ_WRITE})
     desk = Desk(folder)
     yield desk
     desk.close()

@@ -16,9 +16,9 @@ from raftlab.browser.choices import TITLES, choices
 from raftlab.browser.grading import Grader
 from raftlab.browser.playground import own_raft, story
 from raftlab.browser.playground.experiment_file import experiment_file
-from raftlab.browser.playground.plan import Action, Plan
-from raftlab.browser.playground.recording import Playground, Records, ServerState, Verdict
-from raftlab.browser.playground.run import Run
+from raftlab.browser.playground.plan import PlaygroundPlan, VisitorAction
+from raftlab.browser.playground.recording import ExperimentOutcome, Playground, Records, ServerState
+from raftlab.browser.playground.run import QuestionRun
 from raftlab.browser.playground.situations import (
     COURSE,
     Figure8,
@@ -42,17 +42,17 @@ from tests.support.sampling import sample, sweep
 FIRST_LINE = "        self.role = "  # of the constructor in the solution
 TEMPLATE = Path(template.__file__)
 PAGE = Path(browser.__file__).parent / "page"
-CHAOS = Plan(
+CHAOS = PlaygroundPlan(
     seed=7,
     actions=(
-        Action(0.8, "cut", ("n1",)),
-        Action(1.0, "kill", ("n2",)),
-        Action(1.3, "start", ("n2",)),
-        Action(1.5, "lose_messages"),
-        Action(2.0, "pause", ("n3",)),
-        Action(2.4, "resume", ("n3",)),
-        Action(2.5, "lose_disk", ("n4",)),
-        Action(2.6, "heal"),
+        VisitorAction(0.8, "cut", ("n1",)),
+        VisitorAction(1.0, "kill", ("n2",)),
+        VisitorAction(1.3, "start", ("n2",)),
+        VisitorAction(1.5, "lose_messages"),
+        VisitorAction(2.0, "pause", ("n3",)),
+        VisitorAction(2.4, "resume", ("n3",)),
+        VisitorAction(2.5, "lose_disk", ("n4",)),
+        VisitorAction(2.6, "heal"),
     ),
 )
 
@@ -84,7 +84,7 @@ def test_shared_links_of_earlier_versions_give_the_same_run():
     for run in runs:
         plan = msgspec.json.decode(base64.urlsafe_b64decode(run + "=" * (-len(run) % 4)))
         until_s = plan.pop("until_s")
-        playground = Playground(msgspec.convert(plan, Plan))
+        playground = Playground(msgspec.convert(plan, PlaygroundPlan))
         playground.advance(until_s)
         playground.world.trace[:] = as_logged_before_0_8(playground.world.trace)
         found.append(playground.digest())
@@ -132,11 +132,11 @@ def test_same_actions_are_harmless_without_the_bug(bug):
     assert (playground.cause, playground.violation) == (None, None)
 
 
-PLANS = [Plan(), *(bug.plan for bug in BUGS)]
+PLANS = [PlaygroundPlan(), *(bug.plan for bug in BUGS)]
 UNTIL_S = 2.0
 
 
-def digest_in(bridge: Bridge, plan: Plan) -> str:
+def digest_in(bridge: Bridge, plan: PlaygroundPlan) -> str:
     bridge.start(msgspec.json.encode(plan).decode(), UNTIL_S)
     return bridge.digest()
 
@@ -162,7 +162,7 @@ def test_runs_that_are_open_at_once_do_not_affect_each_other():
 
 
 def test_leader_shows_its_next_and_match_indexes():
-    run = Run(Playground(Plan(servers=3)))
+    run = QuestionRun(Playground(PlaygroundPlan(servers=3)))
     leader = run.elect()
     connected, isolated = run.others(leader)
     run.cluster.act("cut", isolated)
@@ -175,7 +175,7 @@ def test_leader_shows_its_next_and_match_indexes():
 
 
 def test_isolated_leader_is_current_although_the_stale_one_reaches_a_majority():
-    run = Run(Playground(Plan()))
+    run = QuestionRun(Playground(PlaygroundPlan()))
     old = run.elect()
     run.cluster.act("cut", old)
     new = run.leader(other_than=old)
@@ -192,7 +192,7 @@ def drawn_role(state: ServerState) -> str:
     return "stopped" if state.paused or not state.up else "stale" if state.stale else state.role
 
 
-def roles_in(told: story.Story) -> dict[str, str]:
+def roles_in(told: story.StorySentence) -> dict[str, str]:
     """The role that a sentence gives to each server that it names."""
     is_about_stale = told.name in ("stale_leader", "old_leader", "old_leader_loses")
     roles = {"leader": "stale" if is_about_stale else "leader", "new": "leader", "candidate": "candidate"}
@@ -201,7 +201,7 @@ def roles_in(told: story.Story) -> dict[str, str]:
 
 @pytest.mark.parametrize("seed", sweep(range(40), 0, 1, 2))
 def test_sentence_and_picture_agree_at_every_moment(seed):
-    random, playground = Random(seed), Playground(Plan(seed=seed))
+    random, playground = Random(seed), Playground(PlaygroundPlan(seed=seed))
     for _ in range(40):
         playground.advance(playground.now_s + random.choice((0.01, 0.2, 0.6)))
         leader, anyone = playground.world.leader(), random.choice(list(playground.world.servers))
@@ -215,7 +215,7 @@ def test_sentence_and_picture_agree_at_every_moment(seed):
         assert "leader" in told.parts or not {"leader", "stale"} & set(drawn.values()), now_s
 
 
-def until_verdict(plan: Plan) -> list[Records]:
+def until_verdict(plan: PlaygroundPlan) -> list[Records]:
     playground = Playground(plan)
     taken = [playground.take_records()]
     while not taken[-1].verdicts:
@@ -230,7 +230,7 @@ def until_verdict(plan: Plan) -> list[Records]:
 def test_experiment_ends_with_the_verdict_of_the_command(name):
     """test_experiments.py shows that the command passes each of them."""
     experiment = read(find(name))
-    taken = until_verdict(Plan(experiment=experiment))
+    taken = until_verdict(PlaygroundPlan(experiment=experiment))
     (shown,) = taken[-1].verdicts
     begun = [event for records in taken for event in records.events if event[2] == "step_begins"]
     assert len(begun) == len(experiment.steps)
@@ -240,14 +240,14 @@ def test_experiment_ends_with_the_verdict_of_the_command(name):
 
 
 def test_violation_fails_an_experiment_for_good():
-    playground = Playground(Plan(bug="replies_before_the_sync", experiment=read(find("leader-isolated"))))
+    playground = Playground(PlaygroundPlan(bug="replies_before_the_sync", experiment=read(find("leader-isolated"))))
     playground.advance(20.0)
     records = playground.take_records()
-    assert records.verdicts == [Verdict(records.cause[0], "failed")]
+    assert records.verdicts == [ExperimentOutcome(records.cause[0], "failed")]
 
 
 def test_violation_after_the_end_replaces_the_verdict():
-    playground = Playground(Plan(seed=5, bug="votes_twice", experiment=read(find("first-leader"))))
+    playground = Playground(PlaygroundPlan(seed=5, bug="votes_twice", experiment=read(find("first-leader"))))
     playground.advance(8.0)
     for name in playground.world.servers:
         playground.act("kill", name)
@@ -259,7 +259,7 @@ def test_violation_after_the_end_replaces_the_verdict():
 
 
 def test_visitor_repairs_what_an_experiment_cuts():
-    playground = Playground(Plan(experiment=read(find("leader-isolated"))))
+    playground = Playground(PlaygroundPlan(experiment=read(find("leader-isolated"))))
     playground.advance(2.0)
     playground.act("heal")
     playground.advance(3.0)
@@ -267,7 +267,7 @@ def test_visitor_repairs_what_an_experiment_cuts():
 
 
 def test_experiment_breaks_its_target():
-    playground = Playground(Plan(experiment=read(find("leader-isolated"))))
+    playground = Playground(PlaygroundPlan(experiment=read(find("leader-isolated"))))
     playground.advance(7.0)
     records = playground.take_records()
     steps = [(server, name) for _, server, name, _ in records.events if name.startswith("step_")]
@@ -351,7 +351,7 @@ def test_change_of_members_is_distinguished_from_a_new_leader():
 
 @pytest.mark.parametrize(("lost", "expected"), [(2, "steady"), (3, "majority_lost"), (5, "all_disks_lost")])
 def test_story_of_lost_disks(lost, expected):
-    playground = Playground(Plan())
+    playground = Playground(PlaygroundPlan())
     playground.advance(1.0)
     for name in list(playground.world.servers)[:lost]:
         playground.act("lose_disk", name)
@@ -361,7 +361,7 @@ def test_story_of_lost_disks(lost, expected):
 
 def test_story_counts_only_the_replicas_of_voters():
     """A leader that removes itself has the entry, but is no longer one of the servers that decide."""
-    playground = Playground(Plan(experiment=read(find("leader-removed"))))
+    playground = Playground(PlaygroundPlan(experiment=read(find("leader-removed"))))
     playground.advance(2.0)
     counted = [told.parts for _, told in playground.take_records().stories if "holders" in told.parts]
     assert max(parts["holders"] for parts in counted if parts["count"] == 4) == 4
@@ -384,9 +384,9 @@ def test_clicks_become_an_experiment(tmp_path):
 
 def test_server_with_several_steps_keeps_its_name():
     """Otherwise, the second step could hit another leader."""
-    actions = (Action(1.0, "cut", ("n1",)), Action(2.0, "lose_disk", ("n1",)))
-    assert "target: leader" not in experiment_file(Plan(actions=actions), 3.0, ["n1", "n2"])
-    assert "target: leader" in experiment_file(Plan(actions=actions[:1]), 3.0, ["n1"])
+    actions = (VisitorAction(1.0, "cut", ("n1",)), VisitorAction(2.0, "lose_disk", ("n1",)))
+    assert "target: leader" not in experiment_file(PlaygroundPlan(actions=actions), 3.0, ["n1", "n2"])
+    assert "target: leader" in experiment_file(PlaygroundPlan(actions=actions[:1]), 3.0, ["n1"])
 
 
 def test_injected_bug_needs_the_built_in_raft(tmp_path, monkeypatch):

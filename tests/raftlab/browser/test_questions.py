@@ -6,7 +6,7 @@ from click.testing import CliRunner
 from raftlab.base.texts import LANGUAGES, translate
 from raftlab.browser.playground.code_line import CodeLine
 from raftlab.browser.playground.questions import draw
-from raftlab.browser.playground.run import Run
+from raftlab.browser.playground.run import QuestionRun
 from raftlab.browser.playground.situations import IsCommitted, MayBeLost, QuizQuestion, TwoLogs, WhoCanWin, WhoVotes
 from raftlab.browser.playground.story import may_win
 from raftlab.cli import raftlab
@@ -51,7 +51,7 @@ def expected(question: QuizQuestion) -> set[str]:
     raise AssertionError(question)
 
 
-def end_of_log(run: Run, name: str) -> tuple[int, int]:
+def end_of_log(run: QuestionRun, name: str) -> tuple[int, int]:
     log = run.server(name).core.log
     return log.last_term, log.last_index
 

@@ -16,7 +16,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.classroom import grading
 from raftlab.classroom.class_table import grade_class
 from raftlab.cli.grade import grade
-from raftlab.learning.lessons.explain import Failure, Result
+from raftlab.learning.lessons.explain import Failure, ScenarioResult
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.scenarios.election import start_election
 from raftlab.learning.lessons.syllabus import Course
@@ -47,7 +47,7 @@ class Class:
     def run(self, file, _lessons, _secret):
         built(file)
         self.graded.append(file.read_text())
-        yield from (Result(lesson=1, scenario=each.name) for each in LESSON.scenarios())
+        yield from (ScenarioResult(lesson=1, scenario=each.name) for each in LESSON.scenarios())
 
     def grade(self, secret="", encoding=""):
         self.reports.clear()
@@ -251,8 +251,8 @@ def correct(school, name, old, new):
 
 def fail_one(file, *_):
     failure = Failure(problem="too slow", rule="§5.2", hint="", alone=True)
-    yield Result(lesson=1, scenario="NewerTerm", failure=failure)
-    yield from (Result(lesson=1, scenario=each.name) for each in list(LESSON.scenarios())[1:])
+    yield ScenarioResult(lesson=1, scenario="NewerTerm", failure=failure)
+    yield from (ScenarioResult(lesson=1, scenario=each.name) for each in list(LESSON.scenarios())[1:])
 
 
 def test_correction_follows_a_new_maximum(school):
@@ -284,12 +284,14 @@ def missing_module(*_):
 
 
 def crashes_everywhere(*_):
-    yield Result(lesson=1, scenario="NewerTerm", failure=Failure(problem="FileNotFoundError", rule="", hint=""))
+    yield ScenarioResult(lesson=1, scenario="NewerTerm", failure=Failure(problem="FileNotFoundError", rule="", hint=""))
 
 
 def imports_late(*_):
-    yield Result(lesson=1, scenario="OneVote")
-    yield Result(lesson=1, scenario="NewerTerm", failure=Failure(problem="ModuleNotFoundError", rule="", hint=""))
+    yield ScenarioResult(lesson=1, scenario="OneVote")
+    yield ScenarioResult(
+        lesson=1, scenario="NewerTerm", failure=Failure(problem="ModuleNotFoundError", rule="", hint="")
+    )
 
 
 @pytest.mark.parametrize("run", [missing_module, crashes_everywhere, imports_late])
@@ -376,7 +378,7 @@ def test_comment_in_a_code_page_stays(encoding, comment, tmp_path):
 def test_lesson_that_was_not_attempted_is_no_common_mistake(school):
     def run(file, *_):
         failure = Failure(problem="no reply", rule="§5.1", hint="", alone=True, attempted="begun" in file.read_text())
-        yield Result(lesson=1, scenario="NewerTerm", failure=failure)
+        yield ScenarioResult(lesson=1, scenario="NewerTerm", failure=failure)
 
     school.run = run
     school.write("3-1", "def on_message(): begun")
@@ -458,14 +460,14 @@ def test_no_submission_stops_the_others(school, monkeypatch):
 
     def run(file, *_):
         text = file.read_text()
-        yield Result(lesson=1, scenario="OneVote")
+        yield ScenarioResult(lesson=1, scenario="OneVote")
         if "endless" in text:
             assert 0 < signal.getitimer(signal.ITIMER_REAL)[0] <= 60
             signal.setitimer(signal.ITIMER_REAL, 0.01)  # a short limit for all could also end the others
             time.sleep(100)
         if "broken" in text:
             raise RecursionError("maximum depth")
-        yield Result(lesson=1, scenario="NewerTerm", failure=Failure(problem="x", rule="§5.1", hint=""))
+        yield ScenarioResult(lesson=1, scenario="NewerTerm", failure=Failure(problem="x", rule="§5.1", hint=""))
 
     school.run = run
     for name in ("broken", "endless", "last"):
@@ -485,7 +487,7 @@ def test_later_clusters_break_no_further_rule(school):
     def run(*_):
         for name, alone in failures.items():
             failure = Failure(problem="votes twice", rule="§5.2", hint="", alone=alone)
-            yield Result(lesson=1, scenario=name, failure=failure)
+            yield ScenarioResult(lesson=1, scenario=name, failure=failure)
 
     school.run = run
     school.grade(secret="other")

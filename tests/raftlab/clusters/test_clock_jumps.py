@@ -8,7 +8,7 @@ import time
 import pytest
 
 from raftlab.base import steady_clock
-from raftlab.clusters.processes import Nodes
+from raftlab.clusters.processes import NodeProcesses
 from raftlab.clusters.workload.history import now_ns
 from raftlab.verdict.times import to_unix_s
 from raftlab.verdict.words import utc
@@ -30,7 +30,7 @@ def test_history_neither_jumps_nor_stands_still(before_jump_ns):
 
 
 def test_logged_event_gets_the_time_of_the_history(before_jump_ns, tmp_path):
-    nodes = Nodes(tmp_path)
+    nodes = NodeProcesses(tmp_path)
     nodes.begin(str(tmp_path), ["n1"], ".log")
 
     nodes.store("n1", f'{{"ts":"{utc(time.time())}","event":"became_leader"}}'.encode())

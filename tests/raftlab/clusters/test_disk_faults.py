@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from raftlab.clusters.linux import synced_file, system_calls
-from raftlab.clusters.linux.disk_faults import Disk, Loss
+from raftlab.clusters.linux.disk_faults import UnsyncedLoss, WatchedDisk
 from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.skipif(not system_calls.is_possible(), reason="needs Linux on x86-64 or ARM64")
@@ -89,13 +89,13 @@ SYNCED = (
 )
 
 
-def start(disk: Disk, folder: Path, program: str, *arguments: str) -> subprocess.Popen[str]:
+def start(disk: WatchedDisk, folder: Path, program: str, *arguments: str) -> subprocess.Popen[str]:
     command = [sys.executable, "-c", program, *arguments]
     return disk.start(lambda: subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True))
 
 
 def test_power_failure_keeps_exactly_what_was_synced(tmp_path):
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     with start(disk, tmp_path, PROGRAM, *SYNCED, "never") as program:
         assert program.stdout
         assert program.stdout.readline() == "done\n"
@@ -127,7 +127,7 @@ for at in (3, (1 << 20) - 2, 5 << 20):
 os.fchmod(file, {mode})
 """
     (data := tmp_path / "data").mkdir()
-    disk = Disk(data)
+    disk = WatchedDisk(data)
     with start(disk, data, program):
         pass
     assert disk.lose_unsynced().files == {"log": 15}
@@ -138,14 +138,14 @@ os.fchmod(file, {mode})
 @pytest.mark.parametrize("sync", ["os.fsync(file)", ""])
 def test_file_that_is_too_large_to_copy_is_reported(tmp_path, monkeypatch, sync):
     monkeypatch.setattr(synced_file, "DATA_BYTES_MAX", 1 << 20)
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     with start(disk, tmp_path, f"import os; file = open('log', 'wb'); file.write(b'x' * (2 << 20)); {sync}"):
         pass
     assert "`log` has more than 1 MiB of data" in disk.lose_unsynced().problem
 
 
 def test_sync_neither_completes_nor_fails_once_the_power_is_cut(tmp_path):
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     disk.cut_power()
 
     with start(disk, tmp_path, PROGRAM, "fsync") as program:
@@ -164,7 +164,7 @@ def system_call(name):
 
 
 def test_server_that_uses_libaio_runs_and_the_remedy_is_named(tmp_path):
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     with start(disk, tmp_path, system_call("io_setup")):
         pass
     assert "(libaio)" in disk.problem
@@ -172,7 +172,7 @@ def test_server_that_uses_libaio_runs_and_the_remedy_is_named(tmp_path):
 
 
 def test_io_uring_is_refused_and_remembered(tmp_path):
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     with start(disk, tmp_path, f"{system_call('io_uring_setup')}; exit(ctypes.get_errno())") as program:
         pass
     assert (program.returncode, disk.refused_io_uring, disk.problem) == (errno.ENOSYS, True, "")
@@ -181,14 +181,14 @@ def test_io_uring_is_refused_and_remembered(tmp_path):
 def test_lab_below_another_listener_names_the_remedy_before_a_run(tmp_path):
     """As on WSL 2 with mirrored networking."""
     with start(
-        Disk(tmp_path), tmp_path, "from raftlab.clusters.linux.system_calls import problem; print(problem())"
+        WatchedDisk(tmp_path), tmp_path, "from raftlab.clusters.linux.system_calls import problem; print(problem())"
     ) as lab:
         assert "networkingMode=nat" in lab.communicate()[0]
 
 
 def test_file_that_syncs_itself_is_no_later_sync(tmp_path):
     """A server can store its votes in one. The data in other files is not synced by that."""
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     with start(disk, tmp_path, PROGRAM, "each_write", "never") as program:
         assert program.stdout
         program.stdout.readline()
@@ -199,18 +199,18 @@ def test_file_that_syncs_itself_is_no_later_sync(tmp_path):
 
 
 def test_everything_can_be_counted_as_synced(tmp_path):
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     with start(disk, tmp_path, PROGRAM, "never") as program:
         assert program.stdout
         program.stdout.readline()
         disk.sync()
         program.kill()
-    assert disk.lose_unsynced() == Loss(synced_s=0.0), "the sync of the lab is not one of the server"
+    assert disk.lose_unsynced() == UnsyncedLoss(synced_s=0.0), "the sync of the lab is not one of the server"
     assert (tmp_path / "never").read_bytes() == b" later"
 
 
 def test_syncs_can_be_slow_and_fail(tmp_path):
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     program = """
 import os, time
 file = os.open("log", os.O_WRONLY | os.O_CREAT)
@@ -232,7 +232,7 @@ finally:
 
 
 def test_program_that_stores_nothing_is_only_killed(tmp_path):
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     with start(disk, tmp_path, ""):
         pass
     assert disk.lose_unsynced().problem == "it has no files in its data directory"
@@ -241,7 +241,7 @@ def test_program_that_stores_nothing_is_only_killed(tmp_path):
 def test_reason_is_named_if_syncs_cannot_be_seen(tmp_path, monkeypatch):
     """The program runs without a filter."""
     monkeypatch.setattr(system_calls, "WITH_LISTENER", 1 << 20)
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     with start(disk, tmp_path, "open('log', 'w').write('data')"):
         pass
     assert "does not allow seccomp filters" in disk.lose_unsynced().problem
@@ -255,7 +255,7 @@ def test_program_for_32_bits_is_recognized(tmp_path):
     header = struct.pack("<16sHHIIIIIHHHHHH", b"\x7fELF\1\1\1", 2, 3, 1, begin + 84, 52, 0, 0, 52, 32, 1, 0, 0, 0)
     (tmp_path / "old").write_bytes(header + struct.pack("<8I", 1, 0, begin, begin, size, size, 5, 4096) + code)
     (tmp_path / "old").chmod(0o755)
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     try:
         assert disk.start(lambda: subprocess.Popen([tmp_path / "old"])).wait() == 0
     except OSError:
@@ -282,7 +282,7 @@ while True:
 @pytest.mark.parametrize("journal", ["delete", "truncate", "persist", "wal"])
 def test_correct_database_is_not_accused(tmp_path, journal):
     """SQLite does all that file systems allow: it relies on names, and does not sync folders."""
-    disk, stored = Disk(tmp_path), 0
+    disk, stored = WatchedDisk(tmp_path), 0
     for _ in range(3):
         with start(disk, tmp_path, SQLITE, journal) as database:
             assert database.stdout
@@ -304,7 +304,7 @@ os.open("data", os.O_WRONLY | os.O_DSYNC)
 os.write(plain, b"value")
 {sync}
 """
-    disk = Disk(tmp_path)
+    disk = WatchedDisk(tmp_path)
     with start(disk, tmp_path, program):
         pass
     assert ("`data` both with and without O_DSYNC" in disk.lose_unsynced().problem) == is_unknown

@@ -10,14 +10,14 @@ from raftlab.clusters.evidence.collect import collect
 from raftlab.clusters.evidence.node_logs import NodeLogs
 from raftlab.clusters.kubernetes.diagnosis import diagnose
 from raftlab.clusters.kubernetes.diagnosis.finding import Finding
-from raftlab.clusters.kubernetes.diagnosis.objects import Event
+from raftlab.clusters.kubernetes.diagnosis.objects import KubernetesEvent
 from raftlab.clusters.kubernetes.diagnosis.reading import read_objects
 from raftlab.clusters.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.clusters.kubernetes.pods import find_nodes
 from raftlab.clusters.kubernetes.release import Release
 from raftlab.experiments.our_nodes.pod_deletion import PodDeletion
 from raftlab.experiments.plan.experiment_format import Step
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from tests.raftlab.clusters.fake_cluster import FakeCluster
 
 CONTAINER = {
@@ -83,7 +83,9 @@ def test_absent_release_gets_the_options_for_those_that_exist(namespace):
 
 
 def test_run_folder_has_no_secret_and_no_other_workload(namespace):
-    unready = Finding(problem="Not ready.", target="pod/raft-0", warning=Event("Unhealthy", EVENTS["Unhealthy"]))
+    unready = Finding(
+        problem="Not ready.", target="pod/raft-0", warning=KubernetesEvent("Unhealthy", EVENTS["Unhealthy"])
+    )
     cause = DeploymentError(Release("prod"), [unready])
     collect(Release("prod"), "demo", namespace / "run", namespace / "removed", cause=cause)
 
@@ -128,7 +130,7 @@ def delete(folder):
     """The problem that the injector reports, and the saved log."""
     release = Release(name="demo")
     logs = NodeLogs(release, folder)
-    fault = Fault(Step(at="0s", action="delete_pod"), ("raft-0",), frozenset(), True, True, 0)
+    fault = TargetedFault(Step(at="0s", action="delete_pod"), ("raft-0",), frozenset(), True, True, 0)
     problem = PodDeletion(release, logs).begin(fault)
     return problem, "".join(path.read_text() for path in folder.glob("*.log"))
 

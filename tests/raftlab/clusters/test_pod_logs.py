@@ -9,7 +9,7 @@ import pytest
 import raftlab
 from raft_zmq.errors import RaftLabError
 from raftlab.clusters.kubernetes import pod_logs
-from raftlab.clusters.kubernetes.pod_logs import Log, log_text, read_runs
+from raftlab.clusters.kubernetes.pod_logs import PodLog, log_text, read_runs
 from raftlab.clusters.kubernetes.release import Release
 from tests.support.kubectl import Exit
 
@@ -27,11 +27,11 @@ def test_error_of_the_kubelet_is_not_a_log(kubectl):
 @pytest.mark.parametrize(
     ("previous", "runs"),
     [
-        ("old\n", [Log("old\n"), Log("new\n")]),
-        ("new\n", [Log("new\n")]),
-        ("new\nlast\n", [Log("new\nlast\n")]),
-        (GONE, [Log("", GONE), Log("new\n")]),
-        (Exit(NO_PREVIOUS), [Log("", NO_PREVIOUS), Log("new\n")]),
+        ("old\n", [PodLog("old\n"), PodLog("new\n")]),
+        ("new\n", [PodLog("new\n")]),
+        ("new\nlast\n", [PodLog("new\nlast\n")]),
+        (GONE, [PodLog("", GONE), PodLog("new\n")]),
+        (Exit(NO_PREVIOUS), [PodLog("", NO_PREVIOUS), PodLog("new\n")]),
     ],
     ids=["restarted", "waits for its restart", "exited between the calls", "deleted", "never restarted"],
 )

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.clusters.kubernetes.pod_logs import Log, read_log
+from raftlab.clusters.kubernetes.pod_logs import PodLog, read_log
 from raftlab.clusters.kubernetes.pod_states import get_pods, named
 from raftlab.clusters.kubernetes.release import Release
 from tests.support.kubectl import Program
@@ -50,7 +50,7 @@ def release(kubectl, tmp_path):
 
 
 def wait_for_proxy(release):
-    wait_until(lambda: read_log(release, "raft-0", "raft") == Log("from the proxy\n"))
+    wait_until(lambda: read_log(release, "raft-0", "raft") == PodLog("from the proxy\n"))
 
 
 def test_only_complete_responses_replace_kubectl(release):
@@ -59,16 +59,16 @@ def test_only_complete_responses_replace_kubectl(release):
 
         assert get_pods(release, named("client")) == ["by name"]
         assert get_pods(release, "--selector=app=raft") == ["by label"]
-        assert read_log(release, "gone", "raft") == Log("", GONE)
+        assert read_log(release, "gone", "raft") == PodLog("", GONE)
         for request in [("torn", "raft"), ("unknown", "raft"), ("raft-0", "raft", "--previous")]:
-            assert read_log(release, *request) == Log("from kubectl\n"), request
+            assert read_log(release, *request) == PodLog("from kubectl\n"), request
 
 
 def test_kubectl_reads_if_the_proxy_does_not_start(release, tmp_path):
     (tmp_path / "proxy.py").unlink()
 
     with release.proxied():
-        assert read_log(release, "raft-0", "raft") == Log("from kubectl\n")
+        assert read_log(release, "raft-0", "raft") == PodLog("from kubectl\n")
 
 
 def test_proxy_is_private_and_ends_with_the_body(release, kubectl, tmp_path):

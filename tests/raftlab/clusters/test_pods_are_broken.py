@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from raftlab.clusters.kubernetes import partition_proof
-from raftlab.clusters.kubernetes.privileged_faults import Machine
+from raftlab.clusters.kubernetes.privileged_faults import PodMachine
 from tests.raft_zmq.node.control_groups import remove_group
 from tests.support.network import own_network
 from tests.support.waiting import TIMEOUT_S, wait_until
@@ -94,7 +94,7 @@ def pod(network: None) -> Iterator[str]:
 
 
 def test_cut_leaves_only_the_allowed_addresses_and_ends_by_itself(pod: str) -> None:
-    machine = Machine()
+    machine = PodMachine()
     assert machine.cut(pod, [ALLOWED], timeout_s=60) == ""
     assert answers(ALLOWED)
     assert is_silent(OTHER)
@@ -111,8 +111,8 @@ def test_cut_leaves_only_the_allowed_addresses_and_ends_by_itself(pod: str) -> N
 
 
 def test_cut_ends_with_a_killed_process(pod: str) -> None:
-    code = "from raftlab.clusters.kubernetes.privileged_faults import Machine; "
-    code += f"print(Machine().cut({pod!r}, [{ALLOWED!r}], 60)); input()"
+    code = "from raftlab.clusters.kubernetes.privileged_faults import PodMachine; "
+    code += f"print(PodMachine().cut({pod!r}, [{ALLOWED!r}], 60)); input()"
     with subprocess.Popen([sys.executable, "-c", code], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert process.stdout
         assert process.stdout.readline() == b"\n"
@@ -123,7 +123,7 @@ def test_cut_ends_with_a_killed_process(pod: str) -> None:
 
 def test_witness_knows_whether_open_connections_are_cut(pod: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(partition_proof, "ATTEMPTS", 1)
-    machine, watching, address = Machine(), partition_proof.Witness(), f"{POD}:{PORT}"
+    machine, watching, address = PodMachine(), partition_proof.Witness(), f"{POD}:{PORT}"
 
     def problem_after(change: Callable[[], object]) -> str:
         assert watching.connect(address, timeout_s=600) == ""
@@ -153,7 +153,7 @@ def test_witness_needs_only_few_connections() -> None:
 
 
 def test_processes_are_suspended_and_killed(pod: str) -> None:
-    machine = Machine()
+    machine = PodMachine()
     assert machine.pause(pod, timeout_s=60) == 1
     assert is_silent(OTHER)
     assert machine.end("pause", pod)
@@ -168,7 +168,7 @@ def test_processes_of_the_container_runtime_are_left_alone(pod: str) -> None:
     with subprocess.Popen(["sleep", "60"]) as process:
         (monitor / "cgroup.procs").write_text(str(process.pid))
         try:
-            assert Machine().kill(pod) == 1
+            assert PodMachine().kill(pod) == 1
             assert process.poll() is None
         finally:
             process.kill()
@@ -180,4 +180,4 @@ def test_packets_to_each_address_are_counted(pod: str) -> None:
         for _ in range(20):
             connection.sendall(b"?")
             assert connection.recv(1) == b"!"
-        assert Machine().sent(pod) == {ALLOWED: 20}
+        assert PodMachine().sent(pod) == {ALLOWED: 20}

@@ -2,7 +2,7 @@
 
 import json
 
-from raftlab.clusters.backups.online import Nodes
+from raftlab.clusters.backups.online import OnlineNodes
 from raftlab.experiments.drills.kubernetes import KubernetesDrillCluster
 from raftlab.experiments.drills.situation import DrillState
 from raftlab.experiments.our_nodes.kubernetes import Kubernetes
@@ -23,7 +23,7 @@ def test_experiment_gets_its_keys_from_another_node(kubectl):
 def test_backup_waits_for_the_pod_only_once(kubectl):
     statuses = json.dumps([{"status": {"role": "leader"}}])
     kubectl.replies = {"raft-0": NO_ROUTE, "raft-1": statuses}
-    nodes = Nodes([["kubectl", "raft-0"], ["kubectl", "raft-1"]], timeout_s=60)
+    nodes = OnlineNodes([["kubectl", "raft-0"], ["kubectl", "raft-1"]], timeout_s=60)
 
     nodes.statuses()
     nodes.statuses()

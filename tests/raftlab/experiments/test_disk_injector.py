@@ -4,7 +4,7 @@ from collections import Counter
 
 from raftlab.experiments.fault_injectors import DiskFaults
 from raftlab.experiments.plan.experiment_format import Step
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 
 
 class Nodes:
@@ -37,7 +37,7 @@ def disk_faults(nodes):
 
 
 def fault(action, *nodes, **options):
-    return Fault(Step(action=action, **options), nodes)
+    return TargetedFault(Step(action=action, **options), nodes)
 
 
 def test_power_failure_names_what_each_node_lost():

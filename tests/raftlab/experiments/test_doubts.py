@@ -5,9 +5,9 @@ from msgspec.structs import replace
 
 from raftlab.experiments.judging.expectations import Evidence, Observed
 from raftlab.experiments.judging.judge import as_observed, check, verdict, without_effect
-from raftlab.experiments.judging.situations import Election, Limits, Seen
+from raftlab.experiments.judging.situations import Election, Limits, Observations
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment, Step
-from raftlab.experiments.plan.targets import Effect, Fault
+from raftlab.experiments.plan.targets import Effect, TargetedFault
 from raftlab.verdict.facts import Histories, Primary
 from raftlab.verdict.findings import WritesUnavailable
 from tests.raftlab.experiments.operations import get, put
@@ -20,7 +20,7 @@ COMPLETE = [put("n1", 5), get("n1", 30)]
 def fault(action="pause", at_s=10.0, state="installed", **step):
     """Of n1, for 10 s."""
     times = {"at_s": at_s, "end_s": at_s + 10, "acted_s": (at_s, at_s + 10)}
-    return Fault(Step(action=action, **step), ("n1",), effect=Effect(state, "nothing"), **times)
+    return TargetedFault(Step(action=action, **step), ("n1",), effect=Effect(state, "nothing"), **times)
 
 
 def judge(evidence, operations=COMPLETE, faults=(), stall_s=0.0, **experiment):
@@ -101,7 +101,7 @@ def test_fault_without_effect_excuses_any_failure_but_an_outage_after_its_end(fi
     ],
 )
 def test_node_was_not_stopped_if_it_served_a_whole_request_during_the_fault(action, request_, state):
-    assert as_observed(fault(action), Seen([request_], None)).effect.state == state
+    assert as_observed(fault(action), Observations([request_], None)).effect.state == state
 
 
 @pytest.mark.parametrize(

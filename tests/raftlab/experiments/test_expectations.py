@@ -5,7 +5,7 @@ import pytest
 from raftlab.experiments.judging.expectations import Evidence, Observed, Result, compare
 from raftlab.experiments.judging.situations import Election
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment, Step
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.verdict.facts import Expectation, Histories, Primary
 from raftlab.verdict.findings import NodeCrashed
 from raftlab.verdict.verdict import Violation
@@ -26,7 +26,7 @@ def result(expect, *arguments, **evidence):
 def kill(at_s=10.0, **fields):
     """Of the leader, for 4 s."""
     step = Step(action="kill", duration="4s")
-    return Fault(step, ("n1",), **({"unseats": True, "at_s": at_s, "end_s": at_s + 4} | fields))
+    return TargetedFault(step, ("n1",), **({"unseats": True, "at_s": at_s, "end_s": at_s + 4} | fields))
 
 
 def elected(*times_s):
@@ -75,7 +75,7 @@ def test_expectations_about_events_are_omitted_for_a_server_that_logs_none():
 
 @pytest.mark.parametrize(("formed_s", "status", "findings"), [(0.0, "failed", 1), (None, "inconclusive", 0)])
 def test_writes_need_a_majority_in_every_experiment(formed_s, status, findings):
-    stopped = Fault(Step(action="pause"), ("n2", "n3"), at_s=10.0, acted_s=(10.0, 20.0))
+    stopped = TargetedFault(Step(action="pause"), ("n2", "n3"), at_s=10.0, acted_s=(10.0, 20.0))
 
     found = result({}, [put("n1", at_s) for at_s in (11, 12, 13)], [stopped], nodes=NODES, formed_s=formed_s)
 

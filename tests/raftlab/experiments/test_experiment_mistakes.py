@@ -15,7 +15,7 @@ from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
-from raftlab.simulation.core.disk import Disk
+from raftlab.simulation.core.disk import CoreDisk
 from raftlab.simulation.core.server import Server
 from tests.raftlab.simulation.core.patched_bugs import patched
 from tests.support.sampling import nightly
@@ -63,7 +63,7 @@ def new_leader_drops_its_last_entry(sound, state):
     sound(state)
 
 
-@bug(Disk, "load", "first-leader", "power-failure")
+@bug(CoreDisk, "load", "first-leader", "power-failure")
 def restart_loses_the_last_entry(sound, disk):
     del disk.log.entries[-1:]
     return sound(disk)
@@ -79,7 +79,7 @@ def crash_on_a_slow_disk_loses_entries(sound, server, *given):
     return fate
 
 
-@bug(Disk, "sync", "failing-disk")
+@bug(CoreDisk, "sync", "failing-disk")
 def ignores_failed_syncs(sound, disk):
     if disk.failing_sync:
         disk._unsynced = None

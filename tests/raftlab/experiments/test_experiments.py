@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from raft_zmq.errors import SettingsError
 from raftlab.base.actions import ACTIONS
 from raftlab.base.history import Operation
-from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.plan import PlaygroundPlan
 from raftlab.browser.playground.recording import Playground
 from raftlab.cli.experiment import experiment
 from raftlab.cli.platforms import PLACES, PLATFORMS, options_of
@@ -23,7 +23,7 @@ from raftlab.experiments.minimize import smallest
 from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Expectations, Step, schedule
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.experiments.run import run
 from raftlab.verdict.facts import Histories
 from raftlab.verdict.verdict import Violation
@@ -213,7 +213,7 @@ def test_late_acknowledgment_does_not_end_a_write_gap():
     evidence = Evidence(
         histories=Histories(operations=writes), elections=(), voters=3, violations=(), rules_checked_on=""
     )
-    kill = Fault(experiment.steps[0], ("n1", "n2"), at_s=1.0, end_s=5.0)
+    kill = TargetedFault(experiment.steps[0], ("n1", "n2"), at_s=1.0, end_s=5.0)
     results = {result.expectation: result for result in check(experiment, Observed(evidence, [kill], 0.8, 7.0))}
     assert results["write_gap_above: 3500ms"].status == "passed"
 
@@ -245,7 +245,7 @@ def test_report_shows_a_missed_expectation(tmp_path, monkeypatch):
 
 def digest(*steps):
     """Identify a simulated run with these steps."""
-    playground = Playground(Plan(experiment=replace(catalog.read(catalog.find("three-writes")), steps=steps)))
+    playground = Playground(PlaygroundPlan(experiment=replace(catalog.read(catalog.find("three-writes")), steps=steps)))
     playground.advance(4.0)
     return playground.digest()
 

@@ -11,17 +11,17 @@ from raft_zmq.errors import RaftLabError
 from raftlab.base.texts import Text
 from raftlab.clusters.kubernetes.diagnosis.watching import PodsError
 from raftlab.clusters.linux.own_stalls import Lateness
-from raftlab.clusters.linux.sockets import Connection
+from raftlab.clusters.linux.sockets import TcpConnection
 from raftlab.experiments.judging.expectations import Evidence, Observed
 from raftlab.experiments.judging.judge import check, verdict
 from raftlab.experiments.judging.majority import check_majority
 from raftlab.experiments.our_nodes.local import Local
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment, Step
-from raftlab.experiments.plan.targets import Effect, Fault, find_leader, links
+from raftlab.experiments.plan.targets import Effect, TargetedFault, find_leader, links
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.runner import Runner
-from raftlab.experiments.show import NOT_RUN, Row, exit_code, json_output, show_table
+from raftlab.experiments.show import NOT_RUN, ResultRow, exit_code, json_output, show_table
 from raftlab.servers.network.bypasses import Shortcut, find_shortcuts
 from raftlab.servers.network.injector import NetworkFaults
 from raftlab.servers.server_yaml.addresses import NodeProgram
@@ -34,7 +34,7 @@ STEP = Step(action="partition", target="leader")
 
 
 def isolate(node, **fields):
-    return Fault(STEP, (node,), links(STEP, (node,), NODES), at_s=1.0, acted_s=(1.0, 5.0), **fields)
+    return TargetedFault(STEP, (node,), links(STEP, (node,), NODES), at_s=1.0, acted_s=(1.0, 5.0), **fields)
 
 
 def operation(number, op, node, at_s, value=None):
@@ -89,7 +89,7 @@ def network_effect(step, messages, *shortcuts):
     counts = iter([{"n1>n2": 5}, messages])
     proxy = SimpleNamespace(broken=lambda: next(counts), change=lambda *_: "")
     faults = NetworkFaults(proxy, lambda: shortcuts)
-    fault = Fault(step, ("n1",), links(step, ("n1",), NODES))
+    fault = TargetedFault(step, ("n1",), links(step, ("n1",), NODES))
     assert faults.begin(fault) == ""
     return faults.end(fault)
 
@@ -168,7 +168,7 @@ def test_writes_that_reach_other_nodes_accuse_nobody():
 
 
 def test_follower_that_is_down_separates_nobody():
-    kill = Fault(Step(action="kill", target="follower"), ("n3",), acted_s=(1.0, 5.0))
+    kill = TargetedFault(Step(action="kill", target="follower"), ("n3",), acted_s=(1.0, 5.0))
     assert check_majority(writes("n1", 2, 3, 4), [kill], NODES) is None
 
 
@@ -222,7 +222,7 @@ def test_effect_says_how_the_leader_is_known():
     ],
 )
 def test_all_succeeds_only_if_most_experiments_ran(statuses, code, capsys):
-    rows = [Row("one", status) for status in statuses]
+    rows = [ResultRow("one", status) for status in statuses]
     assert exit_code(rows) == code
     show_table(rows, "local")
     assert ("--time-limit" in capsys.readouterr().out) == (statuses.count(NOT_RUN) > 1)
@@ -234,7 +234,7 @@ def run_three(monkeypatch, error, failing):
     def run(_runner, one, _repeat):
         if one.name in failing:
             raise error
-        return Row(one.name, "passed", folder="run")
+        return ResultRow(one.name, "passed", folder="run")
 
     monkeypatch.setattr(Runner, "_run", run)
     runner = Runner(SimpleNamespace(forbids=lambda _step: ""), seed=1, limit_s=60.0, rows=[])
@@ -263,8 +263,8 @@ def test_connection_around_the_proxy_is_named():
     connections = {name: [] for name in NODES}
     for port, to_port in ((40001, 6001), (40002, 7001), (40003, 9999)):  # for nodes, for clients, and an unknown one
         ends = f"127.0.0.1:{port}", f"127.0.0.1:{to_port}"
-        connections["n1"].append(Connection(*ends, accepted=False))
-        connections["n2"].append(Connection(*reversed(ends), accepted=True))
+        connections["n1"].append(TcpConnection(*ends, accepted=False))
+        connections["n2"].append(TcpConnection(*reversed(ends), accepted=True))
     own, other = find_shortcuts(nodes, connections)
     assert str(own).startswith("n1 is connected to n2 at 127.0.0.1:6001, bypassing the lab's proxy.")
     assert "{advertise}" in own.advice
@@ -273,7 +273,7 @@ def test_connection_around_the_proxy_is_named():
 
 def test_failure_without_a_cause_is_printed_as_json(capsys):
     """Then the reason is a sentence that can be translated."""
-    with json_output([Row("mine", "failed", Text("{leader} leads term {term}.", leader="n1", term=3))]):
+    with json_output([ResultRow("mine", "failed", Text("{leader} leads term {term}.", leader="n1", term=3))]):
         pass
     assert json.loads(capsys.readouterr().out)["experiments"][0]["why"] == "n1 leads term 3."
 
@@ -282,7 +282,7 @@ def test_kill_that_begins_late_also_ends_late(monkeypatch):
     """Otherwise, a busy machine could start the nodes again before anybody has missed them."""
     platform, waits = Local(), []
     platform.control = SimpleNamespace(statuses=dict)
-    fault = Fault(catalog.read(catalog.find("leader-killed")).steps[0], at_s=0.0, acted_s=(2.0, math.inf))
+    fault = TargetedFault(catalog.read(catalog.find("leader-killed")).steps[0], at_s=0.0, acted_s=(2.0, math.inf))
     platform.active = [fault]
     monkeypatch.setattr(platform, "wait_until", waits.append)
     platform.end(fault)

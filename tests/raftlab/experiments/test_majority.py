@@ -4,7 +4,7 @@ import pytest
 
 from raftlab.experiments.judging.majority import check_majority, unconfirmed
 from raftlab.experiments.plan.experiment_format import Step
-from raftlab.experiments.plan.targets import Effect, Fault, links
+from raftlab.experiments.plan.targets import Effect, TargetedFault, links
 from tests.raftlab.experiments.operations import NODES, get, operation, put
 
 
@@ -15,7 +15,7 @@ def cluster(size):
 def fault(action, nodes, among=NODES, at_s=10.0, **fields):
     """It acts for 10 s."""
     step = Step(action=action)
-    return Fault(step, tuple(nodes), links(step, nodes, among), at_s=at_s, acted_s=(at_s, at_s + 10), **fields)
+    return TargetedFault(step, tuple(nodes), links(step, nodes, among), at_s=at_s, acted_s=(at_s, at_s + 10), **fields)
 
 
 def three_writes(node, at_s=11):

@@ -6,9 +6,9 @@ from raftlab.cli.experiment_selection import select
 from raftlab.experiments.judging.expectations import Evidence
 from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.judging.majority import check_majority
-from raftlab.experiments.judging.situations import Limits, Seen
+from raftlab.experiments.judging.situations import Limits, Observations
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment, Step
-from raftlab.experiments.plan.targets import Effect, Fault, links
+from raftlab.experiments.plan.targets import Effect, TargetedFault, links
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
 from raftlab.servers.platforms.server_platform import ForeignServer
@@ -19,7 +19,7 @@ STEP = Step(action="partition")
 
 
 def isolation(at_s, **fields):
-    return Fault(STEP, ("n1",), links(STEP, ("n1",), NODES), at_s=at_s, acted_s=(at_s, at_s + 5), **fields)
+    return TargetedFault(STEP, ("n1",), links(STEP, ("n1",), NODES), at_s=at_s, acted_s=(at_s, at_s + 5), **fields)
 
 
 def three_writes(at_s):
@@ -74,7 +74,7 @@ class Joining(Platform):
         return "n1"
 
     def seen(self):
-        return Seen(self.operations, None)
+        return Observations(self.operations, None)
 
     def all_operations(self):
         return self.operations

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftlab.experiments.judging.recovery import Recovery, Responses, damage, of_pods, of_processes, with_primaries
+from raftlab.experiments.judging.recovery import NodeResponses, Recovery, damage, of_pods, of_processes, with_primaries
 from raftlab.verdict.findings import NodeCrashed, NodeUnresponsive, SplitBrain, WritesUnavailable
 
 NOW_NS = 30 * 10**9
@@ -10,7 +10,7 @@ NOW_NS = 30 * 10**9
 
 def responses(has_written=True, **fields):
     """The last fault ended 20 s ago, and the nodes have had 15 s to respond."""
-    return Responses(now_s=30.0, ended_s=10.0, asked_s=15.0, has_written=has_written, **fields)
+    return NodeResponses(now_s=30.0, ended_s=10.0, asked_s=15.0, has_written=has_written, **fields)
 
 
 @pytest.mark.parametrize("judge", [of_processes, of_pods])

@@ -11,7 +11,7 @@ from raftlab.experiments import runner
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment
 from raftlab.experiments.platform import ServerFailedError
 from raftlab.experiments.runner import Runner, possible_jobs, run_apart
-from raftlab.experiments.show import NOT_RUN, Row, coverage, overall, show_coverage
+from raftlab.experiments.show import NOT_RUN, ResultRow, coverage, overall, show_coverage
 from raftlab.verdict.findings import NodeCrashed
 
 
@@ -26,9 +26,9 @@ def test_experiments_after_the_first_run_at_the_same_time(monkeypatch, capsys):
 
     def run_with_another(name, _):
         both.wait()
-        return Row(name, "passed", folder="run"), f"output of {name}\n"
+        return ResultRow(name, "passed", folder="run"), f"output of {name}\n"
 
-    monkeypatch.setattr(Runner, "_run", lambda _, experiment, __: Row(experiment.name, "passed", folder="run"))
+    monkeypatch.setattr(Runner, "_run", lambda _, experiment, __: ResultRow(experiment.name, "passed", folder="run"))
     monkeypatch.setattr(runner, "run_apart", run_with_another)
     assert [row.name for row in run_all("abc", jobs=2)] == ["a", "b", "c"]
     assert capsys.readouterr().out.endswith("output of b\noutput of c\n")
@@ -60,9 +60,9 @@ def test_only_idle_cores_count(monkeypatch, cores, load, jobs):
 
 def test_coverage_names_what_was_left_out_and_why(capsys):
     rows = [
-        Row("a", "passed", reached=["rollback"]),
-        Row("b", "inconclusive", reached=["backlog"], missed=["snapshot_catch_up"]),
-        Row("c", NOT_RUN, "Out of time."),
+        ResultRow("a", "passed", reached=["rollback"]),
+        ResultRow("b", "inconclusive", reached=["backlog"], missed=["snapshot_catch_up"]),
+        ResultRow("c", NOT_RUN, "Out of time."),
     ]
     show_coverage(coverage(rows, {"d": "No failover.", "e": "No failover."}, ["cas: not described"]))
     assert capsys.readouterr().out.splitlines()[1:] == [

@@ -2,23 +2,31 @@
 
 import pytest
 
-from raftlab.experiments.judging.situations import Election, Install, Limits, Seen, find_installs, primaries, proof
+from raftlab.experiments.judging.situations import (
+    Election,
+    Install,
+    Limits,
+    Observations,
+    find_installs,
+    primaries,
+    proof,
+)
 from raftlab.experiments.plan.experiment_format import Step
-from raftlab.experiments.plan.targets import Effect, Fault
+from raftlab.experiments.plan.targets import Effect, TargetedFault
 from tests.raftlab.experiments.operations import NODES, get, put
 
 
 def fault(action="pause", nodes=("n1",), target="leader", **fields):
     """It acts from 10 s to 20 s."""
     times = {"at_s": 10.0, "end_s": 20.0, "acted_s": (10.0, 20.0)}
-    return Fault(Step(action=action, target=target), nodes, **({"unseats": True} | times | fields))
+    return TargetedFault(Step(action=action, target=target), nodes, **({"unseats": True} | times | fields))
 
 
 PAUSE = fault()
 
 
 def shown(name, operations, injected=PAUSE, elections=None, **seen):
-    return proof(name, Seen(operations, elections, **seen), [injected])
+    return proof(name, Observations(operations, elections, **seen), [injected])
 
 
 def test_only_a_backlog_needs_more_time_than_the_hold():
@@ -243,4 +251,4 @@ def test_probe_does_not_show_that_clients_choose_nodes():
 
 def test_primary_is_a_node_whose_latest_write_succeeded():
     writes = [put("n1", 32, result="fail"), put("n1", 31), put("n2", 30), put("n3", 29), put("service/db", 31)]
-    assert primaries(Seen(writes, None), since_s=30) == ["n2"]
+    assert primaries(Observations(writes, None), since_s=30) == ["n2"]

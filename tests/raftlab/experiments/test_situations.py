@@ -7,9 +7,17 @@ from msgspec.structs import replace
 
 from raftlab.experiments.judging.expectations import Evidence, Observed
 from raftlab.experiments.judging.judge import check
-from raftlab.experiments.judging.situations import SITUATIONS, Election, Install, Limits, Seen, find_installs, proof
+from raftlab.experiments.judging.situations import (
+    SITUATIONS,
+    Election,
+    Install,
+    Limits,
+    Observations,
+    find_installs,
+    proof,
+)
 from raftlab.experiments.plan.experiment_format import SITUATION_NAMES, Expectations, Experiment, Step
-from raftlab.experiments.plan.targets import Effect, Fault
+from raftlab.experiments.plan.targets import Effect, TargetedFault
 from raftlab.experiments.steps import LINGER_S, play
 from raftlab.verdict.facts import Histories
 from raftlab.verdict.findings import NodeCrashed
@@ -19,7 +27,7 @@ from tests.raftlab.experiments.operations import NODES, get, operation, put
 def fault(action="pause", nodes=("n1",), target="leader", **fields):
     """It acts from 10 s to 20 s."""
     times = {"at_s": 10.0, "end_s": 20.0, "acted_s": (10.0, 20.0)}
-    return Fault(Step(action=action, target=target), nodes, **({"unseats": True} | times | fields))
+    return TargetedFault(Step(action=action, target=target), nodes, **({"unseats": True} | times | fields))
 
 
 SPLIT = ("n2", "n3"), "majority"
@@ -72,37 +80,37 @@ FOLLOWER = fault(target="follower", unseats=False)
     ],
 )
 def test_situation_needs_its_evidence(name, injected, operations, without):
-    assert proof(name, Seen(operations, None), [injected])
-    assert not proof(name, Seen(without, None), [injected])
+    assert proof(name, Observations(operations, None), [injected])
+    assert not proof(name, Observations(without, None), [injected])
 
 
 @pytest.mark.parametrize("injected", [FOLLOWER, fault(effect=Effect("unknown", "leader unknown"))])
 def test_no_failover_unless_the_fault_hit_the_leader(injected):
-    assert not proof("failover", Seen([put("n2", 12)], None), [injected])
+    assert not proof("failover", Observations([put("n2", 12)], None), [injected])
 
 
 @pytest.mark.parametrize(("election", "is_reached"), [((11, "n2"), True), ((11, "n1"), False), ((21, "n2"), False)])
 def test_failover_of_nodes_with_logs_needs_an_election(election, is_reached):
-    seen = Seen([put("", 12), put("", 22)], [Election(*election, term=2)])
+    seen = Observations([put("", 12), put("", 22)], [Election(*election, term=2)])
     assert bool(proof("failover", seen, [fault()])) == is_reached
 
 
 @pytest.mark.parametrize(("target", "is_reached"), [("all", True), ("ring", False), ("bridge", False)])
 def test_ring_and_bridge_leave_a_quorum(target, is_reached):
     injected = fault("partition", NODES, target, stops_majority=True)
-    assert bool(proof("write_without_quorum", Seen([put("n1", 11)], None), [injected])) == is_reached
+    assert bool(proof("write_without_quorum", Observations([put("n1", 11)], None), [injected])) == is_reached
 
 
 @pytest.mark.parametrize(("output", "synced_s", "is_reached"), [("a", -60, False), (None, -60, True), ("a", 9, True)])
 def test_writes_that_survive_without_a_sync_are_stored_elsewhere(output, synced_s, is_reached):
     """The data directory contains only an unsynced log of messages, for example."""
     injected = fault("power_failure", NODES, "all", unsynced={"n1": synced_s}, synced_s={"n1": synced_s})
-    seen = Seen([put("n1", 5, value="a"), get("n1", 31, output=output)], None)
+    seen = Observations([put("n1", 5, value="a"), get("n1", 31, output=output)], None)
     assert bool(proof("rollback", seen, [replace(injected, stops_majority=True)])) == is_reached
 
 
 def test_election_may_follow_the_restart_of_a_killed_leader():
-    assert proof("failover", Seen([put("", 22)], [Election(21, "n2", 2)]), [fault("lose_disk")])
+    assert proof("failover", Observations([put("", 22)], [Election(21, "n2", 2)]), [fault("lose_disk")])
 
 
 @pytest.mark.parametrize(
@@ -115,7 +123,7 @@ def test_election_may_follow_the_restart_of_a_killed_leader():
     ],
 )
 def test_rollback_needs_a_watched_disk(fields, is_reached):
-    assert bool(proof("rollback", Seen([], None), [fault("power_failure", **fields)])) == is_reached
+    assert bool(proof("rollback", Observations([], None), [fault("power_failure", **fields)])) == is_reached
 
 
 @pytest.mark.parametrize(
@@ -123,7 +131,7 @@ def test_rollback_needs_a_watched_disk(fields, is_reached):
     [((21, "n1"), "n1", True), ((21, "n1"), "n2", False), ((21, "n2"), "n2", False), ((5, "n1"), "n1", False)],
 )
 def test_snapshot_counts_only_if_the_lagging_node_serves_reads(install, reader, is_reached):
-    seen = Seen([get(reader, 30)], None, [Install(*install)])
+    seen = Observations([get(reader, 30)], None, [Install(*install)])
     assert bool(proof("snapshot_catch_up", seen, [FOLLOWER])) == is_reached
 
 
@@ -213,7 +221,7 @@ def test_paused_node_that_rejects_a_request_was_not_paused(answer, missed):
 
 def test_step_must_reach_its_own_situation():
     first = replace(FOLLOWER, step=Step(action="pause", target="follower"))
-    second = Fault(Step(action="delay", until="write_during_fault"), ("n2",), at_s=21.0, acted_s=(21.0, 25.0))
+    second = TargetedFault(Step(action="delay", until="write_during_fault"), ("n2",), at_s=21.0, acted_s=(21.0, 25.0))
     assert [*judge([*COMPLETE, put("n2", 15)], [first, second])] == ["reach: write_during_fault"]
     assert not judge([*COMPLETE, put("n2", 22)], [first, second])
 
@@ -274,7 +282,7 @@ class SlowCluster:
 
     def seen(self):
         at_s = self.began_s + self.failover_s
-        return Seen([put("n2", at_s)] if self.time_s > at_s else [], None)
+        return Observations([put("n2", at_s)] if self.time_s > at_s else [], None)
 
     def play(self, *steps):
         def begin(one):

@@ -14,7 +14,7 @@ from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Step, seconds
 from raftlab.experiments.plan.random_steps import drawn
-from raftlab.experiments.plan.targets import Effect, Fault
+from raftlab.experiments.plan.targets import Effect, TargetedFault
 from raftlab.experiments.run import run
 from raftlab.servers.platforms.server_platform import ForeignServer
 
@@ -156,7 +156,7 @@ def test_in_memory_server_loses_one_node_only_once(repeats, tmp_path):
 
 def fault(action, at_s, state="installed"):
     step = Step(action=action, target="random_node")
-    return Fault(step, ("n1",), at_s=at_s, end_s=at_s + 2, effect=Effect(state, "nothing"))
+    return TargetedFault(step, ("n1",), at_s=at_s, end_s=at_s + 2, effect=Effect(state, "nothing"))
 
 
 @pytest.mark.parametrize(
@@ -177,6 +177,6 @@ def test_stopped_node_is_not_asked_to_drop_messages():
     control = mock.Mock(**{"fault.return_value": ""})
     injector = NodeFaults(control, add_node=None, stopped=lambda: {"n1"})
 
-    assert injector.begin(Fault(Step(action="drop"), ("n1",))) == "another step had stopped n1"
-    assert injector.begin(Fault(Step(action="drop"), ("n1", "n2"))) == ""
+    assert injector.begin(TargetedFault(Step(action="drop"), ("n1",))) == "another step had stopped n1"
+    assert injector.begin(TargetedFault(Step(action="drop"), ("n1", "n2"))) == ""
     assert [call.args for call in control.fault.call_args_list] == [("n2", "drop")]

@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 
-from raftlab.experiments.judging.situations import Seen, proof
+from raftlab.experiments.judging.situations import Observations, proof
 from raftlab.experiments.plan.experiment_format import Step
 from raftlab.experiments.plan.targets import choose
 from tests.raftlab.experiments.operations import put
@@ -28,4 +28,4 @@ def test_isolated_leader_of_two_nodes_has_no_quorum():
     isolation = at_the_leader("partition", 2)
     isolation.end_s = 20.0
 
-    assert proof("write_without_quorum", Seen([put("n1", 11)], None), [isolation])
+    assert proof("write_without_quorum", Observations([put("n1", 11)], None), [isolation])

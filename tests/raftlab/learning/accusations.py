@@ -8,7 +8,7 @@ from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.load import load
 from raftlab.learning.safety.lost_entries import SINGLE_SERVER
 from raftlab.learning.safety.run import outcome_of
-from raftlab.learning.safety.scenario import NOT_SAFETY, Outcome
+from raftlab.learning.safety.scenario import NOT_SAFETY, SafetyOutcome
 from tests.raftlab.learning.planting import scenarios_in_this_process
 
 SCRIPTED = [(lesson, scenario) for lesson in LESSONS for scenario in lesson.scenarios() if not scenario.seed]
@@ -34,5 +34,5 @@ def failed_safety_tests(file, is_selected):
         outcomes = [outcome_of(scenario) for scenario in scenarios if is_selected(scenario.name)]
 
     assert outcomes
-    failed = [outcome for outcome in outcomes if outcome != Outcome(outcome.scenario)]
+    failed = [outcome for outcome in outcomes if outcome != SafetyOutcome(outcome.scenario)]
     return [outcome for outcome in failed if not outcome.not_reached.startswith(SINGLE_SERVER)]

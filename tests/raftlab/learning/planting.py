@@ -26,7 +26,7 @@ def scenarios_in_this_process(file):
     def host(path, **_):
         return SimpleNamespace(program=as_program(load(path)), failures=0, close=lambda: None)
 
-    with patch.object(own_raft, "Host", host), scenarios_for(file) as (scenarios, _):
+    with patch.object(own_raft, "ProgramHost", host), scenarios_for(file) as (scenarios, _):
         yield scenarios
 
 

@@ -10,10 +10,10 @@ from raftlab.learning import Entry
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.features import MEMBERSHIP
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
-from raftlab.learning.lessons.lab import Lab, Scenario
+from raftlab.learning.lessons.lab import Lab, LessonScenario
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
-from raftlab.learning.runtime.observer import Observer
+from raftlab.learning.runtime.observer import StateObserver
 from raftlab.learning.safety import lost_entries, mixed_faults, progress
 from raftlab.learning.safety.random_run import RandomRun
 from raftlab.learning.safety.run import run_tests
@@ -88,7 +88,7 @@ def test_literal_formula_for_the_commit_index_costs_its_point_but_is_safe(tmp_pa
 def test_candidate_that_asks_for_pre_votes_logs_no_election():
     """The checker of real nodes reads `became_candidate` as a vote for itself."""
     raft = SimpleNamespace(role="follower", current_term=1, voted_for="n2", log=[Entry(0, 0)], commit_index=0)
-    observer = Observer("n1", raft)
+    observer = StateObserver("n1", raft)
 
     raft.role = "candidate"
     observer.pre_vote_requested()
@@ -147,7 +147,7 @@ def test_leader_that_counts_its_copy_before_saving_it_is_unsafe_in_the_lessons(t
 
 def test_recovery_connects_a_member_whose_addition_the_leader_has_not_saved(tmp_path):
     file = write({"LEADER_SAVES": "when it needs its copy", "CHANGES_MEMBERS": True}, tmp_path)
-    lab = Lab(as_program(load(file)), MEMBERSHIP, Scenario("Recovery", "", "", run=None))
+    lab = Lab(as_program(load(file)), MEMBERSHIP, LessonScenario("Recovery", "", "", run=None))
     run = RandomRun(lab, 1, has_snapshots=False, changes_members=True)
     run.cluster.some(60, 1)  # more than n2 can copy before the recovery disconnects the servers that are not members
 

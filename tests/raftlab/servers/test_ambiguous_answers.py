@@ -8,7 +8,7 @@ import pytest
 from raftlab.experiments.judging import expectations, judge
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Step
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.verdict.checks import clients
 from raftlab.verdict.facts import Histories, Run
 from tests.raftlab.verdict.finding_samples import BEGIN_S, NODES, get, put
@@ -56,7 +56,7 @@ def test_doubtful_answers_are_no_writes_without_a_majority():
     reads = [get("n2", write.key, 9, write.value) for write in writes[5:]]
     histories = Histories(sorted([*writes, *reads], key=lambda operation: operation.call))
     links = frozenset({("n1", "n2"), ("n1", "n3")})
-    cut = Fault(Step(action="partition"), nodes=("n1",), links=links, acted_s=(BEGIN_S + 1.5, BEGIN_S + 5))
+    cut = TargetedFault(Step(action="partition"), nodes=("n1",), links=links, acted_s=(BEGIN_S + 1.5, BEGIN_S + 5))
     evidence = expectations.Evidence(
         histories=histories, elections=(), voters=0, violations=(), rules_checked_on="", nodes=NODES
     )

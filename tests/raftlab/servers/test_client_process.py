@@ -8,7 +8,7 @@ import pytest
 
 from raftlab.clusters.connection import start_process
 from raftlab.servers.clients import workload
-from raftlab.servers.server_yaml.server_format import HttpClient, Read, Request, Write
+from raftlab.servers.server_yaml.server_format import HttpClient, HttpRequest, ReadRequest, WriteRequest
 from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.processes
@@ -55,7 +55,9 @@ def store() -> Iterator[tuple[str, dict[str, str]]]:
 def test_clients_use_the_service_and_delete_their_keys(tmp_path, store):
     address, data = store
     client = HttpClient(
-        put=Write(url=URL, method="PUT", body="{value}"), get=Read(url=URL), delete=Request(url=URL, method="DELETE")
+        put=WriteRequest(url=URL, method="PUT", body="{value}"),
+        get=ReadRequest(url=URL),
+        delete=HttpRequest(url=URL, method="DELETE"),
     )
     calls = start_process(workload, workload.Setup({"a-0": address}, client, {"service/a": address}))
     history = tmp_path / "history.jsonl"

@@ -15,12 +15,12 @@ from raftlab.clusters.kubernetes.diagnosis.finding import Finding
 from raftlab.clusters.kubernetes.diagnosis.watching import DeploymentError, PodsError
 from raftlab.clusters.kubernetes.release import Release
 from raftlab.experiments.judging.recovery import Recovery, of_processes
-from raftlab.experiments.judging.situations import Limits, Seen
+from raftlab.experiments.judging.situations import Limits, Observations
 from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan.experiment_format import schedule
 from raftlab.experiments.platform import ServerFailedError
 from raftlab.experiments.run import run as run_experiment
-from raftlab.experiments.show import NOT_RUN, Row
+from raftlab.experiments.show import NOT_RUN, ResultRow
 from raftlab.servers.own_deployment import run, starting, their_client
 from raftlab.servers.own_deployment.pods import DeployedPods, about_volumes
 from raftlab.servers.own_deployment.stages import ALL_DELETED, THROUGH_SERVICE, stages
@@ -60,12 +60,12 @@ def staged(folder, monkeypatch):
 
     def run_all(runner, experiments):
         (stage,) = experiments.values()
-        row = platform.rows.get(stage.name, Row(stage.name, "passed"))
+        row = platform.rows.get(stage.name, ResultRow(stage.name, "passed"))
         if row.status is KeyboardInterrupt:
             raise KeyboardInterrupt
         runner.rows.append(row)
 
-    monkeypatch.setattr(run, "Applied", lambda *_: MagicMock(clients=[]))
+    monkeypatch.setattr(run, "AppliedObjects", lambda *_: MagicMock(clients=[]))
     monkeypatch.setattr(run, "DeployedPods", lambda *_: platform)
     monkeypatch.setattr(run.Runner, "run_all", run_all)
     return platform
@@ -95,7 +95,7 @@ def platform_with(pods):
     ],
 )
 def test_first_stage_that_does_not_pass_decides(staged, third, statuses, verdict):
-    staged.rows[STAGES[2]] = Row(STAGES[2], third)
+    staged.rows[STAGES[2]] = ResultRow(STAGES[2], third)
 
     code, result = deploy_and_test()
 
@@ -105,7 +105,7 @@ def test_first_stage_that_does_not_pass_decides(staged, third, statuses, verdict
 
 
 def test_summary_says_why_a_stage_failed(staged):
-    staged.rows[STAGES[3]] = Row(STAGES[3], "failed", "A write was acknowledged without a quorum.")
+    staged.rows[STAGES[3]] = ResultRow(STAGES[3], "failed", "A write was acknowledged without a quorum.")
     staged.causes.return_value = ["A pod is not ready."]
 
     done = CliRunner().invoke(run_named, ["all", "--server=server.yaml", f"--context={LAB}"])
@@ -129,7 +129,7 @@ def test_hint_says_where_data_would_survive(volume, mounts, hint):
 
 def test_page_escapes_the_users_text(tmp_path):
     text = "<img src=x> `<img src=x>`"
-    write_summary(tmp_path, [Row("nodes", "failed", text, evidence=text)], [text], text)
+    write_summary(tmp_path, [ResultRow("nodes", "failed", text, evidence=text)], [text], text)
 
     html = (tmp_path / "report.html").read_text()
     assert "<img" not in html
@@ -234,7 +234,7 @@ READ = operation("c1", 1, "get", 0, 1)
     ],
 )
 def test_stages_continue_after_a_stale_read_while_the_cluster_works(staged, findings, recovery, later):
-    staged.rows[STAGES[0]] = Row(STAGES[0], "failed", findings=findings)
+    staged.rows[STAGES[0]] = ResultRow(STAGES[0], "failed", findings=findings)
     staged._recovery = Recovery(recovery, "")
 
     _, result = deploy_and_test()
@@ -245,8 +245,8 @@ def test_stages_continue_after_a_stale_read_while_the_cluster_works(staged, find
 
 @pytest.mark.parametrize(("recovery", "verdict"), [("passed", "failed"), ("inconclusive", "inconclusive")])
 def test_inconclusive_stage_hides_no_failure_while_the_cluster_works(staged, recovery, verdict):
-    staged.rows[STAGES[1]] = Row(STAGES[1], "inconclusive", folder="follower-deleted")
-    staged.rows[STAGES[3]] = Row(STAGES[3], "failed", findings=[LostWrite(READ, ())])
+    staged.rows[STAGES[1]] = ResultRow(STAGES[1], "inconclusive", folder="follower-deleted")
+    staged.rows[STAGES[3]] = ResultRow(STAGES[3], "failed", findings=[LostWrite(READ, ())])
     staged._recovery = Recovery(recovery, "")
 
     assert deploy_and_test()[1]["result"] == verdict
@@ -269,7 +269,7 @@ def test_stale_read_does_not_hide_a_split_brain(tmp_path, monkeypatch):
     )
     platform._deployment.primary, platform.promises = None, Promises
     platform.has_only_stale_reads = partial(DeployedPods.has_only_stale_reads, platform)
-    row = Row(STAGES[2], "failed", findings=[StaleRead(READ, ())])
+    row = ResultRow(STAGES[2], "failed", findings=[StaleRead(READ, ())])
 
     DeployedPods.evidence(platform)
 
@@ -287,7 +287,7 @@ def test_doubt_about_the_lab_does_not_hide_that_the_cluster_stopped_working(monk
     platform = platform_with([])
     platform._recovery = Recovery("failed", "no write for 83 s")
 
-    assert platform.causes(Row(STAGES[1], "inconclusive", why, folder="follower-deleted")) == causes
+    assert platform.causes(ResultRow(STAGES[1], "inconclusive", why, folder="follower-deleted")) == causes
 
 
 def test_rolling_update_that_would_replace_no_pod_is_not_tested(staged):
@@ -311,7 +311,7 @@ def test_client_that_has_exited_with_0_is_not_blamed(kubectl, monkeypatch, phase
 
     result = their_client.run_client(MagicMock(clients=pods, release=Release()))
 
-    text = result.why if isinstance(result, Row) else result
+    text = result.why if isinstance(result, ResultRow) else result
     assert text.removeprefix("your client: ").startswith(expected)
 
 
@@ -346,7 +346,7 @@ def test_service_is_blamed_only_if_the_pods_work_without_it(monkeypatch, through
     operations += [operation("c2", 1, op, 0, 1, node="service/kv") for op in through_service]
     platform = platform_with([pod("kv-0")])
     platform.experiment, platform.limits = THROUGH_SERVICE, Limits(warm_up_writes=30)
-    platform.seen, platform._recovery = lambda: Seen(operations, None), Recovery("passed", "")
+    platform.seen, platform._recovery = lambda: Observations(operations, None), Recovery("passed", "")
     monkeypatch.setattr("raftlab.servers.own_deployment.pods.SERVICE_S", 0)
     monkeypatch.setattr(ServerPlatform, "stop_clients", lambda _: None)
 

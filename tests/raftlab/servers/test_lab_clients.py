@@ -13,10 +13,10 @@ import pytest
 from raftlab import servers
 from raftlab.experiments.platform import ServerFailedError
 from raftlab.servers.clients import client, drivers, final_reads
-from raftlab.servers.clients.client import Client, History, Setup
-from raftlab.servers.clients.responses import Answer
+from raftlab.servers.clients.client import ServerClient, ServerHistory, Setup
+from raftlab.servers.clients.responses import ServerAnswer
 from raftlab.servers.server_yaml import go_client_names
-from raftlab.servers.server_yaml.server_format import HttpClient, Read, Write
+from raftlab.servers.server_yaml.server_format import HttpClient, ReadRequest, WriteRequest
 from raftlab.servers.smoke_test.first_operations import some_lines
 from raftlab.verdict.check import check_run
 from raftlab.verdict.facts import Histories, Run
@@ -25,7 +25,7 @@ from raftlab.verdict.reading.gather import gather
 from tests.raftlab.verdict.histories import operation
 
 URL = "http://{node}/{key}"
-HTTP = HttpClient(put=Write(url=URL, method="PUT"), get=Read(url=URL), not_done=(421,))
+HTTP = HttpClient(put=WriteRequest(url=URL, method="PUT"), get=ReadRequest(url=URL), not_done=(421,))
 NODES = ["n1", "n2", "n3"]
 # Only its first process reaches a follower.
 STICKY_CLIENT = """
@@ -38,12 +38,12 @@ while read -r _; do echo '{"ok":'$ok'}'; done
 @pytest.fixture
 def history(tmp_path, monkeypatch):
     monkeypatch.setattr(client, "RETRY_S", 0)
-    with closing(History(tmp_path / "history.jsonl", set())) as found:
+    with closing(ServerHistory(tmp_path / "history.jsonl", set())) as found:
         yield found
 
 
 def results_through_service(history, requests, address, count):
-    with closing(Client("c1", "service/kv", Setup({}, requests, {"service/kv": address}), history)) as caller:
+    with closing(ServerClient("c1", "service/kv", Setup({}, requests, {"service/kv": address}), history)) as caller:
         return [caller.execute("put", "k").result for _ in range(count)]
 
 
@@ -72,7 +72,7 @@ def test_client_leaves_a_follower_behind_a_cluster_ip_and_stays_with_the_leader(
 
 def test_client_reaches_every_pod_of_a_headless_service(history, monkeypatch):
     pods = [f"10.0.0.{number}" for number in range(5)]
-    driver = MagicMock(**{"ask.return_value": Answer("fail")})
+    driver = MagicMock(**{"ask.return_value": ServerAnswer("fail")})
     monkeypatch.setattr(socket, "getaddrinfo", lambda *_: [("", (pod, 80)) for pod in pods])
     monkeypatch.setattr(Setup, "new_driver", lambda *_: driver)
 
@@ -106,13 +106,13 @@ class LaggingStore:
     def ask(self, node, op, key, value, *_):
         self.sleep(0.001)
         if node != "n1":
-            return Answer("fail")
+            return ServerAnswer("fail")
         if op != "get":
             self.versions.append((self.now_s, key, value))
-            return Answer("ok")
+            return ServerAnswer("ok")
 
         seen = [value for at_s, own, value in self.versions if own == key and at_s < self.now_s - 0.3]
-        return Answer("ok", "".join(seen) or None)
+        return ServerAnswer("ok", "".join(seen) or None)
 
     def close(self):
         pass
@@ -126,7 +126,7 @@ def test_checker_accepts_the_final_reads(history, monkeypatch, op):
     monkeypatch.setattr(history, "now_ns", lambda: int(store.now_s * 1e9))
 
     def new_client(name, home):
-        return Client(name, home, Setup({node: node for node in NODES}, HTTP), history)
+        return ServerClient(name, home, Setup({node: node for node in NODES}, HTTP), history)
 
     keys = [f"k{number}" for number in range(8)]
     writer = new_client("c1", "n1")
@@ -145,7 +145,7 @@ class StoreWithSlowFollower(LaggingStore):
 
     def ask(self, node, op, key, value, *_):
         answer = super().ask("n1", op, key, value)
-        return Answer("ok", None) if node == "n3" and self.now_s < 20 else answer
+        return ServerAnswer("ok", None) if node == "n3" and self.now_s < 20 else answer
 
 
 @pytest.mark.parametrize(("recovery_timeout_s", "result"), [(1, "inconclusive"), (30, "passed")])
@@ -156,7 +156,7 @@ def test_final_reads_wait_for_a_node_that_catches_up(history, monkeypatch, recov
     monkeypatch.setattr(history, "now_ns", lambda: int(store.now_s * 1e9))
 
     def new_client(name, home):
-        return Client(name, home, Setup({node: node for node in NODES}, HTTP), history)
+        return ServerClient(name, home, Setup({node: node for node in NODES}, HTTP), history)
 
     new_client("c1", "n1").execute("put", "k")
     final_reads.read_everything(new_client, ["n3", "n1", "n2"], ["k"], history.values, recovery_timeout_s)

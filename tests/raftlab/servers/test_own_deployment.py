@@ -12,14 +12,14 @@ from click.testing import CliRunner
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.cli.experiment import run_named
 from raftlab.clusters.kubernetes.diagnosis.finding import Finding
-from raftlab.clusters.kubernetes.diagnosis.objects import Event
+from raftlab.clusters.kubernetes.diagnosis.objects import KubernetesEvent
 from raftlab.clusters.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.clusters.kubernetes.release import Release
-from raftlab.experiments.show import Row
+from raftlab.experiments.show import ResultRow
 from raftlab.servers.manifests.inspection import matches
-from raftlab.servers.manifests.rendering import Manifest
+from raftlab.servers.manifests.rendering import RenderedManifest
 from raftlab.servers.own_deployment import their_client
-from raftlab.servers.own_deployment.applying import RECORD, Applied, RejectedManifestError
+from raftlab.servers.own_deployment.applying import RECORD, AppliedObjects, RejectedManifestError
 from raftlab.servers.own_deployment.folder_checks import read_deployment
 from raftlab.servers.pods import kind_cluster
 from raftlab.servers.pods.image import run_tool
@@ -38,8 +38,8 @@ def nodes(replicas=3):
 
 
 def deploy(*manifests):
-    manifest = Manifest("raft.yaml", "\n".join(map(json.dumps, manifests)), list(manifests))
-    applied = Applied(Release(LAB, "default"), [manifest])
+    manifest = RenderedManifest("raft.yaml", "\n".join(map(json.dumps, manifests)), list(manifests))
+    applied = AppliedObjects(Release(LAB, "default"), [manifest])
     applied.start_nodes("app=raft", 0)
     return applied
 
@@ -164,7 +164,7 @@ def test_rejection_names_the_field_but_not_its_value(kubectl):
 
 def test_diagnosis_has_only_allowed_fields(monkeypatch):
     applied = deploy(nodes())
-    warning = Event("Unhealthy", "Readiness probe failed: kv --password correct-horse")
+    warning = KubernetesEvent("Unhealthy", "Readiness probe failed: kv --password correct-horse")
     finding = Finding(problem="", target="pod/kv-0", message="correct-horse", warning=warning, timeout_s=0)
     monkeypatch.setattr("raftlab.clusters.kubernetes.diagnosis.RULES", [lambda _: [finding]])
 
@@ -190,7 +190,9 @@ def helm(tmp_path, monkeypatch):
     def install(script, *objects):
         (tmp_path / "helm").write_text(f'#!/bin/sh\necho "$@" >>{tmp_path}/calls\n{script}\n')
         (tmp_path / "helm").chmod(0o755)
-        applied = Applied(Release(LAB, "own"), [Manifest("chart", "", list(objects), "kv", ("--", "kv", "chart"))])
+        applied = AppliedObjects(
+            Release(LAB, "own"), [RenderedManifest("chart", "", list(objects), "kv", ("--", "kv", "chart"))]
+        )
         try:
             applied.start_nodes("app=raft", 0)
         finally:
@@ -363,7 +365,7 @@ def test_their_client_passes_only_with_exit_code_0(kubectl, monkeypatch, client,
 
     result = their_client.run_client(applied)
 
-    assert expected in (result.status if isinstance(result, Row) else result)
+    assert expected in (result.status if isinstance(result, ResultRow) else result)
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ import msgspec
 import pytest
 
 from raftlab.experiments.judging.judge import check, verdict
-from raftlab.experiments.run_folder import RECORD_FILE, Record
+from raftlab.experiments.run_folder import RECORD_FILE, ObservedFile
 from raftlab.verdict.histories.anomalies import Anomalies
 from raftlab.verdict.reading.gather import gather
 
@@ -35,7 +35,7 @@ def test_verdict_of_a_recorded_run(tmp_path, name, result, missed, findings):
         archive.extractall(
             tmp_path, [member for member in archive if member.name.partition("/")[0] == name], filter="data"
         )
-    record = msgspec.json.decode((tmp_path / name / RECORD_FILE).read_bytes(), type=Record)
+    record = msgspec.json.decode((tmp_path / name / RECORD_FILE).read_bytes(), type=ObservedFile)
     record.observed.evidence.histories = gather(tmp_path / name).histories
     results = check(record.experiment, record.observed, record.time_factor)
     lost = Anomalies(record.observed.evidence.histories).lost_writes()

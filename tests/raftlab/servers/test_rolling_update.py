@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftlab.clusters.kubernetes.release import Release
-from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.servers.own_deployment import rolling_update
 from raftlab.servers.own_deployment.rolling_update import RollingUpdate, Span, obstacle, without_quorum
 from raftlab.servers.own_deployment.stages import ROLLING_UPDATE
@@ -57,7 +57,7 @@ class Kubernetes:
         monkeypatch.setattr(rolling_update, "time", self)
         cluster = MagicMock(clients=MagicMock(answered=self.responded_s.copy))
         update = RollingUpdate(cluster, Release(), SERVER, lambda: self.now_s)
-        fault = Fault(ROLLING_UPDATE.steps[0], NODES, at_s=self.now_s)
+        fault = TargetedFault(ROLLING_UPDATE.steps[0], NODES, at_s=self.now_s)
         update.begin(fault)
         return update.end(fault), " ".join(update.describe(self.writes))
 

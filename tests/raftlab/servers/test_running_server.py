@@ -14,7 +14,7 @@ from raftlab.cli.experiment_selection import select
 from raftlab.cli.platforms import choose
 from raftlab.clusters.kubernetes.pod_logs import stream_command
 from raftlab.clusters.kubernetes.release import Release
-from raftlab.experiments.judging.recovery import Responses, of_pods
+from raftlab.experiments.judging.recovery import NodeResponses, of_pods
 from raftlab.experiments.plan import targets
 from raftlab.experiments.plan.experiment_format import Step
 from raftlab.servers.platforms import running_pods
@@ -187,13 +187,13 @@ def platform(tmp_path, monkeypatch):
     [(True, [], "passed", []), (True, ["a-0"], "inconclusive", []), (False, ["a-0"], "failed", ["writes-unavailable"])],
 )
 def test_slow_replica_is_no_failure(has_written, silent, status, found):
-    result = of_pods(Responses(70.0, 0.0, 0.0, has_written, silent))
+    result = of_pods(NodeResponses(70.0, 0.0, 0.0, has_written, silent))
     assert (result.status, [finding.id for finding in result.findings]) == (status, found)
 
 
 def test_no_fault_follows_one_that_did_not_end(platform):
     """After an error of kubectl, two faults together could stop a correct server."""
-    platform.active = [targets.Fault(Step(action="partition"), ("a-0",))]
+    platform.active = [targets.TargetedFault(Step(action="partition"), ("a-0",))]
     assert "may still be active" in platform.forbids(Step(action="restart"))
 
 
@@ -214,7 +214,7 @@ def test_volumes_are_deleted_last(platform):
 
 def test_no_fault_follows_while_a_pod_has_not_rejoined(platform):
     """It may respond only during the final reads."""
-    waiting = Responses(70.0, 0.0, 0.0, True, ["a-0"], without_data=["a-0"], not_rejoined=["a-0"])
+    waiting = NodeResponses(70.0, 0.0, 0.0, True, ["a-0"], without_data=["a-0"], not_rejoined=["a-0"])
     assert "a-0 did not rejoin" in platform._deployment.check_recovery(waiting).detail
     assert "a-0 did not rejoin" in platform.forbids(Step(action="restart"))
     platform._deployment.check_recovery(waiting._replace(silent=[], not_rejoined=[]))

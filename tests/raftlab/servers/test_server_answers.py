@@ -6,10 +6,10 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from raftlab.servers.clients.drivers import REFUSED, Http, Program
-from raftlab.servers.clients.responses import Answer, Response, understand, value_at
+from raftlab.servers.clients.drivers import REFUSED, Http, ProgramDriver
+from raftlab.servers.clients.responses import HttpResponse, ServerAnswer, understand, value_at
 from raftlab.servers.command import TEMPLATES
-from raftlab.servers.server_yaml.server_format import HttpClient, Read, Request
+from raftlab.servers.server_yaml.server_format import HttpClient, HttpRequest, ReadRequest
 from tests.support.ports import free_port
 
 # Answers each line as its value says; "die" ends the program, "hang" never answers.
@@ -55,7 +55,7 @@ def address():
 
 @pytest.fixture
 def program(tmp_path):
-    program = Program([sys.executable, "-c", PROGRAM], tmp_path)
+    program = ProgramDriver([sys.executable, "-c", PROGRAM], tmp_path)
     yield program
     program.close()
 
@@ -71,7 +71,7 @@ def program(tmp_path):
     ],
 )
 def test_line_of_a_program_is_an_answer(program, printed, answer):
-    assert program.ask("node", "put", "k", printed, 30.0) == Answer(*answer, text=printed)
+    assert program.ask("node", "put", "k", printed, 30.0) == ServerAnswer(*answer, text=printed)
 
 
 def test_program_that_ended_is_started_again(program):
@@ -81,7 +81,7 @@ def test_program_that_ended_is_started_again(program):
 
 def test_program_in_python_does_not_need_to_flush(tmp_path, monkeypatch):
     monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
-    program = Program([sys.executable, "-c", PROGRAM.replace(", flush=True", "")], tmp_path)
+    program = ProgramDriver([sys.executable, "-c", PROGRAM.replace(", flush=True", "")], tmp_path)
     assert program.ask("node", "put", "k", '{"ok": true}', 30.0).result == "ok"
     program.close()
 
@@ -96,7 +96,7 @@ def test_program_that_hangs_is_replaced(program):
 def client(put="", get="", **more):
     """The rules of server.yaml; `put` and `get` are the places in JSON that their answers have."""
     url = "http://{node}/{key}"
-    return HttpClient(put=Request(url=url, done=put or None), get=Read(url=url, done=get or None, **more))
+    return HttpClient(put=HttpRequest(url=url, done=put or None), get=ReadRequest(url=url, done=get or None, **more))
 
 
 @pytest.mark.parametrize(
@@ -121,7 +121,7 @@ def client(put="", get="", **more):
 )
 def test_response_over_http_has_a_meaning(op, response, result):
     rules = HttpClient(put=client().put, get=client().get, not_done=(421, "not the leader"))
-    answer = understand(rules, op, "k", Response(5001, *response))
+    answer = understand(rules, op, "k", HttpResponse(5001, *response))
     assert (answer.result, answer.value) == result
 
 
@@ -143,13 +143,13 @@ def test_response_over_http_has_a_meaning(op, response, result):
     ],
 )
 def test_file_says_what_a_done_write_answers(done, response, result):
-    assert understand(client(put=done), "put", "k", Response(5001, *response)).result == result
+    assert understand(client(put=done), "put", "k", HttpResponse(5001, *response)).result == result
 
 
 def test_error_with_status_200_is_no_missing_key():
     rules = client(get="Ok", read="Ok.value", missing=("no such key",))
     answers = [
-        understand(rules, "get", "k", Response(5001, 200, text))
+        understand(rules, "get", "k", HttpResponse(5001, 200, text))
         for text in (
             '{"Ok": {"value": "x"}}',
             '{"Ok": {"value": null}}',
@@ -167,11 +167,11 @@ def test_error_with_status_200_is_no_missing_key():
 
 def test_value_can_be_below_its_key():
     rules = client(read="{key}")
-    assert understand(rules, "get", "k1", Response(5001, 200, '{"k1": "x"}')).value == "x"
+    assert understand(rules, "get", "k1", HttpResponse(5001, 200, '{"k1": "x"}')).value == "x"
 
 
 def test_answer_is_kept_as_the_node_gave_it(address):
-    request = Read(url="http://{node}/503/{key}")
+    request = ReadRequest(url="http://{node}/503/{key}")
     http = Http(HttpClient(put=request, get=request))
     assert http.ask(address, "get", "busy", "", 30.0).said == "status 503: busy"
     http.close()
@@ -187,7 +187,7 @@ def test_answer_is_kept_as_the_node_gave_it(address):
     ],
 )
 def test_body_has_the_type_that_servers_expect(address, body, kind):
-    request = Read(url="http://{node}/type/{key}", body=body)
+    request = ReadRequest(url="http://{node}/type/{key}", body=body)
     http = Http(HttpClient(put=request, get=request))
     assert http.ask(address, "get", "k", "v", 30.0).value == kind
     http.close()
@@ -222,7 +222,7 @@ def test_response_that_is_not_json_is_named():
 @pytest.mark.parametrize("client", sorted(TEMPLATES.glob("*/*-client.py")), ids=lambda path: path.name)
 def test_written_client_reports_a_closed_port(tmp_path, client):
     """Otherwise, a node that never listens again would count as one that answers."""
-    program = Program([sys.executable, str(client)], tmp_path)
+    program = ProgramDriver([sys.executable, str(client)], tmp_path)
     try:
         assert program.ask(f"127.0.0.1:{free_port()}", "get", "k", "", 30.0).text == REFUSED
     finally:

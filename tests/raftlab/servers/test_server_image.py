@@ -86,7 +86,7 @@ def test_unchanged_server_keeps_its_tag_in_the_containerd_image_store(tmp_path, 
 
     monkeypatch.setattr(image.programs, "run", docker)
     (tmp_path / "Dockerfile").touch()
-    server, registry = ServerDescription(node="kv {peers}", client="cat"), image.Registry("outside", "inside")
+    server, registry = ServerDescription(node="kv {peers}", client="cat"), image.ImageRegistry("outside", "inside")
 
     assert {image.provide(server, tmp_path, registry) for _ in range(2)} == {f"inside/{image.NAME}:0123456789ab"}
 

@@ -38,7 +38,7 @@ spec:
 
 def test_pods_have_the_settings_of_the_users_manifest(tmp_path):
     (tmp_path / "raft.yaml").write_text(OWN)
-    common = generated_objects.Pod("kv:1", "lab:1", *read_settings(tmp_path / "raft.yaml"))
+    common = generated_objects.PodBasics("kv:1", "lab:1", *read_settings(tmp_path / "raft.yaml"))
     owner = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "clients", "uid": "1"}}
     pod = generated_objects.stateful_set(common, 3, owner)["spec"]["template"]["spec"]
     (container,) = pod["containers"]
@@ -53,7 +53,7 @@ def test_pods_have_the_settings_of_the_users_manifest(tmp_path):
 
 def test_a_restricted_namespace_accepts_all_pods():
     own = {"securityContext": {"runAsUser": 1000}}
-    common = generated_objects.Pod("kv:1", "lab:1", {}, own).restricted()
+    common = generated_objects.PodBasics("kv:1", "lab:1", {}, own).restricted()
     owner = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "clients", "uid": "1"}}
     for described in (generated_objects.clients_job(common), generated_objects.stateful_set(common, 3, owner)):
         pod = described["spec"]["template"]["spec"]

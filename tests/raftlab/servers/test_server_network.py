@@ -8,7 +8,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.clusters.linux import namespaces
 from raftlab.experiments.plan.experiment_format import Step
 from raftlab.experiments.platform import ServerFailedError
-from raftlab.servers.cluster import LocalCluster
+from raftlab.servers.cluster import ProcessCluster
 from raftlab.servers.network.choice import NetworkChoice
 from raftlab.servers.platforms.described_server import ServerProcesses
 from raftlab.servers.server_yaml import node_commands
@@ -69,7 +69,7 @@ def test_restricted_system_names_its_setting(describe, tmp_path, monkeypatch):
 
 def test_crash_is_shown_before_falling_back_to_the_proxy(describe, tmp_path, monkeypatch, capsys):
     file = describe("cat {peers}")
-    cluster = Mock(LocalCluster, behavior=read_server(file), network=choose(file))
+    cluster = Mock(ProcessCluster, behavior=read_server(file), network=choose(file))
     crash = ServerFailedError(NodeCrashed("n2", 2, ("panic: concurrent map writes",)))
     monkeypatch.setattr(first_operations, "_begin", Mock(side_effect=[crash, "second attempt"]))
     assert first_operations.begin(cluster, tmp_path) == "second attempt"

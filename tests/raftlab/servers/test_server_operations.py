@@ -9,12 +9,19 @@ from msgspec import UNSET
 
 from raft_zmq.errors import SettingsError
 from raftlab.base.history import decode
-from raftlab.servers.clients.client import Client, History, Setup
+from raftlab.servers.clients.client import ServerClient, ServerHistory, Setup
 from raftlab.servers.clients.drivers import Http, run_check
 from raftlab.servers.clients.final_reads import read_everything
-from raftlab.servers.clients.responses import Answer, Response, understand
+from raftlab.servers.clients.responses import HttpResponse, ServerAnswer, understand
 from raftlab.servers.server_yaml.reading import read_server
-from raftlab.servers.server_yaml.server_format import Compare, HttpClient, Increment, Read, Request, Write
+from raftlab.servers.server_yaml.server_format import (
+    Compare,
+    HttpClient,
+    HttpRequest,
+    IncrementRequest,
+    ReadRequest,
+    WriteRequest,
+)
 from raftlab.servers.smoke_test.other_operations import try_operations
 from raftlab.verdict.linearizability import SearchOutcome, check_history
 
@@ -39,7 +46,7 @@ for request in map(json.loads, sys.stdin):
 
 
 def http(**requests):
-    return HttpClient(put=Write(url=URL), get=Read(url=URL), not_done=(421,), **requests)
+    return HttpClient(put=WriteRequest(url=URL), get=ReadRequest(url=URL), not_done=(421,), **requests)
 
 
 @pytest.mark.parametrize(
@@ -55,7 +62,7 @@ def http(**requests):
     ],
 )
 def test_response_to_a_cas(cas, status, text, meaning):
-    answer = understand(http(cas=cas), "cas", "k", Response(1, status, text))
+    answer = understand(http(cas=cas), "cas", "k", HttpResponse(1, status, text))
     assert (answer.result, answer.swapped) == meaning
 
 
@@ -64,14 +71,14 @@ def test_response_to_a_cas(cas, status, text, meaning):
     [(None, "OK", ("ok", None)), ("", "7", ("ok", "7")), ("n", '{"n": 7}', ("ok", "7")), ("", "OK", ("unknown", None))],
 )
 def test_response_to_an_increment(read, text, meaning):
-    answer = understand(http(incr=Increment(url=URL, read=read)), "incr", "k", Response(1, 200, text))
+    answer = understand(http(incr=IncrementRequest(url=URL, read=read)), "incr", "k", HttpResponse(1, 200, text))
     assert (answer.result, answer.value) == meaning
 
 
 @pytest.mark.parametrize("twice", ["put", "cas", "append", "incr"])
 def test_write_that_is_applied_twice_is_visible_unless_it_is_a_put(tmp_path, twice):
-    history = History(tmp_path / "history.jsonl", set())
-    client = Client("c1", "n1", Setup({"n1": "n1"}, [sys.executable, "-Sc", STORE, twice]), history)
+    history = ServerHistory(tmp_path / "history.jsonl", set())
+    client = ServerClient("c1", "n1", Setup({"n1": "n1"}, [sys.executable, "-Sc", STORE, twice]), history)
     for op, key in (("put", "s"), ("cas", "s"), ("append", "a"), ("incr", "i")):
         client.execute(op, key)
         client.execute("get", key)
@@ -98,7 +105,7 @@ def test_wrong_description_is_found_before_the_experiments(op, swaps, stored, pr
     results = iter(swaps)
 
     def ask(asked, *_):
-        return Answer("ok", swapped=next(results) if asked == op else None)
+        return ServerAnswer("ok", swapped=next(results) if asked == op else None)
 
     found = try_operations([op], "k", ask, lambda *_: stored)
     assert problem in found.text if problem else found is None
@@ -130,7 +137,7 @@ def test_headers_are_sent_and_replace_the_default(address):
 
 
 def test_ready_is_a_request_or_a_command(address, tmp_path):
-    request = Request(url="http://{node}/ready")
+    request = HttpRequest(url="http://{node}/ready")
     assert run_check(request, address, {"Authorization": "token"}, tmp_path) == ""
     assert run_check(request, address, {}, tmp_path).startswith("status 401")
     command = ["sh", "-c", "test {node} = n1 || { echo learner; exit 1; }"]
@@ -171,7 +178,7 @@ def test_final_reads_go_to_every_node_that_serves(monkeypatch):
 
         def ask(self, node, _, key):
             asked.append((node, key))
-            return Answer("fail" if node == "n3" else "ok", "v")
+            return ServerAnswer("fail" if node == "n3" else "ok", "v")
 
         def close(self):
             pass

@@ -11,7 +11,7 @@ import pytest
 
 from raftlab.clusters.connection import start_process
 from raftlab.servers.network import proxy as proxy_module
-from raftlab.servers.server_yaml.addresses import Link
+from raftlab.servers.server_yaml.addresses import ProxyLink
 from tests.support.ports import free_port
 from tests.support.waiting import TIMEOUT_S, wait_until
 
@@ -43,7 +43,7 @@ class Node(ThreadingTCPServer):
 @pytest.fixture(scope="module")
 def process():
     """A proxy with a link from n1 to n2 for each test."""
-    links = [Link(free_port(), "n2", free_port(), "n1") for _ in range(8)]
+    links = [ProxyLink(free_port(), "n2", free_port(), "n1") for _ in range(8)]
     proxy = start_process(proxy_module, links)
     proxy.traffic()  # it has started
     yield proxy, links
@@ -157,7 +157,7 @@ def test_messages_are_delayed_in_their_order(proxy, link):
 
 def test_messages_for_a_closed_connection_are_dropped(capfd):
     """The node has closed it, and the link is cut."""
-    link = Link(free_port(), "n2", free_port(), "n1")
+    link = ProxyLink(free_port(), "n2", free_port(), "n1")
     proxy = start_process(proxy_module, [link])
     with connected(link, Closer) as connection:
         assert connection.recv(100) == b""
@@ -174,7 +174,7 @@ def test_messages_for_a_closed_connection_are_dropped(capfd):
 
 @pytest.mark.slow
 def test_proxy_ends_silently_while_nodes_connect(capfd):
-    link = Link(free_port(), "n2", free_port(), "n1")
+    link = ProxyLink(free_port(), "n2", free_port(), "n1")
     proxy = start_process(proxy_module, [link])
     with connected(link):
         knocking = [threading.Thread(target=knock, args=(link.port,)) for _ in range(8)]

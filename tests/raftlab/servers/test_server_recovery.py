@@ -13,7 +13,7 @@ from raft_zmq.errors import RaftLabError
 from raftlab.experiments.judging.recovery import Recovery, with_primaries
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Step
-from raftlab.experiments.plan.targets import Effect, Fault, choose
+from raftlab.experiments.plan.targets import Effect, TargetedFault, choose
 from raftlab.servers.clients.workload import Clients, Setup
 from raftlab.servers.network.bypasses import Shortcut
 from raftlab.servers.platforms import server_platform
@@ -40,7 +40,7 @@ def test_data_that_a_node_lost_is_named(tmp_path, more, action, detail):
 def test_next_experiment_gets_no_node_that_has_lost_its_data(tmp_path, monkeypatch, more, is_reused):
     monkeypatch.setattr(server_platform.LivePlatform, "save", lambda *_: None)
     platform = describe(tmp_path, more)
-    platform.faults = [Fault(Step(action="kill", target="leader"), ("n1",))]
+    platform.faults = [TargetedFault(Step(action="kill", target="leader"), ("n1",))]
     platform._processes, platform._is_intact = SimpleNamespace(ended=dict), False
 
     platform.save([SimpleNamespace(kind="lost_writes", status="passed", findings=(), value="")])
@@ -90,7 +90,7 @@ def test_standstill_does_not_shorten_the_wait_before_a_node_returns_without_data
         times_s.append(max(60.0, times_s[-1] + pause_s))
 
     monkeypatch.setattr(waiting, "time", SimpleNamespace(monotonic=lambda: times_s[-1], sleep=sleep))
-    platform, fault = describe(tmp_path), Fault(Step(action="lose_disk", target="leader"), ("n1",), end_s=1.0)
+    platform, fault = describe(tmp_path), TargetedFault(Step(action="lose_disk", target="leader"), ("n1",), end_s=1.0)
     platform.active, platform.now_s, platform.wait_until = [fault], lambda: times_s[-1], lambda _: None
     platform._clients = SimpleNamespace(acknowledged=lambda: {"n2": 63.0 if times_s[-1] >= 63.0 else 0.5})
     platform.injectors = [SimpleNamespace(actions={"lose_disk"}, end=lambda _: Effect())]
@@ -153,11 +153,11 @@ def test_side_of_the_leader_must_be_known(tmp_path, target):
 def test_crash_counts_even_if_a_later_step_restarts_the_node(tmp_path, earlier, is_active, status):
     """In a long run, some step restarts every node sooner or later."""
     platform = describe(tmp_path)
-    platform.faults = [Fault(Step(action=earlier, target="n3"), ("n3",))]
+    platform.faults = [TargetedFault(Step(action=earlier, target="n3"), ("n3",))]
     platform.active = platform.faults[:is_active]
     platform._processes = SimpleNamespace(ended=lambda: {"n3": 2})
     platform.injectors = [SimpleNamespace(actions={"restart"}, begin=lambda _: "")]
-    platform.begin(Fault(Step(action="restart", target="n3"), ("n3",)))
+    platform.begin(TargetedFault(Step(action="restart", target="n3"), ("n3",)))
     assert recovery(platform, "restart", NODES)[0] == status
 
 
@@ -200,7 +200,7 @@ def recovery(platform, action, answering):
     )
     platform._processes = SimpleNamespace(ended=dict)
     platform._ended_s, platform._asked_s, platform.now_s = 7.0, 7.0, lambda: 17.0
-    platform.faults = [Fault(Step(action=action, target="follower"), ("n3",), end_s=5.0)]
+    platform.faults = [TargetedFault(Step(action=action, target="follower"), ("n3",), end_s=5.0)]
     return platform._deployment.check_recovery(platform._responses())[:2]
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from raftlab.clusters.kubernetes.release import Release
 from raftlab.servers.pods import started_server
-from raftlab.servers.pods.generated_objects import Pod
+from raftlab.servers.pods.generated_objects import PodBasics
 from raftlab.servers.server_yaml.server_format import ServerDescription
 from tests.support.kubectl import FORBIDDEN, made
 
@@ -38,7 +38,7 @@ def test_pods_request_cpu_unless_the_manifest_or_the_namespace_decides(kubectl, 
     server = ServerDescription(node="kv {peers}", client="cat")
 
     with pytest.raises(TimeoutError):
-        started_server.PodCluster(server, 3, Pod("kv:1", "lab:1", {}, own), Release())
+        started_server.PodCluster(server, 3, PodBasics("kv:1", "lab:1", {}, own), Release())
 
     created = [json.loads(call.text)["spec"] for call in kubectl.calls if call.words == ["create"]]
     pods = [spec["template"]["spec"] for spec in created if "template" in spec]

@@ -7,7 +7,7 @@ from contextlib import suppress
 import pytest
 
 from raftlab.clusters.linux import sockets
-from raftlab.clusters.linux.sockets import Connection, connections_of, is_possible
+from raftlab.clusters.linux.sockets import TcpConnection, connections_of, is_possible
 from raftlab.servers.network import senders
 from raftlab.servers.network.senders import Senders
 
@@ -72,5 +72,5 @@ def test_connections_of_a_node_name_both_ends(ends):
     }
     opened, accepted = by_ports[port, to_port], by_ports[to_port, port]
     assert (opened.local, opened.remote) == (accepted.remote, accepted.local)
-    assert isinstance(opened, Connection)
+    assert isinstance(opened, TcpConnection)
     assert (opened.accepted, accepted.accepted) == (False, True)

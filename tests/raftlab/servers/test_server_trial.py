@@ -7,9 +7,9 @@ import pytest
 
 from raftlab.experiments.platform import ServerFailedError
 from raftlab.servers.clients.drivers import REFUSED
-from raftlab.servers.clients.responses import Answer, Response, understand
+from raftlab.servers.clients.responses import HttpResponse, ServerAnswer, understand
 from raftlab.servers.server_yaml.addresses import NodeProgram
-from raftlab.servers.server_yaml.server_format import Behavior, HttpClient, Read, Request
+from raftlab.servers.server_yaml.server_format import Behavior, HttpClient, HttpRequest, ReadRequest
 from raftlab.servers.smoke_test import first_operations
 from raftlab.servers.smoke_test.first_operations import Trial, WrongNamesError
 
@@ -72,7 +72,7 @@ class Store:
         self._data = {}
 
     def answer(self, node, op, key, value):
-        return understand(self._client, op, key, Response(1, *self._respond(node, op, key, value)))
+        return understand(self._client, op, key, HttpResponse(1, *self._respond(node, op, key, value)))
 
     def _respond(self, node, op, key, value):
         if node != "n1":
@@ -86,7 +86,7 @@ class Store:
 
 
 def rules(put=None, get=None, read="", **more):
-    return HttpClient(put=Request(url=URL, done=put), get=Read(url=URL, done=get, read=read), **more)
+    return HttpClient(put=HttpRequest(url=URL, done=put), get=ReadRequest(url=URL, done=get, read=read), **more)
 
 
 OPENRAFT = {"done": (200, '{"Ok": {"index": 7}}'), "found": '{"Ok": {"value": "%s"}}', "absent": (200, '{"Ok": null}')}
@@ -183,10 +183,10 @@ def test_answers_that_cannot_be_done_before_are_notes(tmp_path, clock):
 
     def answer(node, op, key, value):
         if op == "put" and node != "n1":
-            return Answer("unknown", text="", status=500)
+            return ServerAnswer("unknown", text="", status=500)
         if op == "put":
             data[key] = value
-        return Answer("ok", data.get(key) if op == "get" else None, status=200)
+        return ServerAnswer("ok", data.get(key) if op == "get" else None, status=200)
 
     problem, tried = run_trial(tmp_path, answer)
     assert problem == ""
@@ -204,15 +204,15 @@ def test_first_answers_after_a_start_are_no_note(tmp_path, clock):
         if op == "put":
             data[key] = value
             if len(data) == 1:
-                return Answer("unknown", text="no response in time", is_of_node=False)
-        return Answer("ok", data.get(key) if op == "get" else None)
+                return ServerAnswer("unknown", text="no response in time", is_of_node=False)
+        return ServerAnswer("ok", data.get(key) if op == "get" else None)
 
     problem, tried = run_trial(tmp_path, answer)
     assert (problem, tried.notes) == ("", [])
 
 
 def test_wrong_value_is_reported_without_the_time_for_a_slow_start(tmp_path, clock):
-    problem, _ = run_trial(tmp_path, lambda _, op, *__: Answer("ok", '{"v": 1}' if op == "get" else None))
+    problem, _ = run_trial(tmp_path, lambda _, op, *__: ServerAnswer("ok", '{"v": 1}' if op == "get" else None))
     assert "found '{\"v\": 1}'. Correct `get`" in problem
     assert clock.now_s < 10
 
@@ -227,7 +227,7 @@ def test_experiments_wait_until_all_nodes_have_the_data(tmp_path, clock, lag_s, 
             data[key] = value, clock.now_s
         found, at_s = data.get(key, (None, 0.0))
         is_known = op == "get" and (node == "n1" or clock.now_s > at_s + lag_s)
-        return Answer("ok", found if is_known else None)
+        return ServerAnswer("ok", found if is_known else None)
 
     assert run_trial(tmp_path, answer, behavior=behavior)[0] == ""
     assert clock.now_s > lag_s
@@ -239,11 +239,11 @@ def test_second_primary_at_the_start_is_not_blamed_on_the_description(tmp_path, 
 
     def answer(node, op, key, value):
         if node == "n3" or (node == "n2" and clock.now_s > 12):
-            return Answer("fail")
+            return ServerAnswer("fail")
         if op == "put":
             data[node][key] = value
-            return Answer("ok")
-        return Answer("ok", data[node].get(key))
+            return ServerAnswer("ok")
+        return ServerAnswer("ok", data[node].get(key))
 
     problem, _ = run_trial(tmp_path, answer)
 
@@ -256,7 +256,7 @@ def test_node_without_the_data_is_named(tmp_path, clock):
     def answer(node, op, key, value):
         if op == "put":
             data[key] = value
-        return Answer("ok", data.get(key) if op == "get" and node != "n3" else None)
+        return ServerAnswer("ok", data.get(key) if op == "get" and node != "n3" else None)
 
     problem, _ = run_trial(tmp_path, answer)
     assert problem.startswith("n3 does not return a value that other nodes return.")
@@ -264,7 +264,7 @@ def test_node_without_the_data_is_named(tmp_path, clock):
 
 def test_silent_server_is_reported_early_with_what_it_printed(tmp_path, clock, capsys):
     (tmp_path / "n1.out").write_text("2030-01-01T00:00:00Z listening on :8080\n")
-    problem, _ = run_trial(tmp_path, lambda *_: Answer("fail", text=REFUSED))
+    problem, _ = run_trial(tmp_path, lambda *_: ServerAnswer("fail", text=REFUSED))
     assert clock.now_s > 60, "some servers start slowly"
     early = capsys.readouterr().out
     assert ("placeholders" in early, "placeholders" in problem) == (False, True)
@@ -273,7 +273,7 @@ def test_silent_server_is_reported_early_with_what_it_printed(tmp_path, clock, c
         assert "n1 printed:\n    listening on :8080" in text
 
 
-NO_LEADER = Answer("fail", text='{"ok":false}')
+NO_LEADER = ServerAnswer("fail", text='{"ok":false}')
 
 
 @pytest.mark.parametrize(
@@ -281,7 +281,7 @@ NO_LEADER = Answer("fail", text='{"ok":false}')
 )
 def test_rejected_name_ends_the_wait(tmp_path, clock, error, unknown_names):
     def answer(node, *_):
-        return Answer("unknown", text=error) if node == "n2" else NO_LEADER
+        return ServerAnswer("unknown", text=error) if node == "n2" else NO_LEADER
 
     with pytest.raises(WrongNamesError, match="The nodes respond, but reject a name"):
         run_trial(tmp_path, answer, unknown_names=unknown_names)
@@ -290,7 +290,11 @@ def test_rejected_name_ends_the_wait(tmp_path, clock, error, unknown_names):
 
 @pytest.mark.parametrize(
     "until_ready",
-    [Answer("fail", text=REFUSED), NO_LEADER, Answer("unknown", text="escribir: unknown operation outcome")],
+    [
+        ServerAnswer("fail", text=REFUSED),
+        NO_LEADER,
+        ServerAnswer("unknown", text="escribir: unknown operation outcome"),
+    ],
 )
 def test_server_may_take_long_to_listen_or_to_elect_a_leader(tmp_path, clock, until_ready):
     """Its code need not contain every name: this one treats whatever is not a write as a read."""
@@ -306,7 +310,13 @@ def test_short_election_after_a_slow_start_is_not_reported(tmp_path, clock, caps
     store, _ = memory()
 
     def answer(*request):
-        return store(*request) if clock.now_s > 22 else NO_LEADER if clock.now_s > 20 else Answer("fail", text=REFUSED)
+        return (
+            store(*request)
+            if clock.now_s > 22
+            else NO_LEADER
+            if clock.now_s > 20
+            else ServerAnswer("fail", text=REFUSED)
+        )
 
     assert run_trial(tmp_path, answer)[0] == ""
     assert "The nodes respond" not in capsys.readouterr().out
@@ -314,7 +324,7 @@ def test_short_election_after_a_slow_start_is_not_reported(tmp_path, clock, caps
 
 def test_rejection_without_a_reason_is_reported_early_with_the_likely_names(tmp_path, clock, capsys):
     def answer(*_):
-        return NO_LEADER if clock.now_s > 8 else Answer("fail", text=REFUSED)
+        return NO_LEADER if clock.now_s > 8 else ServerAnswer("fail", text=REFUSED)
 
     problem, _ = run_trial(tmp_path, answer, unknown_names=("escribir", "leer"))
 
@@ -331,7 +341,7 @@ def memory(erases=False):
     def answer(_, op, key, value):
         if op == "put":
             data[key] = value
-        return Answer("ok", None if op == "put" else data.pop(key, None) if erases else data.get(key), status=200)
+        return ServerAnswer("ok", None if op == "put" else data.pop(key, None) if erases else data.get(key), status=200)
 
     return answer, data
 
@@ -358,7 +368,7 @@ def test_node_that_exits_has_crashed_only_if_it_had_worked(tmp_path, clock):
     with pytest.raises(ServerFailedError, match="panic: concurrent map writes") as raised:
         run_trial(tmp_path, memory()[0], control=control)
     assert (raised.value.finding.id, raised.value.finding.node) == ("node-crashed", "n2")
-    problem, _ = run_trial(tmp_path, lambda *_: Answer("fail", text=REFUSED, is_of_node=False), control=control)
+    problem, _ = run_trial(tmp_path, lambda *_: ServerAnswer("fail", text=REFUSED, is_of_node=False), control=control)
     assert "must keep running until it is stopped" in problem
 
 

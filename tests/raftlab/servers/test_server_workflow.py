@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from raft_zmq.errors import RaftLabError
-from raftlab.experiments.show import NOT_RUN, Row, json_output
+from raftlab.experiments.show import NOT_RUN, ResultRow, json_output
 from raftlab.servers.server_yaml.github_workflow import TEMPLATE
 from tests.docs.named_tests import ROOT
 
@@ -30,7 +30,7 @@ WARNING = "::warning title=Not checked::"
     ],
 )
 def test_lack_of_time_is_only_a_warning(tmp_path, capsys, statuses, error, code, printed):
-    rows = [*map(Row, "abc", statuses, strict=False)]
+    rows = [*map(ResultRow, "abc", statuses, strict=False)]
     with contextlib.suppress(RaftLabError, KeyboardInterrupt, KeyError), json_output(rows):
         if error:
             raise error

@@ -12,7 +12,7 @@ import pytest
 from raftlab.servers.clients import certificates
 from raftlab.servers.clients.drivers import Http
 from raftlab.servers.databases.redis import Redis
-from raftlab.servers.server_yaml.server_format import HttpClient, Read, Write
+from raftlab.servers.server_yaml.server_format import HttpClient, ReadRequest, WriteRequest
 from tests.support.ports import free_port
 from tests.support.waiting import wait_until
 
@@ -60,7 +60,9 @@ def test_requests_over_https_have_a_certificate(secret):
     with HTTPServer(("127.0.0.1", 0), Echo) as server:
         server.socket = context.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        client = Http(HttpClient(put=Write(url="https://{node}/{key}"), get=Read(url="https://{node}/{key}")))
+        client = Http(
+            HttpClient(put=WriteRequest(url="https://{node}/{key}"), get=ReadRequest(url="https://{node}/{key}"))
+        )
         answers = [client.ask(f"127.0.0.1:{server.server_port}", "get", key, "", 5.0) for key in ("a", "b")]
         server.shutdown()
     assert [(answer.result, answer.value) for answer in answers] == [("ok", "/a"), ("ok", "/b")]

@@ -15,7 +15,7 @@ import zmq
 from raft_zmq.client import config
 from raft_zmq.client.client import output_of
 from raft_zmq.client.engine import Engine
-from raft_zmq.client.session import Session, opening
+from raft_zmq.client.session import ClientSession, opening
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.wire.client_messages import Busy, Done, Write
 from raft_zmq.wire.commands import Put
@@ -91,7 +91,7 @@ class _Probes:
         self._numbers = itertools.count(1)
         engine = Engine(self._config)
         calls = [engine.write(opening(), TIMEOUT_S) for _ in range(PROBES)]
-        self._sessions = [Session(output_of(engine.wait_for(call))) for call in calls]
+        self._sessions = [ClientSession(output_of(engine.wait_for(call))) for call in calls]
         engine.close()
 
     def run(self, seconds: float) -> tuple[list[float], list[float], int]:
@@ -102,7 +102,7 @@ class _Probes:
         for connection in connections.values():
             poller.register(connection.socket, zmq.POLLIN)
         times_ms: dict[type, list[float]] = {Busy: [], Done: []}
-        pending: dict[int, tuple[float, Session]] = {}  # time and session of each write, by request ID
+        pending: dict[int, tuple[float, ClientSession]] = {}  # time and session of each write, by request ID
         next_write_s = dict.fromkeys(self._sessions, 0.0)  # for sessions without a pending write
         pid = self._cluster.pid(self._leader)
         resident_max, check_at_s, end_s = 0, 0.0, time.monotonic() + seconds

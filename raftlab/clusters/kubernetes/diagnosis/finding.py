@@ -6,7 +6,7 @@ from collections.abc import Sequence
 import msgspec
 
 from raft_zmq.wrapping import wrap
-from raftlab.clusters.kubernetes.diagnosis.objects import Event
+from raftlab.clusters.kubernetes.diagnosis.objects import KubernetesEvent
 from raftlab.clusters.kubernetes.objects import Object, name_of
 
 # How long a finding must last before waiting is pointless
@@ -30,7 +30,7 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True):
     field: str = ""
     evidence: str = ""
     message: str = ""  # from the status of a container; like a warning, it may quote a command with a password
-    warning: Event | None = None
+    warning: KubernetesEvent | None = None
     log: tuple[str, ...] = ()
     fix: str = ""
     look: tuple[str, ...] = ()  # the arguments of a kubectl command that shows more

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from raftlab.clusters.kubernetes.diagnosis.finding import BRIEFLY_S, Finding, target_of
-from raftlab.clusters.kubernetes.diagnosis.objects import Event, Objects
+from raftlab.clusters.kubernetes.diagnosis.objects import KubernetesEvent, Objects
 from raftlab.clusters.kubernetes.objects import Object, is_ready
 
 # A full quota or a missing ServiceAccount may heal, but these messages are about the pod itself.
@@ -34,7 +34,7 @@ def _lacks_pods(objects: Objects, owner: Object) -> bool:
 
 def rejected(target: str, message: str) -> Finding:
     """Build the finding for a pod or its claim that the API server has rejected with this message."""
-    warning = Event("FailedCreate", message.rpartition(" is forbidden: ")[2])
+    warning = KubernetesEvent("FailedCreate", message.rpartition(" is forbidden: ")[2])
     if not warning.message.startswith(("exceeded quota", "failed quota")):
         look = ("events", "--types=Warning")
         return Finding(problem="Kubernetes rejects the pods.", target=target, warning=warning, look=look)

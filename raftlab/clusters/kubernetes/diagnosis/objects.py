@@ -8,7 +8,7 @@ import msgspec
 from raftlab.clusters.kubernetes.objects import Object, labels_of
 
 
-class Event(NamedTuple):
+class KubernetesEvent(NamedTuple):
     """What Kubernetes has reported about an object."""
 
     reason: str
@@ -73,12 +73,12 @@ class Objects(msgspec.Struct, frozen=True, kw_only=True):
         uids = {owner["uid"] for owner in pod["metadata"].get("ownerReferences", ())}
         return next((found for found in self.others if found["metadata"].get("uid") in uids), None)
 
-    def events_about(self, found: Object) -> list[Event]:
+    def events_about(self, found: Object) -> list[KubernetesEvent]:
         """The object's warnings, beginning with the latest."""
         uid = found["metadata"].get("uid")
         events = [event for event in self.warnings() if event["involvedObject"].get("uid") == uid]
         events.sort(key=_time_of)
-        return [Event(event["reason"], event.get("message", "")) for event in reversed(events)]
+        return [KubernetesEvent(event["reason"], event.get("message", "")) for event in reversed(events)]
 
 
 def _time_of(event: Object) -> str:

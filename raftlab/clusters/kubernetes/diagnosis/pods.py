@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from raftlab.clusters.kubernetes.diagnosis.finding import BRIEFLY_S, CERTAIN, MAY_HEAL, Finding, target_of
-from raftlab.clusters.kubernetes.diagnosis.objects import Event, Objects
+from raftlab.clusters.kubernetes.diagnosis.objects import KubernetesEvent, Objects
 from raftlab.clusters.kubernetes.objects import (
     Object,
     all_containers_of,
@@ -117,11 +117,11 @@ def _unbound_claims(objects: Objects, pod: Object) -> list[Object]:
     return [claim for claim in claims if claim["status"].get("phase") == "Pending"]
 
 
-def _latest_warning(objects: Objects, pod: Object) -> Event | None:
+def _latest_warning(objects: Objects, pod: Object) -> KubernetesEvent | None:
     return next((event for event in objects.events_about(pod) if _is_informative(objects, pod, event)), None)
 
 
-def _is_informative(objects: Objects, pod: Object, event: Event) -> bool:
+def _is_informative(objects: Objects, pod: Object, event: KubernetesEvent) -> bool:
     """Whether a warning helps to explain the pod's current state.
 
     Some warnings only repeat the state. All remain for an hour, even if their cause went away a moment later.

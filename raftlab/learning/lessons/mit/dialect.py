@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, Entry, RequestVote
-from raftlab.learning.lessons.mit.simulation import Applied, Body, Called, Replied, Simulation, StateChanged
+from raftlab.learning.lessons.mit.simulation import AppliedCommand, Body, Called, GoSimulation, Replied, StateChanged
 from raftlab.learning.runtime.failure import NoLogError, UnreadableError
 
 OBSERVE_S = 10.0  # for an election and one command
@@ -247,7 +247,7 @@ def index_of(command: str) -> int:
     return int(found[1]) if found else 0
 
 
-def observe(simulation: Simulation) -> Dialect:
+def observe(simulation: GoSimulation) -> Dialect:
     """Deliver the RPCs of three servers until they have applied one command. Raises UnreadableError."""
     instances = [simulation.make(me, 3) for me in range(3)]
     handling: dict[int, list[tuple[int, Called]]] = {instance: [] for instance in instances}
@@ -273,7 +273,7 @@ def observe(simulation: Simulation) -> Dialect:
             elif isinstance(event, StateChanged) and event.is_leader and leader < 0:
                 leader = me
                 simulation.start(event.instance, COMMAND)
-            elif isinstance(event, Applied):
+            elif isinstance(event, AppliedCommand):
                 end_s = min(end_s, simulation.now_s + SETTLE_S)
                 has_applied = True
     return Dialect(exchanges, leader, has_applied=has_applied)

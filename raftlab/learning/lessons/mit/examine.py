@@ -11,9 +11,16 @@ from typing import Any, cast
 
 from raftlab.base.rules import PROMISE_IS_DURABLE
 from raftlab.base.texts import Text, said
-from raftlab.learning.lessons.explain import CALLERS_MAX, HIDDEN, Failure, Result, is_inconclusive, record_inconclusive
+from raftlab.learning.lessons.explain import (
+    CALLERS_MAX,
+    HIDDEN,
+    Failure,
+    ScenarioResult,
+    is_inconclusive,
+    record_inconclusive,
+)
 from raftlab.learning.lessons.grade import NOT_ATTEMPTED, Examine, Lesson
-from raftlab.learning.lessons.lab import SAVE_LESSON, SNAPSHOT_LESSON, Lab, Scenario
+from raftlab.learning.lessons.lab import SAVE_LESSON, SNAPSHOT_LESSON, Lab, LessonScenario
 from raftlab.learning.lessons.mit import wording
 from raftlab.learning.lessons.mit.applying import InvariantBrokenError
 from raftlab.learning.lessons.mit.dialect import Dialect, observe
@@ -21,7 +28,7 @@ from raftlab.learning.lessons.mit.lost_replies import commits_only_stored
 from raftlab.learning.lessons.mit.observed_cluster import MitCluster
 from raftlab.learning.lessons.mit.observed_leader import sent_kinds
 from raftlab.learning.lessons.mit.request_kinds import RequestKind
-from raftlab.learning.lessons.mit.simulation import ClockStoppedError, CrashError, Lines, Simulation
+from raftlab.learning.lessons.mit.simulation import ClockStoppedError, CrashError, GoSimulation, Lines
 from raftlab.learning.lessons.mit.solo import MitSolo
 from raftlab.learning.lessons.scenarios.replication import late_replies
 from raftlab.learning.lessons.solo import SAVES
@@ -64,7 +71,7 @@ class Examiner:
     def __init__(self, program: Path) -> None:
         self.program = program
         self._dialect: Dialect | str = ""  # or the reason it is unknown; "" until a scenario needs it
-        self._results: dict[tuple[int, str], Result] = {}
+        self._results: dict[tuple[int, str], ScenarioResult] = {}
         self._stops: list[ClockStoppedError] = []
 
     def dialect(self) -> Dialect:
@@ -73,7 +80,7 @@ class Examiner:
         Raises UnreadableError, or CrashError if the solution cannot even run three servers.
         """
         if not self._dialect:
-            with contextlib.closing(Simulation(self.program, 0)) as simulation:
+            with contextlib.closing(GoSimulation(self.program, 0)) as simulation:
                 try:
                     self._dialect = observe(simulation)
                 except UnreadableError as error:
@@ -87,12 +94,12 @@ class Examiner:
         """The kinds of request that the solution's leader is not seen to send."""
         with contextlib.ExitStack() as simulations:
 
-            def new_simulation() -> Simulation:
-                return simulations.enter_context(contextlib.closing(Simulation(self.program, 0)))
+            def new_simulation() -> GoSimulation:
+                return simulations.enter_context(contextlib.closing(GoSimulation(self.program, 0)))
 
             return set(RequestKind) - sent_kinds(new_simulation, self.dialect())
 
-    def examine(self, lesson: Lesson, scenario: Scenario) -> Result:
+    def examine(self, lesson: Lesson, scenario: LessonScenario) -> ScenarioResult:
         """Run a scenario, or return its cached result.
 
         A result is final: Go's scheduler is random, so a second run could hide the first one's failure.
@@ -110,10 +117,12 @@ class Examiner:
                 return said(error)
         return ""
 
-    def _run(self, lesson: Lesson, scenario: Scenario) -> Result:
+    def _run(self, lesson: Lesson, scenario: LessonScenario) -> ScenarioResult:
         """Run a scenario. A solution has no peers but itself, so only requests that it sends can make it unsafe."""
         if lesson.number in OTHER_LESSONS:
-            return Result(lesson=lesson.number, scenario=scenario.name, not_applicable=OTHER_LESSONS[lesson.number])
+            return ScenarioResult(
+                lesson=lesson.number, scenario=scenario.name, not_applicable=OTHER_LESSONS[lesson.number]
+            )
 
         result, received = self._attempt(lesson, scenario, withheld=set())
         failure = result.failure
@@ -130,10 +139,10 @@ class Examiner:
         return result
 
     def _attempt(
-        self, lesson: Lesson, scenario: Scenario, withheld: Set[RequestKind]
-    ) -> tuple[Result, set[RequestKind]]:
+        self, lesson: Lesson, scenario: LessonScenario, withheld: Set[RequestKind]
+    ) -> tuple[ScenarioResult, set[RequestKind]]:
         """Run the cases that need no `withheld` request. Also returns the kinds that the last server received."""
-        result = Result(lesson=lesson.number, scenario=scenario.name)
+        result = ScenarioResult(lesson=lesson.number, scenario=scenario.name)
         with contextlib.closing(MitLab(self, lesson.number, scenario, withheld)) as lab:
             try:
                 if len(self._stops) == FAILURES_MAX:  # each takes seconds
@@ -159,7 +168,7 @@ class MitLab:
 
     milliseconds = ()  # Go's durations have a unit
 
-    def __init__(self, examiner: Examiner, lesson: int, scenario: Scenario, withheld: Set[RequestKind]) -> None:
+    def __init__(self, examiner: Examiner, lesson: int, scenario: LessonScenario, withheld: Set[RequestKind]) -> None:
         self._examiner = examiner
         self._withheld = withheld
         self._lesson = lesson
@@ -173,8 +182,8 @@ class MitLab:
         self._open.close()
         self.made = None
 
-    def _simulation(self) -> Simulation:
-        simulation = Simulation(self._examiner.program, self._seeds.getrandbits(32))
+    def _simulation(self) -> GoSimulation:
+        simulation = GoSimulation(self._examiner.program, self._seeds.getrandbits(32))
         return self._open.enter_context(contextlib.closing(simulation))
 
     def server(self, *terms: int, **state: Any) -> MitSolo:
@@ -201,7 +210,7 @@ class MitLab:
         return self.made
 
 
-def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
+def _play(scenario: LessonScenario, lesson: int, lab: MitLab) -> None:
     """Run the scenario. If a single server cannot show that a lesson was attempted, check a cluster's disks."""
     if scenario.name == "LateReplies":  # existing grade tables of MIT solutions have no point for it
         lab.server()  # unless their RPCs are unreadable, which this raises
@@ -219,7 +228,7 @@ def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
         expect(has_saved, NOT_ATTEMPTED)
 
 
-def _play_all_cases(scenario: Scenario, lab: MitLab) -> None:
+def _play_all_cases(scenario: LessonScenario, lab: MitLab) -> None:
     """Run the scenario and its extra cases, which a harmless failure must not hide."""
     try:
         scenario.run(cast("Lab", lab))
@@ -233,7 +242,7 @@ def _play_all_cases(scenario: Scenario, lab: MitLab) -> None:
         _play_extra_cases(scenario, lab, only_unsafe=False)
 
 
-def _play_extra_cases(scenario: Scenario, lab: MitLab, *, only_unsafe: bool) -> None:
+def _play_extra_cases(scenario: LessonScenario, lab: MitLab, *, only_unsafe: bool) -> None:
     try:
         EXTRA_CASES[scenario.name](lab)
     except NotApplicableError as error:
@@ -243,7 +252,7 @@ def _play_extra_cases(scenario: Scenario, lab: MitLab, *, only_unsafe: bool) -> 
             raise
 
 
-def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | None) -> Failure:
+def _explain(error: Exception, scenario: LessonScenario, made: MitSolo | MitCluster | None) -> Failure:
     failure = Failure(problem=wording.problem(said(error)), rule=scenario.rule, hint=scenario.hint)
     lines: Lines = []
     if isinstance(error, CrashError):

@@ -1,4 +1,4 @@
-"""A cluster that runs an MIT solution, with the same interface as the simulator's `Cluster`.
+"""A cluster that runs an MIT solution, with the same interface as `LessonCluster`.
 
 Logs and commit indexes are private to a solution, so the checks use only GetState and the apply channel.
 """
@@ -13,18 +13,18 @@ import msgspec
 
 from raftlab.base.rules import ELECTION_SAFETY, STATE_MACHINE_SAFETY, TERM_NEVER_GOES_BACK
 from raftlab.base.texts import Text
-from raftlab.learning.lessons.cluster import ELECTION_S, LEADER_S, RETRY_S, BaseCluster
+from raftlab.learning.lessons.cluster import ELECTION_S, LEADER_S, RETRY_S, ScenarioCluster
 from raftlab.learning.lessons.mit.applying import InvariantBrokenError, check_order
 from raftlab.learning.lessons.mit.simulation import (
     EMPTY,
-    Applied,
+    AppliedCommand,
     Called,
-    Disk,
     DiskReported,
     Event,
+    GoSimulation,
+    Persister,
     Replied,
     Restored,
-    Simulation,
     Started,
     StateChanged,
 )
@@ -43,7 +43,7 @@ class ObservedServer(msgspec.Struct):
 
     name: str
     instance: int = 0  # 0 while it is down
-    disk: Disk = EMPTY  # as of its last crash
+    disk: Persister = EMPTY  # as of its last crash
     term: int = -1  # some solutions start here
     is_leader: bool = False
     changed_s: float = 0.0  # when GetState changed
@@ -51,10 +51,10 @@ class ObservedServer(msgspec.Struct):
     last_accepted: int = 0  # the index from Start
 
 
-class MitCluster(BaseCluster):
+class MitCluster(ScenarioCluster):
     """Servers that can be disconnected, crashed and restarted, and that must agree on commands."""
 
-    def __init__(self, simulation: Simulation, servers: int, seed: int, snapshot_entries: int = 0) -> None:
+    def __init__(self, simulation: GoSimulation, servers: int, seed: int, snapshot_entries: int = 0) -> None:
         super().__init__(servers)
         self.simulation = simulation
         self._snapshot_entries = snapshot_entries
@@ -99,10 +99,10 @@ class MitCluster(BaseCluster):
                 self._check_state(server, event)
             case Started():
                 self._started.append(event)
-            case Applied() | Restored():
+            case AppliedCommand() | Restored():
                 check_order(server.name, server.last_applied, event)
                 server.last_applied = event.index
-                if isinstance(event, Applied):
+                if isinstance(event, AppliedCommand):
                     self._check_command(server.name, event)
             case Called() | Replied() | DiskReported():
                 pass
@@ -124,7 +124,7 @@ class MitCluster(BaseCluster):
                 problem = Text(t"Both {first} and {server.name} are leaders in term {state.term}.")
                 raise InvariantBrokenError(ELECTION_SAFETY, problem)
 
-    def _check_command(self, name: str, event: Applied) -> None:
+    def _check_command(self, name: str, event: AppliedCommand) -> None:
         command, first = self._committed.setdefault(event.index, (event.command, name))
         if command != event.command:
             found, expected = (repr(each.strip()) for each in (event.command, command))
@@ -281,7 +281,7 @@ class MitCluster(BaseCluster):
     def sent_bytes(self) -> int:
         return self.simulation.sent_bytes
 
-    def disks(self) -> list[Disk]:
+    def disks(self) -> list[Persister]:
         return [self.simulation.disk(each.instance) if each.instance else each.disk for each in self._servers.values()]
 
     def longest_log(self) -> int:

@@ -5,9 +5,9 @@ from collections.abc import Callable
 
 from raftlab.learning import AppendEntries
 from raftlab.learning.lessons.mit.dialect import Dialect
-from raftlab.learning.lessons.mit.peers import Call
+from raftlab.learning.lessons.mit.peers import Rpc
 from raftlab.learning.lessons.mit.request_kinds import RequestKind, kinds_of
-from raftlab.learning.lessons.mit.simulation import CrashError, Simulation
+from raftlab.learning.lessons.mit.simulation import CrashError, GoSimulation
 from raftlab.learning.lessons.mit.solo import MitSolo
 from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S
 from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError
@@ -19,7 +19,7 @@ COMMANDS = 3
 CALLS_MAX = 150  # to the lagging follower, because a leader may backtrack by one entry per call
 
 
-def sent_kinds(new_simulation: Callable[[], Simulation], dialect: Dialect) -> set[RequestKind]:
+def sent_kinds(new_simulation: Callable[[], GoSimulation], dialect: Dialect) -> set[RequestKind]:
     """The kinds of request that the solution is seen to send as a leader."""
     kinds: set[RequestKind] = set()
     for last_index, snapshot_index in LOGS:
@@ -35,7 +35,7 @@ def sent_kinds(new_simulation: Callable[[], Simulation], dialect: Dialect) -> se
 class _ObservedLeader(MitSolo):
     """A server that classifies its requests to LAGGING, whose log is empty at first."""
 
-    def __init__(self, new_simulation: Callable[[], Simulation], dialect: Dialect) -> None:
+    def __init__(self, new_simulation: Callable[[], GoSimulation], dialect: Dialect) -> None:
         super().__init__(new_simulation, dialect, checks_disk=False)
         self.kinds: set[RequestKind] = set()
         self._calls = 0
@@ -61,7 +61,7 @@ class _ObservedLeader(MitSolo):
     def _copied(self) -> list[int]:
         return self.followers[LAGGING].terms[1:] if LAGGING in self.followers else []
 
-    def _see_call(self, call: Call) -> None:
+    def _see_call(self, call: Rpc) -> None:
         super()._see_call(call)
         if call.to != LAGGING:
             return

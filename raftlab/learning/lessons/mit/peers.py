@@ -7,12 +7,12 @@ import msgspec
 from raftlab.learning import AppendEntries, AppendReply, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons.mit.known_state import KnownState
 from raftlab.learning.lessons.mit.simulation import Called
-from raftlab.learning.lessons.solo import CALL_FAILS_S, Follower
+from raftlab.learning.lessons.solo import CALL_FAILS_S, ScriptedFollower
 
 VOTE_FAILS_S = 2.5  # until an unanswered RequestVote returns false: long enough for a late reply in the next election
 
 
-class Call(msgspec.Struct):
+class Rpc(msgspec.Struct):
     """An RPC made by the server. `request` is None for InstallSnapshot."""
 
     event: Called
@@ -29,30 +29,30 @@ class Call(msgspec.Struct):
         return request.prev_log_index + len(request.entries) if isinstance(request, AppendEntries) else -1
 
 
-class Answer(msgspec.Struct):
+class RequiredReply(msgspec.Struct):
     """The reply that Figure 2 requires for a call, and the state of the peer that would give it."""
 
-    call: Call
+    call: Rpc
     reply: VoteReply | AppendReply | None  # None for InstallSnapshot
     log: Sequence[Entry] = ()
     rival_term: int = 0  # the term in which the peer has voted for another candidate
 
 
-class Peers:
+class SimulatedPeers:
     """Tracks the server's pending calls, and decides which of them its simulated peers reply to.
 
     A peer is silent unless it is one of the scenario's `followers`, or already has all the entries in a request.
     """
 
-    def __init__(self, followers: dict[str, Follower]) -> None:
+    def __init__(self, followers: dict[str, ScriptedFollower]) -> None:
         self._followers = followers
-        self.open: list[Call] = []
+        self.open: list[Rpc] = []
         self._asked: set[tuple[str, type, int]] = set()  # receiver, type and term of each call so far
         self._stored: dict[tuple[str, int], int] = {}  # by peer and leader's term: the last entry that the peer has
         self._reported: dict[tuple[str, int], int] = {}  # the same, as reported to the leader so far
         self._silent: set[str] = set()  # peers whose last call failed
 
-    def add(self, call: Call) -> None:
+    def add(self, call: Rpc) -> None:
         self.open.append(call)
         if call.request is not None:
             self._asked.add((call.to, type(call.request), call.request.term))
@@ -60,12 +60,12 @@ class Peers:
     def was_asked(self, peer: str, kind: type, term: int) -> bool:
         return (peer, kind, term) in self._asked
 
-    def newest(self, peer: str, kind: type, term: int) -> Call | None:
+    def newest(self, peer: str, kind: type, term: int) -> Rpc | None:
         """The latest pending call of this type and term."""
         calls = (call for call in reversed(self.open) if call.to == peer and type(call.request) is kind)
         return next((call for call in calls if call.request and call.request.term == term), None)
 
-    def take_failed(self, now_s: float) -> list[Call]:
+    def take_failed(self, now_s: float) -> list[Rpc]:
         """Remove the calls that have timed out."""
         failed = []
         for call in self.open:
@@ -87,7 +87,7 @@ class Peers:
     def has_reported(self, peer: str, term: int, index: int) -> bool:
         return self._reported.get((peer, term), -1) >= index
 
-    def next_answer(self, leader: KnownState) -> Answer | None:
+    def next_answer(self, leader: KnownState) -> RequiredReply | None:
         """The reply to the oldest call that can be answered without a scenario step."""
         call = next(filter(self._gets_answer, self.open), None)
         if call is None:
@@ -97,18 +97,18 @@ class Peers:
         # A peer lacks the last entry at first, because some leaders count only the replicas that they have sent.
         key = (call.to, call.request.term if call.request else 0)
         terms = leader.terms() if key in self._reported else leader.terms()[:-1]
-        follower = self._followers.get(call.to) or Follower(terms)
+        follower = self._followers.get(call.to) or ScriptedFollower(terms)
         log = [Entry(index, term, b"x") for index, term in enumerate(follower.terms)][1:]
 
         if not isinstance(call.request, AppendEntries):
             follower.terms[1:] = leader.terms()[: leader.log[0].index]
-            return Answer(call, None, log)
+            return RequiredReply(call, None, log)
 
         reply = follower.copy(call.request)
         self._reported[key] = max(reply.match_index if reply.success else -1, self._reported.get(key, -1))
-        return Answer(call, reply, log)
+        return RequiredReply(call, reply, log)
 
-    def _gets_answer(self, call: Call) -> bool:
+    def _gets_answer(self, call: Rpc) -> bool:
         if isinstance(call.request, RequestVote):
             return False
         if call.to in self._followers or call.request is None:

@@ -12,15 +12,15 @@ import msgspec
 from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons.mit.dialect import Dialect
-from raftlab.learning.lessons.mit.peers import Answer
+from raftlab.learning.lessons.mit.peers import RequiredReply
 from raftlab.learning.lessons.mit.simulation import (
     EMPTY,
     Body,
     Called,
     CrashError,
-    Disk,
+    GoSimulation,
+    Persister,
     Replied,
-    Simulation,
     StateChanged,
 )
 from raftlab.learning.lessons.solo import ELECTION_S
@@ -29,7 +29,7 @@ from raftlab.learning.runtime.failure import NotRunError
 FAR = 1_000_000  # an index beyond every log
 
 
-class Stored(NamedTuple):
+class RestartState(NamedTuple):
     """What a server knows after a restart."""
 
     term: int
@@ -45,14 +45,14 @@ def unreachable() -> NotRunError:
 class Probes:
     """Short-lived instances for a scenario whose server has index 0. Raises NotRunError."""
 
-    def __init__(self, simulation: Simulation, dialect: Dialect, servers: int) -> None:
+    def __init__(self, simulation: GoSimulation, dialect: Dialect, servers: int) -> None:
         self._simulation = simulation
         self._dialect = dialect
         self._servers = servers
         self._replies: dict[bytes, Body] = {}
-        self._stored: dict[tuple[Disk, int], Stored] = {}
+        self._stored: dict[tuple[Persister, int], RestartState] = {}
 
-    def reply(self, answer: Answer) -> Body:
+    def reply(self, answer: RequiredReply) -> Body:
         """Have a real instance produce the reply, since only the solution can fill in extra fields (fast backup)."""
         key = msgspec.json.encode([answer.call.to, answer.call.event.args, answer.log, answer.rival_term])
         if key not in self._replies:
@@ -62,7 +62,7 @@ class Probes:
         self._check(answer, self._replies[key])
         return self._replies[key]
 
-    def _prepare(self, instance: int, answer: Answer) -> None:
+    def _prepare(self, instance: int, answer: RequiredReply) -> None:
         peer = answer.call.event.to
         request = answer.call.request
         log = tuple(answer.log)
@@ -74,7 +74,7 @@ class Probes:
         elif isinstance(request, AppendEntries):  # the peer has taken part in the election
             self._is_granted(instance, RequestVote(request.term, FAR, request.term), 0, peer)
 
-    def _check(self, answer: Answer, body: Body) -> None:
+    def _check(self, answer: RequiredReply, body: Body) -> None:
         """Raise NotRunError if the instance's reply differs from the one that Figure 2 requires.
 
         A wrong reply is a bug in the follower code, and must not be blamed on the leader code.
@@ -88,7 +88,7 @@ class Probes:
         if is_positive != expected or (must_report_term and term != answer.reply.term):
             raise unreachable()
 
-    def stored(self, disk: Disk, voted_for: int) -> Stored:
+    def stored(self, disk: Persister, voted_for: int) -> RestartState:
         """Restart the server from this disk. It has kept its vote if it rejects any other candidate."""
         if (disk, voted_for) not in self._stored:
             with self._instance(0, disk) as instance:
@@ -96,10 +96,10 @@ class Probes:
                 last = self.next_election(self._simulation, instance)
             with self._instance(0, disk) as instance:
                 votes_again = self._is_granted(instance, RequestVote(term, FAR, term), self._other(voted_for), 0)
-            self._stored[disk, voted_for] = Stored(term, not votes_again, last)
+            self._stored[disk, voted_for] = RestartState(term, not votes_again, last)
         return self._stored[disk, voted_for]
 
-    def end_of_log(self, simulation: Simulation, instance: int) -> Entry:
+    def end_of_log(self, simulation: GoSimulation, instance: int) -> Entry:
         """The last entry of a follower in another simulation, which is left undisturbed."""
         try:
             with contextlib.closing(simulation.fork()) as copy:
@@ -107,7 +107,7 @@ class Probes:
         except CrashError as error:
             raise unreachable() from error
 
-    def next_election(self, simulation: Simulation, instance: int) -> Entry:
+    def next_election(self, simulation: GoSimulation, instance: int) -> Entry:
         """Wait for the next RequestVote, which reveals where the log ends."""
         request = self._dialect.decode(_next_event(simulation, instance, Called))
         if not isinstance(request, RequestVote):
@@ -118,7 +118,7 @@ class Probes:
         return next(index for index in range(1, self._servers) if index != server)
 
     @contextlib.contextmanager
-    def _instance(self, me: int, disk: Disk = EMPTY) -> Iterator[int]:
+    def _instance(self, me: int, disk: Persister = EMPTY) -> Iterator[int]:
         try:
             instance = self._simulation.make(me, self._servers, disk)
             yield instance
@@ -136,7 +136,7 @@ class Probes:
 
 
 def _next_event[Wanted: (Called, Replied, StateChanged)](
-    simulation: Simulation, instance: int, kind: type[Wanted]
+    simulation: GoSimulation, instance: int, kind: type[Wanted]
 ) -> Wanted:
     """Wait for an event, and discard those before it."""
     end_s = simulation.now_s + ELECTION_S

@@ -39,20 +39,20 @@ Body = dict[str, Any]  # the arguments or the reply of an RPC, by the solution's
 Lines = list[tuple[str, int]]  # file and line in the solution, then its callers
 
 
-class Disk(msgspec.Struct, frozen=True):
+class Persister(msgspec.Struct, frozen=True):
     """The contents of a Persister."""
 
     state: bytes = b""
     snapshot: bytes = b""
 
 
-EMPTY = Disk()
+EMPTY = Persister()
 
 
 class _Event(msgspec.Struct, kw_only=True, tag=str.lower):
     instance: int
     at_s: float
-    disk: Disk = EMPTY  # at that moment; not for instances on the network
+    disk: Persister = EMPTY  # at that moment; not for instances on the network
 
 
 class StateChanged(_Event, tag="state"):
@@ -70,7 +70,7 @@ class Started(_Event):
     is_leader: bool
 
 
-class Applied(_Event):
+class AppliedCommand(_Event):
     """A command on the apply channel. It is "" if the lessons did not create it."""
 
     index: int
@@ -105,7 +105,7 @@ class DiskReported(_Event, tag="disk"):
     """The response to a request for the persisted state."""
 
 
-Event = StateChanged | Started | Applied | Restored | Called | Replied | DiskReported
+Event = StateChanged | Started | AppliedCommand | Restored | Called | Replied | DiskReported
 
 
 class _Response(msgspec.Struct):
@@ -133,7 +133,7 @@ class ClockStoppedError(CrashError):
         super().__init__(problem, lines)
 
 
-class Simulation:
+class GoSimulation:
     """One process with its own clock. Events wait in `events` until the caller takes them. Raises CrashError."""
 
     def __init__(self, program: Path, seed: int) -> None:
@@ -179,9 +179,9 @@ class Simulation:
     def close(self) -> None:
         self._open.close()
 
-    def fork(self) -> Simulation:
+    def fork(self) -> GoSimulation:
         """Another process that has executed the same requests, and can be examined without disturbing this one."""
-        copy = Simulation(self._program, self._seed)
+        copy = GoSimulation(self._program, self._seed)
         with contextlib.ExitStack() as on_error:
             on_error.callback(copy.close)
             for line in self._history:
@@ -197,7 +197,7 @@ class Simulation:
 
     # -- requests ------------------------------------------------------------------------------------------------------
 
-    def make(self, me: int, count: int, disk: Disk = EMPTY, *, networked: bool = False, snapshots: int = 0) -> int:
+    def make(self, me: int, count: int, disk: Persister = EMPTY, *, networked: bool = False, snapshots: int = 0) -> int:
         """Call Make, and return the instance's ID. Its service takes a snapshot every `snapshots` entries."""
         instance = next(self._ids)
         self._ask(
@@ -205,11 +205,11 @@ class Simulation:
         )
         return instance
 
-    def kill(self, instance: int) -> Disk:
+    def kill(self, instance: int) -> Persister:
         """Crash an instance, and return what it has saved."""
         return self._ask_disk("kill", instance)
 
-    def disk(self, instance: int) -> Disk:
+    def disk(self, instance: int) -> Persister:
         return self._ask_disk("disk", instance)
 
     def request(self, instance: int, method: str, args: Body) -> None:
@@ -234,7 +234,7 @@ class Simulation:
     def run(self, seconds: float, *, until_event: bool = True) -> None:
         self._ask("run", seconds=max(seconds, 1e-6), untilEvent=until_event)
 
-    def _ask_disk(self, op: str, instance: int) -> Disk:
+    def _ask_disk(self, op: str, instance: int) -> Persister:
         self._ask(op, instance=instance)
         (found,) = (event for event in self.events if isinstance(event, DiskReported))
         self.events.remove(found)

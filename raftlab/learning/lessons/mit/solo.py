@@ -13,21 +13,21 @@ from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, M
 from raftlab.learning.lessons.mit.applying import check_order
 from raftlab.learning.lessons.mit.dialect import Dialect, command_of, index_of, readdressed
 from raftlab.learning.lessons.mit.known_state import KnownState
-from raftlab.learning.lessons.mit.peers import Answer, Call, Peers, index_of_server
+from raftlab.learning.lessons.mit.peers import RequiredReply, Rpc, SimulatedPeers, index_of_server
 from raftlab.learning.lessons.mit.probes import Probes, unreachable
 from raftlab.learning.lessons.mit.request_kinds import RequestKind, kinds_of
 from raftlab.learning.lessons.mit.simulation import (
     EMPTY,
-    Applied,
+    AppliedCommand,
     Body,
     Called,
-    Disk,
     DiskReported,
     Event,
+    GoSimulation,
     Lines,
+    Persister,
     Replied,
     Restored,
-    Simulation,
     Started,
     StateChanged,
 )
@@ -59,7 +59,7 @@ class MitSolo(Solo):
 
     def __init__(
         self,
-        new_simulation: Callable[[], Simulation],
+        new_simulation: Callable[[], GoSimulation],
         dialect: Dialect,
         *,
         checks_disk: bool,
@@ -73,7 +73,7 @@ class MitSolo(Solo):
         self.received_kinds: set[RequestKind] = set()
         self.simulation = new_simulation()
         self.lines: Lines = []  # the solution's lines that sent the last message
-        self._peers = Peers(self.followers)
+        self._peers = SimulatedPeers(self.followers)
         self._handling: tuple[str, Request | None] | None = None  # the sender, and the request if Figure 2 has it
         self._heard_leader_s = -HEARTBEAT_S
         self._is_before_log = False  # whether the last request began before the server's snapshot
@@ -153,20 +153,20 @@ class MitSolo(Solo):
             case Started():
                 self._started.append(event)
             case Called():
-                self._see_call(Call(event, self._dialect.decode(event)))
+                self._see_call(Rpc(event, self._dialect.decode(event)))
             case Replied():
                 self._see_reply(event)
-            case Applied() | Restored():
+            case AppliedCommand() | Restored():
                 check_order(ME, self._last_applied, event)
                 self._last_applied = event.index
-                self.raft.see_commit(index_of(event.command) if isinstance(event, Applied) else event.index)
+                self.raft.see_commit(index_of(event.command) if isinstance(event, AppliedCommand) else event.index)
                 self._read_disk(event.disk)
             case DiskReported():
                 pass
             case _:
                 assert_never(event)
 
-    def _see_call(self, call: Call) -> None:
+    def _see_call(self, call: Rpc) -> None:
         self._peers.add(call)
         if call.request is None:
             self.snapshots.append(call.to)
@@ -214,7 +214,7 @@ class MitSolo(Solo):
             self._shown.add(line)
             self.events.append(line)
 
-    def _read_disk(self, disk: Disk) -> None:
+    def _read_disk(self, disk: Persister) -> None:
         """Set `saved` to what the server would know after a crash at this moment."""
         if self._checks_disk:
             vote = self.raft.voted_for
@@ -329,7 +329,7 @@ class MitSolo(Solo):
         elif not self.wait(first_call_s, partial(self._peers.was_asked, sender, kind, reply.term)):
             raise _never_called()
         elif isinstance(reply, VoteReply) and (call := self._peers.newest(sender, kind, reply.term)):
-            self._answer(Answer(call, reply, rival_term=0 if reply.vote_granted else reply.term))
+            self._answer(RequiredReply(call, reply, rival_term=0 if reply.vote_granted else reply.term))
 
     def _report_newer_term(self, sender: str, term: int) -> None:
         """Reply to a call made in the current role, because a solution may ignore replies from an earlier role."""
@@ -341,7 +341,9 @@ class MitSolo(Solo):
         self.wait(HEARTBEAT_S, newest)
         if (call := newest()) is None:
             raise unreachable()
-        self._answer(Answer(call, AppendReply(term, False) if leads else VoteReply(term, False), rival_term=term))
+        self._answer(
+            RequiredReply(call, AppendReply(term, False) if leads else VoteReply(term, False), rival_term=term)
+        )
 
     def acknowledge(self, peer: str, index: int) -> None:
         self.receive(peer, AppendReply(self.raft.current_term, True, index))
@@ -358,7 +360,7 @@ class MitSolo(Solo):
             self.wait(SETTLE_S)
 
         call = self._take_call(peer, index)
-        answer = Answer(call, AppendReply(self.raft.current_term, True, index), self.raft.log[1:])
+        answer = RequiredReply(call, AppendReply(self.raft.current_term, True, index), self.raft.log[1:])
         return deliver
 
     def replicate_to(self, follower: MitSolo) -> None:
@@ -369,10 +371,10 @@ class MitSolo(Solo):
         self.simulation.reply(call.event, readdressed(follower.last_reply, index_of_server(LEADER), 0))
         self._take_events()
 
-    def _take_call(self, peer: str, index: int) -> Call:
+    def _take_call(self, peer: str, index: int) -> Rpc:
         """Wait for a call that ends at this index, and keep it from timing out."""
 
-        def calls() -> list[Call]:
+        def calls() -> list[Rpc]:
             return [call for call in self._peers.open if (call.to, call.last_index) == (peer, index)]
 
         self._await_request(index, calls)
@@ -384,7 +386,7 @@ class MitSolo(Solo):
         if not self.wait(COPY_S, is_sent):
             raise ExcusedError(Text(t"The leader never sends a request that ends at entry {index}."))
 
-    def _answer(self, answer: Answer) -> None:
+    def _answer(self, answer: RequiredReply) -> None:
         call = answer.call
         body = self._probes.reply(answer)
         if answer.reply is not None:

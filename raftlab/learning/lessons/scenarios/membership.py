@@ -6,7 +6,7 @@ from raft_zmq.core.interface import Role
 from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, Configuration, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
-from raftlab.learning.lessons.cluster import Cluster
+from raftlab.learning.lessons.cluster import LessonCluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.scenarios.reads import QUERY
 from raftlab.learning.lessons.solo import HEARTBEAT_S, ME, REACTION_S, Solo, append
@@ -359,7 +359,7 @@ def _change_during_partitions(lab: Lab, changed: str) -> None:
     _send_requests(cluster)
 
 
-def _send_requests(cluster: Cluster, wait_s: float = REPLICATION_S) -> None:
+def _send_requests(cluster: LessonCluster, wait_s: float = REPLICATION_S) -> None:
     """Send a read and a command to every leader, including deposed ones."""
     for name, server in cluster.world.servers.items():
         if server.core.status().role is Role.LEADER:

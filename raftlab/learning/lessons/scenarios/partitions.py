@@ -2,7 +2,7 @@
 
 from raftlab.base.texts import Text
 from raftlab.learning.lessons import advice
-from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
+from raftlab.learning.lessons.cluster import ELECTION_S, LessonCluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.simulation.core.network import Conditions
 
@@ -83,11 +83,11 @@ def unreliable_agree(lab: Lab) -> None:
     cluster.one(5)
 
 
-def _start_everywhere(cluster: Cluster) -> str:
+def _start_everywhere(cluster: LessonCluster) -> str:
     """Propose a command at every server. Returns the last one that accepted it."""
     return next((name for name in reversed(cluster.names) if cluster.start(name)), "")
 
 
-def _pause_s(cluster: Cluster) -> float:
+def _pause_s(cluster: LessonCluster) -> float:
     longest_s = ELECTION_S / 2 if cluster.rng.random() < _LONG_PAUSE_SHARE else SHORT_S
     return cluster.rng.uniform(0, longest_s)

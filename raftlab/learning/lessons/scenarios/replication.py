@@ -5,10 +5,10 @@ from msgspec.structs import replace
 from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, AppendReply, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
-from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
+from raftlab.learning.lessons.cluster import ELECTION_S, LessonCluster
 from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import CALL_FAILS_S, COPY_S, HEARTBEAT_S, REACTION_S, Follower, Solo, append
+from raftlab.learning.lessons.solo import CALL_FAILS_S, COPY_S, HEARTBEAT_S, REACTION_S, ScriptedFollower, Solo, append
 from raftlab.learning.runtime.failure import (
     NotApplicableError,
     TooManyMessagesError,
@@ -45,7 +45,7 @@ def consistency_check(lab: Lab) -> None:
 
 def _expected(case: Case) -> tuple[str, AppendReply, list[int]]:
     """What Figure 2 does with the request, its reply, and the terms in its log afterwards."""
-    follower = Follower(case.log)
+    follower = ScriptedFollower(case.log)
     reply = follower.copy(case.message)
     log = follower.terms[1:]
     if not reply.success:
@@ -510,7 +510,7 @@ def count(lab: Lab) -> None:
         raise TooManyMessagesError(Text(t"The servers sent {calls} requests in one second while idle."))
 
 
-def _stays_uncommitted(cluster: Cluster, leader: str) -> None:
+def _stays_uncommitted(cluster: LessonCluster, leader: str) -> None:
     """Check that a leader without a majority does not commit a command that it accepts."""
     command = cluster.command()
     index = cluster.start(leader, command)

@@ -7,7 +7,7 @@ from itertools import combinations_with_replacement
 from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, AppendReply, Entry
 from raftlab.learning.lessons import advice
-from raftlab.learning.lessons.cluster import Cluster
+from raftlab.learning.lessons.cluster import LessonCluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import COPY_S, REACTION_S, Solo, append
 from raftlab.learning.runtime import translate
@@ -191,11 +191,11 @@ def send_snapshot(lab: Lab) -> None:
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3D -----------------------------------------------------------
 
 
-def _cluster(lab: Lab) -> Cluster:
+def _cluster(lab: Lab) -> LessonCluster:
     return lab.cluster(3, snapshot_entries=INTERVAL, snapshot_s=0.005, trailing_entries=0)
 
 
-def _commit_many(cluster: Cluster, turns: int, fault: Callable[[str], None] | None = None) -> None:
+def _commit_many(cluster: LessonCluster, turns: int, fault: Callable[[str], None] | None = None) -> None:
     """Commit many commands. With a fault, a server misses so many entries that it needs a snapshot."""
     cluster.one(3)
     for turn in range(turns):

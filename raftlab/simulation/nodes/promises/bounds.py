@@ -16,7 +16,7 @@ import msgspec
 
 from raftlab.simulation.core.simulation import TooSlowError
 from raftlab.simulation.nodes.promises.costly import CostlyCluster
-from raftlab.simulation.nodes.promises.loads import Load
+from raftlab.simulation.nodes.promises.loads import BackgroundLoad
 
 WAIT_S = 0.5  # for the work that a busy leader has already accepted
 APPLIES = 100  # that it accepts on trust after cheap entries, such as those that open sessions
@@ -45,7 +45,7 @@ class Demand(msgspec.Struct, frozen=True):
 class Bounds:
     """The bounds beside one load, on disks that sync within `sync_s`."""
 
-    def __init__(self, cluster: CostlyCluster, load: Load, sync_s: float) -> None:
+    def __init__(self, cluster: CostlyCluster, load: BackgroundLoad, sync_s: float) -> None:
         self.load = load
         self.sync_s = sync_s
         self._cluster = cluster

@@ -16,7 +16,7 @@ SYNCS_S = {"fast": (0.0005, 0.002), "slow": (0.009, 0.01)}  # minimum and maximu
 UNREADY_S = 0.4  # followers learn of the leader's backlog with its next heartbeat
 
 
-class Cell(NamedTuple):
+class FairnessCell(NamedTuple):
     """One cell of the fairness table. Its fields are keys of CLIENTS, LOADS and SYNCS_S."""
 
     client: str
@@ -39,11 +39,11 @@ class Cell(NamedTuple):
         return not (self.client == "concurrent writes" and LOADS[self.load].costly_s)
 
 
-TABLE = tuple(map(Cell._make, product(CLIENTS, LOADS, SYNCS_S)))
+TABLE = tuple(map(FairnessCell._make, product(CLIENTS, LOADS, SYNCS_S)))
 PROMISED_CELLS = tuple(cell for cell in TABLE if cell.is_promised)
 
 
-def check_cell(cluster: CostlyCluster, cell: Cell) -> None:
+def check_cell(cluster: CostlyCluster, cell: FairnessCell) -> None:
     """Run the cell's client beside its load, and raise TooSlowError if the client waits longer than its bound.
 
     The load keeps running, so each cell needs a new cluster.

@@ -14,13 +14,13 @@ MIB = 1 << 20
 COSTLY_WRITES = 300  # three times as many as the window may take on trust
 
 
-class Load(msgspec.Struct, frozen=True):
+class BackgroundLoad(msgspec.Struct, frozen=True):
     """The work that other clients keep doing in the background.
 
     On each connection, each task repeats `step`. `scarce` is what that uses up, if anything.
     """
 
-    step: Callable[[Load, CostlyCluster, AsyncClient], Awaitable[None]]
+    step: Callable[[BackgroundLoad, CostlyCluster, AsyncClient], Awaitable[None]]
     connections: int = 1
     tasks: int = 1
     pause_s: float = 0.0  # on average, before each step
@@ -58,15 +58,15 @@ async def _watch(client: AsyncClient) -> None:
         pass
 
 
-async def _put(load: Load, _: CostlyCluster, client: AsyncClient) -> None:
+async def _put(load: BackgroundLoad, _: CostlyCluster, client: AsyncClient) -> None:
     await client.put(b"load", bytes(load.value_bytes))
 
 
-async def _get(_load: Load, _: CostlyCluster, client: AsyncClient) -> None:
+async def _get(_load: BackgroundLoad, _: CostlyCluster, client: AsyncClient) -> None:
     await client.get(b"load")
 
 
-async def _cheap_then_costly(load: Load, cluster: CostlyCluster, client: AsyncClient) -> None:
+async def _cheap_then_costly(load: BackgroundLoad, cluster: CostlyCluster, client: AsyncClient) -> None:
     costly = cluster.costing(load.costly_s)
     await asyncio.gather(*(client.put(b"load", b"") for _ in range(COSTLY_WRITES)))
     while True:
@@ -74,15 +74,19 @@ async def _cheap_then_costly(load: Load, cluster: CostlyCluster, client: AsyncCl
 
 
 LOADS = {
-    "no load": Load(_put, connections=0),
-    "light writes": Load(_put, tasks=15, pause_s=0.1),
-    "an import": Load(_put, tasks=800, apply_s=0.001, scarce="time"),
-    "large values": Load(_put, tasks=16, value_bytes=MIB, link_bytes_per_s=20 * MIB, scarce="bytes"),
-    "a slow link": Load(_put, connections=2, tasks=32, value_bytes=64 * KIB, link_bytes_per_s=2 * MIB, scarce="bytes"),
-    "a slow apply": Load(_put, connections=4, tasks=55, apply_s=0.02, is_built_in=False, scarce="time"),
-    "costly operations": Load(_cheap_then_costly, costly_s=0.02, is_built_in=False, scarce="time"),
-    "costly transactions": Load(_cheap_then_costly, costly_s=0.01, scarce="time"),
-    "many readers": Load(_get, connections=4, tasks=200, query_s=0.001, scarce="time"),
-    "many watchers": Load(_put, pause_s=0.4, watchers=200),
-    "rate-limited watchers": Load(_put, connections=2, pause_s=0.005, watchers=200, apply_s=0.005, scarce="responses"),
+    "no load": BackgroundLoad(_put, connections=0),
+    "light writes": BackgroundLoad(_put, tasks=15, pause_s=0.1),
+    "an import": BackgroundLoad(_put, tasks=800, apply_s=0.001, scarce="time"),
+    "large values": BackgroundLoad(_put, tasks=16, value_bytes=MIB, link_bytes_per_s=20 * MIB, scarce="bytes"),
+    "a slow link": BackgroundLoad(
+        _put, connections=2, tasks=32, value_bytes=64 * KIB, link_bytes_per_s=2 * MIB, scarce="bytes"
+    ),
+    "a slow apply": BackgroundLoad(_put, connections=4, tasks=55, apply_s=0.02, is_built_in=False, scarce="time"),
+    "costly operations": BackgroundLoad(_cheap_then_costly, costly_s=0.02, is_built_in=False, scarce="time"),
+    "costly transactions": BackgroundLoad(_cheap_then_costly, costly_s=0.01, scarce="time"),
+    "many readers": BackgroundLoad(_get, connections=4, tasks=200, query_s=0.001, scarce="time"),
+    "many watchers": BackgroundLoad(_put, pause_s=0.4, watchers=200),
+    "rate-limited watchers": BackgroundLoad(
+        _put, connections=2, pause_s=0.005, watchers=200, apply_s=0.005, scarce="responses"
+    ),
 }

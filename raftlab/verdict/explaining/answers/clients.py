@@ -9,7 +9,7 @@ from raftlab.base import rules
 from raftlab.base.history import PROBE, Operation
 from raftlab.verdict.explaining.answers.scene import Scene
 from raftlab.verdict.explaining.client_words import Utc, describe
-from raftlab.verdict.explaining.episodes.episode import Claim, claim
+from raftlab.verdict.explaining.episodes.episode import Statement, claim
 from raftlab.verdict.explaining.situations import NEVER
 from raftlab.verdict.facts import Note
 from raftlab.verdict.words import clock, counted
@@ -24,12 +24,12 @@ def noted(operation: Operation, to_utc: Utc) -> Note:
     return Note(to_utc(operation.return_ or operation.call), HISTORY, text)
 
 
-def scenario_steps(scene: Scene) -> list[Claim]:
+def scenario_steps(scene: Scene) -> list[Statement]:
     details = (check.detail for check in scene.record.verdict.checks if check.rule_id == rules.CLIENT_SCENARIO.id)
-    return [Claim(scene.chapter.begin, detail.removeprefix("passed, "), ()) for detail in details]
+    return [Statement(scene.chapter.begin, detail.removeprefix("passed, "), ()) for detail in details]
 
 
-def direct_writes(scene: Scene) -> Iterator[Claim]:
+def direct_writes(scene: Scene) -> Iterator[Statement]:
     """Count the acknowledgments of the writes that the lab sent to one node."""
     for node in scene.nodes:
         if sent := [request for request in _sent_to(scene, node, scene.chapter.begin) if request.is_write]:
@@ -38,7 +38,7 @@ def direct_writes(scene: Scene) -> Iterator[Claim]:
             yield _shown_by(scene, text, (served or sent)[-1])
 
 
-def old_leader_read(scene: Scene) -> Iterator[Claim]:
+def old_leader_read(scene: Scene) -> Iterator[Statement]:
     """Tell who replaced the leader, and what became of the reads that were sent to the old one afterward."""
     old, new = scene.leader, next(iter(scene.of(BecameLeader)), None)
     if not old or not new or old.node == new.node:
@@ -57,10 +57,10 @@ def old_leader_read(scene: Scene) -> Iterator[Claim]:
     sent = f"{old.node} was then sent {counted(len(reads), 'read')}"
 
     yield claim(f"{new.node} replaced {old.node} as the leader at {clock(new.ts)}.", new)
-    yield Claim(note.ts, f"{sent}, but {result}.", stepped_down, (note,))
+    yield Statement(note.ts, f"{sent}, but {result}.", stepped_down, (note,))
 
 
-def writes_survived(scene: Scene) -> Iterator[Claim]:
+def writes_survived(scene: Scene) -> Iterator[Statement]:
     """Say whether the writes from before the end of the fault survived. Only later reads of their keys can show it."""
     record = scene.record
     faults = (fault for fault in record.faults if scene.chapter.begin <= fault.ts < scene.fault_end)
@@ -75,19 +75,19 @@ def writes_survived(scene: Scene) -> Iterator[Claim]:
     if writes and keys <= read_keys and rules.ACKNOWLEDGED_WRITES.id in record.passed:
         written = f"{counted(len(writes), 'acknowledged write')} until {clock(end)}"
         note = Note(scene.chapter.end, HISTORY, f"has {written}, and later reads of every key show no loss")
-        yield Claim(scene.chapter.begin, "Every acknowledged write survived.", (), (note,))
+        yield Statement(scene.chapter.begin, "Every acknowledged write survived.", (), (note,))
     elif writes:
-        yield Claim(end, "This run does not prove that the acknowledged writes survived.", ())
+        yield Statement(end, "This run does not prove that the acknowledged writes survived.", ())
 
 
-def writes_served(scene: Scene) -> Iterator[Claim]:
+def writes_served(scene: Scene) -> Iterator[Statement]:
     if writes := _writes_during(scene):
         when = " during the fault" if scene.chapter.fault else ""
         text = f"The cluster acknowledged {counted(len(writes), 'write')}{when}."
         yield _shown_by(scene, text, writes[0], writes[-1])
 
 
-def write_latency(scene: Scene) -> Iterator[Claim]:
+def write_latency(scene: Scene) -> Iterator[Statement]:
     """Compare the writes during the fault with those before it."""
     begin_ns = scene.record.to_ns(scene.chapter.begin)
     before, during = [write for write in scene.record.writes if write.end < begin_ns], _writes_during(scene)
@@ -95,10 +95,10 @@ def write_latency(scene: Scene) -> Iterator[Claim]:
         was_ms, is_ms = (median(write.end - write.call for write in writes) / 1e6 for writes in (before, during))
         note = Note(scene.fault_end, HISTORY, f"has {len(before)} writes before the fault, and {len(during)} during it")
         text = f"The median write took {is_ms:.0f} ms during the fault, and {was_ms:.0f} ms before it."
-        yield Claim(scene.chapter.begin, text, (), (note,))
+        yield Statement(scene.chapter.begin, text, (), (note,))
 
 
-def longest_pause(scene: Scene) -> Iterator[Claim]:
+def longest_pause(scene: Scene) -> Iterator[Statement]:
     """Tell the longest pause that overlaps the fault. Without a later write, the longest one may never have ended."""
     begin_ns, end_ns = map(scene.record.to_ns, (scene.chapter.begin, scene.fault_end))
     writes = sorted(scene.record.writes, key=lambda write: write.end)
@@ -122,6 +122,6 @@ def _sent_to(scene: Scene, node: str, begin: str) -> list[Operation]:
     return [request for request in direct if begin_ns <= request.call < end_ns]
 
 
-def _shown_by(scene: Scene, text: str, *operations: Operation) -> Claim:
+def _shown_by(scene: Scene, text: str, *operations: Operation) -> Statement:
     notes = tuple(noted(operation, scene.record.to_utc) for operation in operations)
-    return Claim(notes[-1].ts, text, (), notes)
+    return Statement(notes[-1].ts, text, (), notes)

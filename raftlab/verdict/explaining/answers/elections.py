@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from raft_zmq import events
 from raftlab.verdict.explaining.answers.scene import Scene
-from raftlab.verdict.explaining.episodes.episode import Claim, claim
+from raftlab.verdict.explaining.episodes.episode import Statement, claim
 from raftlab.verdict.inferences.logged_faults import kills_of
 from raftlab.verdict.parsers.node_events import has
 from raftlab.verdict.times import unix_s
@@ -18,13 +18,13 @@ WHY_IT_STEPPED_DOWN = {
 }
 
 
-def new_leader(scene: Scene) -> list[Claim]:
+def new_leader(scene: Scene) -> list[Statement]:
     """Tell the last election before the next fault."""
     changes = [told for told in scene.claims_of(scene.record.leader_changes) if told.ts < scene.next_fault]
     return [told for told in changes if not has(told.lines[0], events.SteppedDown)][-1:]
 
 
-def same_leader(scene: Scene) -> Iterator[Claim]:
+def same_leader(scene: Scene) -> Iterator[Statement]:
     """Say that the leader kept its role. No line shows that nothing changed, so this needs complete logs."""
     won, end, record = scene.leader, scene.chapter.end, scene.record
     if not won or scene.has_gaps or any(won.ts < later.ts <= end for later in record.elections):
@@ -34,23 +34,23 @@ def same_leader(scene: Scene) -> Iterator[Claim]:
     has_ended = any(isinstance(event, events.SteppedDown | events.NodeStarted | events.NodeStopped) for event in since)
     was_killed = any(node == won.node and won.ts < ts <= end for node, ts in kills_of(record.run))
     if not has_ended and not was_killed:
-        yield Claim(end, f"{won.node} remained the leader of term {won.term} throughout.", (won,))
+        yield Statement(end, f"{won.node} remained the leader of term {won.term} throughout.", (won,))
 
 
-def step_down(scene: Scene) -> Iterator[Claim]:
+def step_down(scene: Scene) -> Iterator[Statement]:
     for line in scene.of(events.SteppedDown):
         if scene.leader and line.term == scene.leader.term and (why := WHY_IT_STEPPED_DOWN.get(line.event.reason)):
             yield claim(f"The old leader {line.node} {why}, and stepped down at {clock(line.ts)}.", line)
 
 
-def old_leader_follows(scene: Scene) -> Iterator[Claim]:
+def old_leader_follows(scene: Scene) -> Iterator[Statement]:
     for line in scene.of(events.LeaderElected):
         if scene.leader and scene.leader.node == line.node != line.event.leader_id:
             learned = f"learned of term {line.term} at {clock(line.ts)}"
             yield claim(f"The old leader {line.node} {learned}, and followed {line.event.leader_id}.", line)
 
 
-def split_vote(scene: Scene) -> Iterator[Claim]:
+def split_vote(scene: Scene) -> Iterator[Statement]:
     """Tell a term in which none of several candidates got enough votes, and then the election that followed."""
     for won in [] if scene.has_gaps else scene.of(events.BecameLeader):
         term = won.term - 1
@@ -65,7 +65,7 @@ def split_vote(scene: Scene) -> Iterator[Claim]:
             yield claim(f"{won.node} won term {won.term}, {unix_s(won) - unix_s(rivals[0]):.1f} s later.", won)
 
 
-def beaten_rivals(scene: Scene) -> Iterator[Claim]:
+def beaten_rivals(scene: Scene) -> Iterator[Statement]:
     """Name the candidates of the last election, if there were several."""
     for won in scene.of(events.BecameLeader)[-1:]:
         rivals = [line for line in scene.of(events.BecameCandidate) if line.term == won.term]
@@ -73,7 +73,7 @@ def beaten_rivals(scene: Scene) -> Iterator[Claim]:
             yield claim(f"{listed(in_order(line.node for line in rivals))} competed for term {won.term}.", *rivals)
 
 
-def refused_candidate(scene: Scene) -> Iterator[Claim]:
+def refused_candidate(scene: Scene) -> Iterator[Statement]:
     """Say why a voter refused the request with which the situation's proof begins (§5.4.1)."""
     requests = {line.node: line for proof in scene.chapter.claims for line in proof.lines[:1]}
     for line in scene.of(events.VoteRefused):
@@ -89,7 +89,7 @@ def _lag(refusal: events.VoteRefused) -> str:
     return f"{longer}ends in an older term: {refusal.candidate_log_term}, not {refusal.last_log_term}"
 
 
-def futile_pre_votes(scene: Scene) -> Iterator[Claim]:
+def futile_pre_votes(scene: Scene) -> Iterator[Statement]:
     """Tell of a node that keeps timing out, but does not raise its term (thesis 9.6)."""
     for node in scene.nodes:
         requests = [line for line in scene.of(events.BecamePreCandidate) if line.node == node]

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from raft_zmq import events
 from raftlab.verdict.explaining.answers.scene import Scene
-from raftlab.verdict.explaining.episodes.episode import Claim, as_logged, claim
+from raftlab.verdict.explaining.episodes.episode import Statement, as_logged, claim
 from raftlab.verdict.explaining.episodes.restarts import how_it_ended
 from raftlab.verdict.explaining.episodes.writes import last_agreement
 from raftlab.verdict.facts import Note
@@ -12,7 +12,7 @@ from raftlab.verdict.parsers.node_events import Line
 from raftlab.verdict.words import clock, entry, in_order, listed
 
 
-def deletion(scene: Scene) -> Iterator[Claim]:
+def deletion(scene: Scene) -> Iterator[Statement]:
     """Tell the first deletion of entries, and that it was safe if the logs prove it.
 
     If another entry is committed at the first index, neither the deleted one nor any after it ever was (§5.3). Only a
@@ -31,7 +31,7 @@ def deletion(scene: Scene) -> Iterator[Claim]:
             yield as_logged(line)
 
 
-def inherited_entries(scene: Scene) -> Iterator[Claim]:
+def inherited_entries(scene: Scene) -> Iterator[Statement]:
     """Tell how a new leader committed the entries of earlier terms (§5.4.2).
 
     Only simulated nodes log each advance of their commit index, which shows that there was no earlier one.
@@ -48,7 +48,7 @@ def inherited_entries(scene: Scene) -> Iterator[Claim]:
             inherited = f"{won.node} won term {won.term}, and inherited {old}, not yet known to be committed."
             log = f"had a log up to {entry(last, won.event.last_log_term)}, and the commit index {known}"
             notes = (Note(won.ts, won.node, log),)
-            yield Claim(won.ts, inherited, (won,), notes, logs_until=_applied_by_majority_ts(scene, own))
+            yield Statement(won.ts, inherited, (won,), notes, logs_until=_applied_by_majority_ts(scene, own))
             yield claim(f"It committed {old} {how} entry {last + 1}, the first of its own term.", own)
 
 
@@ -67,7 +67,7 @@ def _entries(first: int, last: int) -> str:
     return f"entry {first}" if first == last else f"entries {first} to {last}"
 
 
-def restart(scene: Scene) -> Iterator[Claim]:
+def restart(scene: Scene) -> Iterator[Statement]:
     """Say where the logs of the restarted nodes ended."""
     starts = {line.node: line for line in scene.of_its_nodes(events.NodeStarted) if line.event.last_log_index}
     if nodes := in_order(starts):
@@ -77,29 +77,29 @@ def restart(scene: Scene) -> Iterator[Claim]:
         yield claim(f"{listed(nodes)} restarted with {logs}, up to {until}.", *starts.values())
 
 
-def error_exit(scene: Scene) -> list[Claim]:
+def error_exit(scene: Scene) -> list[Statement]:
     stops = [line for line in scene.of(events.NodeStopped) if not line.event.reason.startswith("SIG")]
     return [claim(f"{line.node} {how_it_ended(line)}.", line) for line in stops[:1]]
 
 
-def snapshot_taken(scene: Scene) -> list[Claim]:
+def snapshot_taken(scene: Scene) -> list[Statement]:
     return [as_logged(line) for line in scene.of_its_nodes(events.SnapshotTaken)[:1]]
 
 
-def snapshot_installed(scene: Scene) -> Iterator[Claim]:
+def snapshot_installed(scene: Scene) -> Iterator[Statement]:
     for line in scene.of_its_nodes(events.SnapshotInstalled)[:1]:
         yield claim(f"{line.node} caught up to entry {line.event.index} by installing the leader's snapshot.", line)
 
 
-def agreement(scene: Scene) -> Iterator[Claim]:
+def agreement(scene: Scene) -> Iterator[Statement]:
     return last_agreement(scene.record.run)
 
 
-def member_changes(scene: Scene) -> list[Claim]:
+def member_changes(scene: Scene) -> list[Statement]:
     return scene.claims_of(scene.record.member_changes)
 
 
-def missed_member_change(scene: Scene) -> Iterator[Claim]:
+def missed_member_change(scene: Scene) -> Iterator[Statement]:
     """Tell the last change of members during a fault, and when the fault's node learned of it."""
     for change in member_changes(scene)[-1:]:
         for line in scene.of_its_nodes(events.MembershipChanged):

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 
 from raft_zmq.events import BecameLeader, Event
-from raftlab.verdict.explaining.episodes.episode import Claim, Episode
+from raftlab.verdict.explaining.episodes.episode import Episode, Statement
 from raftlab.verdict.explaining.episodes.leaders import leader_changes
 from raftlab.verdict.explaining.episodes.members import member_changes
 from raftlab.verdict.explaining.fault_words import faults_of
@@ -14,7 +14,7 @@ from raftlab.verdict.times import to_unix_s, to_utc
 from raftlab.verdict.verdict import Verdict
 
 
-class Record:
+class CheckedRun:
     """A checked run, with what all its scenes need."""
 
     def __init__(self, run: Run, verdict: Verdict) -> None:
@@ -40,7 +40,7 @@ class Scene:
     Once an experiment's next fault has begun, only the nodes of the chapter's own fault still belong to it.
     """
 
-    def __init__(self, record: Record, chapter: Chapter) -> None:
+    def __init__(self, record: CheckedRun, chapter: Chapter) -> None:
         self.record = record
         self.chapter = chapter
         self.leader = next((won for won in reversed(record.elections) if won.ts < chapter.begin), None)
@@ -61,7 +61,7 @@ class Scene:
     def of_its_nodes[E: Event](self, kind: type[E]) -> list[Line[E]]:
         return [line for line in self.of(kind) if line.node in self.nodes]
 
-    def claims_of(self, episodes: Iterable[Episode]) -> list[Claim]:
+    def claims_of(self, episodes: Iterable[Episode]) -> list[Statement]:
         return [told for found in episodes for told in found.claims if self._includes(told.lines[0])]
 
     def _includes(self, line: Line[Event]) -> bool:

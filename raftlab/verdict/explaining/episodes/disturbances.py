@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from raft_zmq import events
 from raftlab.base.actions import action_named
-from raftlab.verdict.explaining.episodes.episode import Claim, Episode, as_logged, claim, episode
+from raftlab.verdict.explaining.episodes.episode import Episode, Statement, as_logged, claim, episode
 from raftlab.verdict.explaining.fault_words import describe, fault_label
 from raftlab.verdict.facts import NodeLog, Run
 from raftlab.verdict.inferences.configurations import configurations, members_of
@@ -39,7 +39,7 @@ def injected_faults(run: Run) -> Iterator[Episode]:
         alike = (line for line in requests if line.node in fault.nodes and line.event.kind == fault.action)
         lines = tuple(line for line in alike if abs(unix_s(line) - to_unix_s(fault.ts)) < REQUEST_S)
         if lines and not action_named(fault.action).ends_process:
-            told = episode(capitalized(fault_label(fault)), "", [Claim(fault.ts, describe(fault), lines)])
+            told = episode(capitalized(fault_label(fault)), "", [Statement(fault.ts, describe(fault), lines)])
             yield told._replace(end=max(told.end, fault.end_ts))
 
 

@@ -10,7 +10,7 @@ from raftlab.verdict.parsers.node_events import Line
 from raftlab.verdict.words import clock
 
 
-class Claim(NamedTuple):
+class Statement(NamedTuple):
     """A sentence about the moment `ts`, and the log lines and notes that prove it."""
 
     ts: str
@@ -30,20 +30,20 @@ class Episode(NamedTuple):
     duty: str
     begin: str
     end: str
-    claims: tuple[Claim, ...]
+    claims: tuple[Statement, ...]
     is_requested: bool = False
 
 
-def claim(text: str, line: Line[Event], *others: Line[Event] | None) -> Claim:
+def claim(text: str, line: Line[Event], *others: Line[Event] | None) -> Statement:
     """A claim about the moment of `line`."""
-    return Claim(line.ts, text, (line, *filter(None, others)))
+    return Statement(line.ts, text, (line, *filter(None, others)))
 
 
-def as_logged(line: Line[Event]) -> Claim:
+def as_logged(line: Line[Event]) -> Statement:
     return claim(f"At {clock(line.ts)}, {line.node} {sentence(line.raw).removesuffix('.')}.", line)
 
 
-def episode(title: str, duty: str, claims: Iterable[Claim]) -> Episode:
+def episode(title: str, duty: str, claims: Iterable[Statement]) -> Episode:
     """An episode that lasts from the first line of its claims to the last."""
     told = tuple(sorted(claims, key=lambda each: each.ts))
     times = [line.ts for each in told for line in each.lines]

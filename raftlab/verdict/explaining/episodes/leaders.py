@@ -15,7 +15,7 @@ from raft_zmq.events import (
     TransferStarted,
     VoteRefused,
 )
-from raftlab.verdict.explaining.episodes.episode import Claim, Episode, claim, episode, joined
+from raftlab.verdict.explaining.episodes.episode import Episode, Statement, claim, episode, joined
 from raftlab.verdict.facts import Run
 from raftlab.verdict.parsers.node_events import Line, has
 from raftlab.verdict.words import clock, listed
@@ -77,7 +77,7 @@ def _first_timeout(lines: Lines, node: str) -> Line[Event] | None:
     return series[-1] if series else None
 
 
-def _handover(candidacy: Line[BecameCandidate], won: Line[BecameLeader], before: Lines) -> Claim:
+def _handover(candidacy: Line[BecameCandidate], won: Line[BecameLeader], before: Lines) -> Statement:
     transfers = [line for line in _of(before, TransferStarted) if line.event.target == won.node]
     result = f"handed over to {won.node}, which won term {won.term} at {clock(won.ts)}."
     if not transfers:

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 from raft_zmq.events import MembershipChanged
-from raftlab.verdict.explaining.episodes.episode import Claim, Episode, claim, episode
+from raftlab.verdict.explaining.episodes.episode import Episode, Statement, claim, episode
 from raftlab.verdict.facts import Run
 from raftlab.verdict.inferences.configurations import configurations, members_of
 from raftlab.verdict.parsers.node_events import Line
@@ -44,7 +44,7 @@ def _title(steps: Sequence[Configuration]) -> str:
     return "Change of members" if before == after else f"From {before} to {counted(after, 'voter')}"
 
 
-def _step(old: Configuration, new: Configuration) -> Claim:
+def _step(old: Configuration, new: Configuration) -> Statement:
     differences = ", and ".join(_differences(old.event, new.event))
     return claim(f"At {clock(new.ts)}, {differences} (entry {new.event.index}).", new)
 

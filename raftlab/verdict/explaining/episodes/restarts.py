@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from raft_zmq.events import Event, FaultInjected, NodeStarted, NodeStopped
 from raftlab.base.actions import action_named
-from raftlab.verdict.explaining.episodes.episode import Claim, Episode, claim, episode
+from raftlab.verdict.explaining.episodes.episode import Episode, Statement, claim, episode
 from raftlab.verdict.facts import Run
 from raftlab.verdict.inferences.configurations import configurations
 from raftlab.verdict.inferences.downtimes import Downtime, downtimes
@@ -61,7 +61,7 @@ def _title(group: Sequence[Downtime], voters: set[str]) -> str:
 
 def _without_majority(
     group: Sequence[Downtime], gone: set[str], voters_at: Callable[[str], set[str]]
-) -> Iterator[Claim]:
+) -> Iterator[Statement]:
     """The times in which the logs prove that at least half of the voters were down."""
     changes: list[tuple[Line[Event], str]] = []  # each with the node that stops or starts
     for downtime in group:
@@ -82,13 +82,13 @@ def _without_majority(
             since = None
 
 
-def _claims(downtime: Downtime) -> list[Claim]:
+def _claims(downtime: Downtime) -> list[Statement]:
     ended = _end(downtime)
     returned = _return(downtime, downtime.start, ended) if downtime.start else None
     return [told for told in (ended, returned) if told]
 
 
-def _end(downtime: Downtime) -> Claim | None:
+def _end(downtime: Downtime) -> Statement | None:
     node = downtime.node
     if downtime.exit:
         return claim(f"{node} {how_it_ended(downtime.exit)}.", downtime.exit)
@@ -113,7 +113,7 @@ def how_it_ended(line: Line[Event]) -> str:
             return f"stopped at {clock(line.ts)}"
 
 
-def _return(downtime: Downtime, start: Line[NodeStarted], ended: Claim | None) -> Claim:
+def _return(downtime: Downtime, start: Line[NodeStarted], ended: Statement | None) -> Statement:
     """Describe when a node started again, and with which entries.
 
     If its log has a gap, the downtime is left out, because the node may have run and stopped any number of times.

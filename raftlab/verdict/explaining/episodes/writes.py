@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 
 from raft_zmq.events import Applied, Event, LeaderElected, NodeStarted, WriteCommitted
-from raftlab.verdict.explaining.episodes.episode import Claim, Episode, claim, episode
+from raftlab.verdict.explaining.episodes.episode import Episode, Statement, claim, episode
 from raftlab.verdict.facts import Run
 from raftlab.verdict.inferences.configurations import configurations
 from raftlab.verdict.parsers.node_events import Line, has
@@ -33,18 +33,18 @@ def recorded_writes(run: Run) -> Episode | None:
     when = f"From {clock(begin)} to {clock(end)}" if has_same_clock else "At a time that is only estimated here"
     requests = f"{when}, the test client sent {counted(len(operations), 'request')}"
     acknowledged = sum(operation.is_write and operation.result == "ok" for operation in operations)
-    claims = [Claim(begin, f"{requests}, and the cluster acknowledged {counted(acknowledged, 'write')}.", ())]
+    claims = [Statement(begin, f"{requests}, and the cluster acknowledged {counted(acknowledged, 'write')}.", ())]
 
     leaders = [line for line in run.of(LeaderElected) if has_same_clock and line.ts <= begin]
     if latest := max(leaders, key=lambda line: line.term, default=None):
-        claims.append(Claim(begin, f"At the start, {latest.event.leader_id} led term {latest.term}.", ()))
+        claims.append(Statement(begin, f"At the start, {latest.event.leader_id} led term {latest.term}.", ()))
 
     later = [line for line in run.of(Applied) if line.ts >= end and line.event.index >= acknowledged]
     claims += _agreement(later, "Afterward, {} had applied the same entries up to {}.")
     return Episode("The client's writes", DUTY, begin, end, tuple(claims))
 
 
-def last_agreement(run: Run) -> Iterator[Claim]:
+def last_agreement(run: Run) -> Iterator[Statement]:
     """Yield a claim that the nodes agree up to the last entry that all have applied, if their digests show it."""
     highest = [max((line.event.index for line in log.events if has(line, Applied)), default=0) for log in run.logs]
     index = min(highest, default=0)
@@ -52,7 +52,7 @@ def last_agreement(run: Run) -> Iterator[Claim]:
     return _agreement(lines, "{} applied the same entries in the same order, as their digests at entry {} show.")
 
 
-def _agreement(lines: Sequence[Line[Applied]], wording: str) -> Iterator[Claim]:
+def _agreement(lines: Sequence[Line[Applied]], wording: str) -> Iterator[Statement]:
     """The first entry for which several nodes logged the same digest, if there is one."""
     by_digest: dict[tuple[int, str], dict[str, Line[Applied]]] = defaultdict(dict)
     for line in lines:

@@ -10,7 +10,7 @@ import msgspec
 from playwright.sync_api import Browser, Locator, expect
 from playwright.sync_api import Page as Tab
 
-from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.plan import PlaygroundPlan
 from raftlab.browser.playground.recording import Playground
 from tests.support.browser import watch
 from tests.support.waiting import wait_until
@@ -136,7 +136,7 @@ class Page:
         arguments = msgspec.json.encode([method, *values]).decode()
         return self.evaluate(f"{MAIN}.then(({{simulation}}) => simulation.python.call(...{arguments}))")
 
-    def open(self, plan: Plan, until_s: float) -> None:
+    def open(self, plan: PlaygroundPlan, until_s: float) -> None:
         """Open the link to a run."""
         run = base64.urlsafe_b64encode(msgspec.json.encode({**msgspec.to_builtins(plan), "until_s": until_s}))
         self.follow(f"run={run.decode().rstrip('=')}")
@@ -195,7 +195,7 @@ def is_hint(problem: str) -> bool:
     return "was preloaded using link preload but not used within a few seconds" in problem
 
 
-def native(plan: Plan, until_s: float) -> Playground:
+def native(plan: PlaygroundPlan, until_s: float) -> Playground:
     """The same run without a browser."""
     playground = Playground(plan)
     playground.advance(until_s)

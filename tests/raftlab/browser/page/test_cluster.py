@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftlab.browser.playground.plan import Action, Plan
+from raftlab.browser.playground.plan import PlaygroundPlan, VisitorAction
 from tests.raftlab.browser.page.page import MAIN, Page, native
 from tests.support.sampling import sweep
 
@@ -16,12 +16,14 @@ new MutationObserver(([{ target }]) => heard.push({ text: target.textContent, at
 
 @pytest.mark.parametrize("seed", sweep(range(10), 0))
 def test_runs_are_those_of_the_simulator(page: Page, seed: int) -> None:
-    plan = Plan(seed=seed, clients=2, actions=(Action(0.7, "cut", ("n1",)), Action(1.0, "heal")))
+    plan = PlaygroundPlan(
+        seed=seed, clients=2, actions=(VisitorAction(0.7, "cut", ("n1",)), VisitorAction(1.0, "heal"))
+    )
     page.open(plan, 1.5)  # which compares the run with that of the simulator
 
 
 def test_shared_run_is_repeated(page: Page) -> None:
-    page.open(Plan(), 0.9)
+    page.open(PlaygroundPlan(), 0.9)
     page.click(".server.leader")
     page.press("[data-action=cut]")
     page.shows("#story", "reaches only 1 of 5 servers")
@@ -37,7 +39,7 @@ def test_shared_run_is_repeated(page: Page) -> None:
 
 
 def test_leader_is_cut_off_after_a_follower(page: Page) -> None:
-    page.open(Plan(), 0.95)
+    page.open(PlaygroundPlan(), 0.95)
     page.click(".server.follower")
     page.click("[data-action=cut]")
     page.wait("document.querySelectorAll('.link.cut').length === 4")
@@ -49,7 +51,7 @@ def test_leader_is_cut_off_after_a_follower(page: Page) -> None:
 
 
 def test_stale_leader_differs_from_the_current_one(page: Page) -> None:
-    page.open(Plan(actions=(Action(0.9, "cut", ("n5",)), Action(2.0, "kill", ("n2",)))), 2.05)
+    page.open(PlaygroundPlan(actions=(VisitorAction(0.9, "cut", ("n5",)), VisitorAction(2.0, "kill", ("n2",)))), 2.05)
     for at_s, leader, stale in ((1.0, "n5", ""), (1.99, "n2", "n5"), (2.05, "", "n5")):
         page.go_to(at_s)
         assert (page.text(".server.leader .name"), page.text(".server.stale_leader .name")) == (leader, stale)
@@ -57,7 +59,7 @@ def test_stale_leader_differs_from_the_current_one(page: Page) -> None:
 
 
 def test_link_is_cut_with_the_keyboard(page: Page) -> None:
-    page.open(Plan(), 0.9)
+    page.open(PlaygroundPlan(), 0.9)
     page.evaluate("document.querySelector('.server').focus()")
     page.tab.keyboard.press("Enter")
     page.wait_for(".server.selected")
@@ -68,18 +70,22 @@ def test_link_is_cut_with_the_keyboard(page: Page) -> None:
 
 @pytest.mark.parametrize("run", ["eyJzZWVkIjo", "eyJzZWVkIjoieCJ9"], ids=["cut", "wrong seed"])
 def test_damaged_link_starts_another_run(page: Page, run: str) -> None:
-    page.open(Plan(servers=3), 0.2)
+    page.open(PlaygroundPlan(servers=3), 0.2)
     page.follow(f"run={run}")
     page.shows("#notice", "is damaged")
-    assert page.python("digest") == native(Plan(), 0.9).digest()
+    assert page.python("digest") == native(PlaygroundPlan(), 0.9).digest()
 
 
 @pytest.mark.nightly
 def test_screen_reader_hears_of_a_commit(page: Page) -> None:
     """Also of one that the page no longer lists at the end of the pause between two sentences."""
     page.evaluate(LISTEN)
-    actions = Action(0.9, "write", ("n5",)), Action(1.1, "kill", ("n5",)), Action(1.2, "kill", ("n1",))
-    page.open(Plan(actions=(*actions, Action(1.3, "start", ("n1",)))), 1.3)
+    actions = (
+        VisitorAction(0.9, "write", ("n5",)),
+        VisitorAction(1.1, "kill", ("n5",)),
+        VisitorAction(1.2, "kill", ("n1",)),
+    )
+    page.open(PlaygroundPlan(actions=(*actions, VisitorAction(1.3, "start", ("n1",)))), 1.3)
     page.go_to(0.91)
     assert page.evaluate(LAST_ENTRY) == "term 1, not known to be committed w1"
     page.go_to(1.09)
@@ -107,7 +113,7 @@ def test_injected_bug_is_explained(page: Page) -> None:
 
 
 def test_violation_card_says_what_happened_and_fails_the_experiment(page: Page) -> None:
-    page.open(Plan(), 0.9)
+    page.open(PlaygroundPlan(), 0.9)
     page.inject("replies_before_the_sync")
     page.shows("#violation", "n2 acknowledged entry 1, but its synced log ends at entry 0")
     page.choose("#experiment", "leader-isolated")
@@ -117,7 +123,7 @@ def test_violation_card_says_what_happened_and_fails_the_experiment(page: Page) 
 
 
 def test_selected_leader_shows_its_vote_and_indexes(page: Page) -> None:
-    page.open(Plan(), 0.95)
+    page.open(PlaygroundPlan(), 0.95)
     page.click(".server.leader")
     page.shows("#server", "n5 voted for n5 in term 1. Its commit index is 1.")
     assert page.text("#server table") == "n1n2n3n4" + "nextIndex2222" + "matchIndex1111"
@@ -127,15 +133,15 @@ def test_selected_leader_shows_its_vote_and_indexes(page: Page) -> None:
 
 
 def test_own_actions_stay_in_the_list_of_events(page: Page) -> None:
-    kills = (Action(1.0, "kill", (name,)) for name in ("n3", "n4", "n5"))
-    page.open(Plan(actions=tuple(kills)), 6.0)  # the other two start one election after another
+    kills = (VisitorAction(1.0, "kill", (name,)) for name in ("n3", "n4", "n5"))
+    page.open(PlaygroundPlan(actions=tuple(kills)), 6.0)  # the other two start one election after another
     names = page.evaluate("[...document.querySelectorAll('#events li')].map((line) => line.className)")
     assert "did" not in names[:7]
     assert names[7:] == ["did"] * 3
 
 
 def test_double_click_counts_once_except_on_buttons_that_step(page: Page) -> None:
-    page.open(Plan(), 0.95)
+    page.open(PlaygroundPlan(), 0.95)
     page.double_click(".server.leader")
     for action in ("cut", "slow_disk", "kill"):
         page.double_click(f"[data-action={action}]")
@@ -146,7 +152,7 @@ def test_double_click_counts_once_except_on_buttons_that_step(page: Page) -> Non
     page.double_click("[data-bug]")
     assert page.text("[data-bug][aria-pressed=true]")
 
-    page.open(Plan(), 0.95)
+    page.open(PlaygroundPlan(), 0.95)
     page.double_click("#back")
     clock = page.text("#clock")
     page.go_to(0.95)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.plan import PlaygroundPlan
 from raftlab.browser.playground.situations import COURSE, FourthServer
 from tests.raftlab.browser.page.page import Page
 from tests.support.sampling import nightly
@@ -64,14 +64,14 @@ def test_task_shows_what_it_asks(page: Page, number: int, asked: str, later_s: f
 
 def test_task_removes_the_planted_bug(page: Page) -> None:
     """Otherwise, "New run" would plant it again."""
-    page.open(Plan(bug="votes_twice"), 0.1)
+    page.open(PlaygroundPlan(bug="votes_twice"), 0.1)
     page.follow("task=2")
     assert page.evaluate("document.querySelectorAll('[data-bug][aria-pressed=true]').length") == 0
 
 
 def test_address_of_a_task_opens_it(page: Page) -> None:
     number = 1 + COURSE.index(FourthServer)
-    page.open(Plan(), 0.9)
+    page.open(PlaygroundPlan(), 0.9)
     page.evaluate(f"location.hash = '#task={number}'")
     page.shows("#course h2", "A fourth server has joined")
     page.wait("document.querySelectorAll('.server').length === 4")
@@ -130,7 +130,7 @@ def test_answer_is_played_once(page: Page) -> None:
 
 
 def test_task_that_arrives_after_the_visitor_has_left_is_not_asked(page: Page) -> None:
-    page.open(Plan(), 0.9)
+    page.open(PlaygroundPlan(), 0.9)
     page.evaluate("['course', 'cluster'].forEach((tab) => document.querySelector(`[data-tab=${tab}]`).click())")
     page.settle()
     assert page.text("#course") == ""

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.plan import PlaygroundPlan
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.limits import PRINTED_LINES_MAX
 from tests.raftlab.browser.page.page import Page
@@ -175,7 +175,7 @@ def test_shared_run_has_the_built_in_raft(page: Page) -> None:
     page.write(SOLUTION.read_text())
     page.click("#run-own")
     page.shows("#notice", "n1 runs your Raft")
-    page.open(Plan(), 1.0)
+    page.open(PlaygroundPlan(), 1.0)
 
 
 @pytest.mark.nightly

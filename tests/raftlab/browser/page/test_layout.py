@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.plan import PlaygroundPlan
 from tests.raftlab.browser.page.page import HEIGHT, WIDTH, Page
 from tests.support.sampling import sweep
 
@@ -38,7 +38,7 @@ def hidden(page: Page, sizes: tuple[tuple[int, int], ...], *selectors: str) -> l
 
 
 def test_everything_is_in_one_view(reader: Page) -> None:
-    reader.open(Plan(), 0.95)
+    reader.open(PlaygroundPlan(), 0.95)
     reader.click(".server.follower")  # it has the most buttons
     assert hidden(reader, LAPTOPS, *TOGETHER, "[data-bug]") == []
     reader.inject("votes_twice")
@@ -61,7 +61,7 @@ def test_term_and_role_are_readable_on_a_projector(reader: Page) -> None:
 
 
 def test_phone_shows_the_selected_log_below_the_drawing(reader: Page) -> None:
-    reader.open(Plan(), 0.95)
+    reader.open(PlaygroundPlan(), 0.95)
     reader.click(".server.follower")
     assert hidden(reader, ((390, 844),), "#drawing", "#logs tr.selected th") == []
     assert reader.evaluate("document.querySelector('#drawing').offsetWidth") >= 360
@@ -78,7 +78,7 @@ def test_controls_stay_in_place_when_their_labels_change(reader: Page, size: tup
             assert reader.evaluate(PLACES % row)[: len(before)] == before, selector
 
     reader.resize(*size)
-    reader.open(Plan(), 0.95)
+    reader.open(PlaygroundPlan(), 0.95)
     stay_in_place("#controls", "#play", "#play")
     stay_in_place("#actions", "[data-action=lose_messages]")
     reader.click(".server.leader")
@@ -89,7 +89,7 @@ def test_controls_stay_in_place_when_their_labels_change(reader: Page, size: tup
 
 
 def test_phone_plays_a_bug_in_view(reader: Page) -> None:
-    reader.open(Plan(), 0.95)
+    reader.open(PlaygroundPlan(), 0.95)
     assert hidden(reader, ((390, 844),), "#drawing") == []
     reader.evaluate("document.querySelector('#bugs').scrollIntoView()")
     assert not reader.is_in_view("#drawing")
@@ -100,7 +100,7 @@ def test_phone_plays_a_bug_in_view(reader: Page) -> None:
 
 
 def test_selection_and_faults_look_unlike_the_timer_and_the_player(page: Page) -> None:
-    page.open(Plan(), 0.95)
+    page.open(PlaygroundPlan(), 0.95)
     page.click(".server.follower")
     page.shows("#actions", "Suspend")
     assert "Pause" not in page.text("#actions")

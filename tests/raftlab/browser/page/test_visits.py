@@ -3,7 +3,7 @@
 import pytest
 
 from raftlab.browser.choices import FIRST, TITLES
-from raftlab.browser.playground.plan import Plan
+from raftlab.browser.playground.plan import PlaygroundPlan
 from tests.raftlab.browser.page.page import EDITOR, Page
 from tests.raftlab.browser.page.server import FOLDERS, python_held_back
 
@@ -63,7 +63,7 @@ def test_courses_on_one_host_have_their_own_text(page: Page) -> None:
 
 
 def test_back_button_returns_to_the_last_tab(page: Page) -> None:
-    page.open(Plan(), 0.95)
+    page.open(PlaygroundPlan(), 0.95)
     page.click("[data-tab=course]")
     page.click("[data-tab=own]")
     page.evaluate("history.back()")
@@ -98,7 +98,7 @@ def test_result_of_other_code_is_marked_as_outdated(page: Page) -> None:
 @pytest.mark.nightly
 def test_shared_run_begins_with_a_picture_of_its_own(page: Page) -> None:
     """Before Python has loaded: four servers, and no leader."""
-    page.open(Plan(servers=4), 0.2)
+    page.open(PlaygroundPlan(servers=4), 0.2)
     with python_held_back():
         page.reload()
         page.shows("#story", "Someone shared this run with you")
@@ -109,7 +109,7 @@ def test_shared_run_begins_with_a_picture_of_its_own(page: Page) -> None:
 
 
 def test_own_actions_stand_beside_their_effects(page: Page) -> None:
-    page.open(Plan(), 0.95)
+    page.open(PlaygroundPlan(), 0.95)
     page.click(".server.leader")
     page.click("[data-action=write]")
     page.shows("#events", "received a write from a client")
@@ -120,7 +120,7 @@ def test_own_actions_stand_beside_their_effects(page: Page) -> None:
 
 
 def test_experiment_begins_with_its_fault_and_ends_with_a_verdict(page: Page) -> None:
-    page.open(Plan(), 0.95)
+    page.open(PlaygroundPlan(), 0.95)
     page.wait_for("#experiment optgroup")
     titles = page.evaluate("[...document.querySelector('#experiment optgroup').children].map(({text}) => text)")
     assert titles == list(TITLES.values())[:FIRST]

@@ -6,7 +6,7 @@ import pytest
 
 from raft_zmq.errors import RaftLabError
 from raftlab.clusters.backups.conversion import convert
-from raftlab.clusters.backups.online import Nodes, back_up
+from raftlab.clusters.backups.online import OnlineNodes, back_up
 from raftlab.clusters.backups.volumes import new_archive
 from tests.raftlab.clusters.backups.node_data import write_node
 
@@ -30,7 +30,7 @@ def pod(tmp_path):
 
 @pytest.fixture
 def nodes(pod):
-    return Nodes([DEAD_POD, ["sh", "-c", RAFTCTL, str(pod)], DEAD_POD], timeout_s=60)
+    return OnlineNodes([DEAD_POD, ["sh", "-c", RAFTCTL, str(pod)], DEAD_POD], timeout_s=60)
 
 
 def test_backup_comes_through_the_first_pod_that_responds(pod, nodes, tmp_path):
@@ -61,4 +61,4 @@ def test_failed_download_shows_its_error_and_leaves_no_file(pod, nodes, tmp_path
 @pytest.mark.parametrize(("pods", "problem"), [([], "The release has no pods"), ([DEAD_POD], "container not found")])
 def test_silent_cluster_gives_no_backup(pods, problem, tmp_path):
     with pytest.raises(RaftLabError, match=f"No node responded: {problem}"):
-        back_up(Nodes(pods, timeout_s=60), tmp_path / "saved")
+        back_up(OnlineNodes(pods, timeout_s=60), tmp_path / "saved")

@@ -85,7 +85,7 @@ class Lab:
 def lab(tmp_path, kubectl, monkeypatch):
     lab = Lab(tmp_path, kubectl)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
-    monkeypatch.setattr(online.Nodes, "download", lambda _, file: file.touch())
+    monkeypatch.setattr(online.OnlineNodes, "download", lambda _, file: file.touch())
     return lab
 
 

@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from raft_zmq.errors import SettingsError
 from raftlab.clusters.log_command import columns, command
 from raftlab.clusters.log_command.command import log
-from raftlab.clusters.log_command.selection import Selection
+from raftlab.clusters.log_command.selection import EventFilter
 from tests.support.kubectl import FORBIDDEN, Exit, chart_nodes, node_pod
 
 FILTERS = Path(__file__).parents[4] / "roles/validate/filter_plugins/validate_filters.py"
@@ -116,8 +116,8 @@ def test_options_select_events(run, options, selected):
 def test_key_is_found_in_every_kind_of_write(logged):
     events = [line("n1", 1, "write_applied", command=logged)]
 
-    assert list(Selection(key="a").of(events)) == events
-    assert list(Selection(key="1").of(events)) == []
+    assert list(EventFilter(key="a").of(events)) == events
+    assert list(EventFilter(key="1").of(events)) == []
 
 
 @pytest.mark.parametrize("form", ["put {}=x=y", "append {}+=1", "incr {} by -1", "delete {}", "transact b, {}, c"])
@@ -127,11 +127,11 @@ def test_key_is_found_in_every_kind_of_write(logged):
 def test_key_may_contain_any_character(form, key, logged):
     events = [line("n1", 1, "write_applied", command=form.format(logged))]
 
-    assert list(Selection(key=key).of(events)) == events
+    assert list(EventFilter(key=key).of(events)) == events
 
 
 def test_part_of_a_key_selects_nothing():
-    assert not list(Selection(key="Doe").of([line("n1", 1, "write_applied", command="put Doe, J=1")]))
+    assert not list(EventFilter(key="Doe").of([line("n1", 1, "write_applied", command="put Doe, J=1")]))
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ import pytest
 
 from raftlab.base import rules
 from raftlab.experiments.fault_scenario import phases, proofs, situations
-from raftlab.experiments.fault_scenario.driver import Driver, MissedError
+from raftlab.experiments.fault_scenario.driver import MissedError, ScenarioDriver
 from raftlab.experiments.fault_scenario.run import SLOWDOWNS, plan, run_phases
 from raftlab.experiments.fault_scenario.watch import last_error
 from raftlab.experiments.our_nodes.raft_nodes import NodeFaults
@@ -80,7 +80,7 @@ def test_manual_lists_each_situation_with_its_checks():
         assert row.endswith(f"| {', '.join(rule.title for rule in situation.tests)} |")
 
 
-class HealthyDriver(Driver):
+class HealthyDriver(ScenarioDriver):
     def __init__(self):
         super().__init__(SimpleNamespace(control=None, node_ids=list, now_s=float, active=[]), FaultScenario(), print)
         self.log_reads = 0
@@ -126,7 +126,7 @@ def test_healing_a_partition_leaves_the_links_of_another_cut():
     control = SimpleNamespace(statuses=lambda: nodes, fault=lambda node, _, peers, **__: requests.append((node, peers)))
     injector = NodeFaults(control, add_node=None)
     step = Step(action="partition", until="failover")
-    first, second = (targets.Fault(step, (node,), targets.links(step, [node], nodes)) for node in nodes[:2])
+    first, second = (targets.TargetedFault(step, (node,), targets.links(step, [node], nodes)) for node in nodes[:2])
     injector.begin(first)
     injector.begin(second)
 

@@ -9,7 +9,7 @@ import pytest
 
 from raftlab.base import rules
 from raftlab.experiments.fault_scenario import run
-from raftlab.experiments.fault_scenario.watch import BrokenError, Watch
+from raftlab.experiments.fault_scenario.watch import BrokenError, LogWatch
 from raftlab.verdict.check import check_run
 from raftlab.verdict.facts import SITUATIONS_FILE, FaultScenario, Run
 from tests.raftlab.verdict.logged import applies, event, follows, leads, log, started
@@ -31,7 +31,7 @@ def watching(logs, earlier_pod=()):
         now_s=lambda: 10.0,
     )
     scenario = FaultScenario()
-    watch = Watch(cluster, scenario)
+    watch = LogWatch(cluster, scenario)
     watch.begin()
     return watch, scenario
 

@@ -10,7 +10,7 @@ from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import AppendEntries, Entry, EntryKind, HardState, InstallSnapshot, VoteReply, VoteRequest
 from raftlab.learning.lessons.solo import ME
 from raftlab.simulation.core import invariants
-from raftlab.simulation.core.disk import Log
+from raftlab.simulation.core.disk import SyncedLog
 from raftlab.simulation.core.invariants import LEADER, Seen, View
 
 
@@ -128,7 +128,7 @@ class History:
 
     def _check_log(self, term, terms):
         leader, seen = self._leader(term), self._seen
-        log = Log()
+        log = SyncedLog()
         log.entries = [_entry(index, each) for index, each in enumerate(terms, 1)]
         view = _leader_view(leader, term, len(terms), self._commits[term])
 

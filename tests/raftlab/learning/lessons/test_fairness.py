@@ -8,7 +8,7 @@ from click.testing import CliRunner
 from raftlab.cli.grade import grade
 from raftlab.learning.lessons import run_page
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
-from raftlab.learning.lessons.lab import Lab, Scenario
+from raftlab.learning.lessons.lab import Lab, LessonScenario
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.runtime.load import load
 from raftlab.learning.safety.run import run_tests
@@ -73,7 +73,7 @@ def test_follower_may_truncate_back_to_its_commit_index(changed, snapshot_entrie
         cluster.restart(old)
         cluster.one(2)
 
-    result = examine(changed(*EAGER), LESSONS[5], Scenario("Truncate", "rule", "", run, brief=True))
+    result = examine(changed(*EAGER), LESSONS[5], LessonScenario("Truncate", "rule", "", run, brief=True))
     assert (result.failure, result.not_applicable) == (None, "")
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from raftlab.classroom.similarity import runs_of, similar
 from raftlab.learning.lessons.child import in_child
-from raftlab.learning.lessons.explain import Failure, Result
+from raftlab.learning.lessons.explain import Failure, ScenarioResult
 from raftlab.learning.lessons.grade import LESSONS, SEEDS, examine, run_all
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.syllabus import Course
@@ -49,7 +49,7 @@ def test_never_committing_is_worse_than_an_unsafe_edge_case(tmp_path):
 
 def test_every_failed_rule_is_explained(capsys):
     results = [
-        Result(lesson=1, scenario=name, failure=Failure(problem=f"problem of {name}", rule=name, hint=""))
+        ScenarioResult(lesson=1, scenario=name, failure=Failure(problem=f"problem of {name}", rule=name, hint=""))
         for name in ("OneVote", "StepDown")
     ]
     for output in (TextOutput(Course(SHORT), False, "", ""), JsonOutput(SOLUTION, Course(SHORT))):
@@ -65,8 +65,8 @@ def test_harmless_failure_does_not_hide_a_safety_violation(hint_lines, fits, cap
     harmless = Failure(problem="too slow", rule="a", hint="hint\n" * hint_lines, events=events)
     unsafe = Failure(problem="two leaders\n" * 4, rule="b", hint="", unsafe=True)
     results = [
-        Result(lesson=1, scenario="OneVote", failure=harmless),
-        Result(lesson=1, scenario="StepDown", failure=unsafe),
+        ScenarioResult(lesson=1, scenario="OneVote", failure=harmless),
+        ScenarioResult(lesson=1, scenario="StepDown", failure=unsafe),
     ]
 
     output = TextOutput(Course(LESSONS), True, "", "")
@@ -130,7 +130,7 @@ def test_rare_mistake_takes_only_the_points_of_failed_runs():
 
     def examine(lesson, scenario):
         name = scenario.name
-        return Result(lesson=lesson.number, scenario=name, failure=failure if name == "Random1" else None)
+        return ScenarioResult(lesson=lesson.number, scenario=name, failure=failure if name == "Random1" else None)
 
     results = run_all(examine, LESSONS[:1])
     assert [each.scenario for each in results if each.failure] == ["Random1"]

@@ -1,10 +1,10 @@
 """The output of a scenario's cases does not look like that of one server."""
 
-from raftlab.learning.runtime.program import SEPARATOR, Record
+from raftlab.learning.runtime.program import SEPARATOR, RunRecord
 
 
 def test_only_cases_that_print_are_separated():
-    record = Record()
+    record = RunRecord()
     for text in ("", "candidate\nleader", "", "leader", ""):
         record.begin_case()
         record.print("n1", text)

@@ -14,7 +14,7 @@ from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
 from raftlab.learning.safety import engine, figure_2
-from raftlab.learning.safety.peers import Peers
+from raftlab.learning.safety.peers import ScriptedPeers
 from raftlab.learning.safety.scenario import NOT_SAFETY, NotReachedError
 from raftlab.simulation.core.options import Options
 from tests.raftlab.learning.lessons.scripted_history import History
@@ -64,7 +64,7 @@ class RecordedSolo(Solo):
         self.history.n1_is(raft.current_term, raft.voted_for, log, is_leader=is_leader, commit_index=raft.commit_index)
 
 
-class RecordedPeers(Peers):
+class RecordedPeers(ScriptedPeers):
     def boot(self, log, term, vote):
         self.history = History([ME, *self.names], term)
         self.started.append(self)
@@ -101,7 +101,7 @@ class ScriptsOnly(lab.Lab):
 def servers(monkeypatch):
     """Each server that a script starts, with its history."""
     started = []
-    for module, name, kind in ((lab, "Solo", RecordedSolo), (figure_2, "Peers", RecordedPeers)):
+    for module, name, kind in ((lab, "Solo", RecordedSolo), (figure_2, "ScriptedPeers", RecordedPeers)):
         monkeypatch.setattr(module, name, type(name, (kind,), {"started": started}))
     return started
 
@@ -143,7 +143,7 @@ def test_scripts_of_the_lessons_are_possible(raft, servers):
 @pytest.mark.parametrize("script", SAFETY_SCRIPTS)
 def test_script_of_the_safety_tests_is_possible(script, servers):
     for options in engine.VARIANTS:
-        figure_2.Stage(Raft, options, NOT_SAFETY).play(script)
+        figure_2.ScriptStage(Raft, options, NOT_SAFETY).play(script)
 
     assert servers
     assert impossible_histories(servers) == {}
@@ -187,7 +187,7 @@ def test_script_cannot_acknowledge_an_entry_that_was_never_sent(raft):
 
 
 def test_safety_script_cannot_acknowledge_an_entry_that_was_never_sent():
-    peers = figure_2.Stage(Raft, Options(), NOT_SAFETY).in_role("leader")
+    peers = figure_2.ScriptStage(Raft, Options(), NOT_SAFETY).in_role("leader")
     unsent = len(peers.log) + 1
 
     with pytest.raises(NotReachedError, match="never sent"):

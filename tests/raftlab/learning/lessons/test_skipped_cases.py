@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from raftlab.learning.lessons.explain import attempt
-from raftlab.learning.lessons.lab import Scenario
+from raftlab.learning.lessons.lab import LessonScenario
 from raftlab.learning.runtime.failure import NotRunError
 from raftlab.learning.runtime.load import load
 
@@ -11,7 +11,7 @@ SOLUTION = Path(__file__).parents[4] / "examples" / "my_raft.py"
 
 
 def test_skipped_case_of_a_python_solution_is_reported():
-    scenario = Scenario("Skips", "A rule.", "A hint.", lambda lab: lab.skipped.append(NotRunError("No leader.")))
+    scenario = LessonScenario("Skips", "A rule.", "A hint.", lambda lab: lab.skipped.append(NotRunError("No leader.")))
 
     result = attempt(load(SOLUTION), 1, scenario)
 

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from raftlab.base import rules
 from raftlab.experiments.fault_scenario import situations
-from raftlab.learning.lessons.explain import Result
+from raftlab.learning.lessons.explain import ScenarioResult
 from raftlab.learning.lessons.grade import LESSONS, Lesson, examine, run_lesson
 from raftlab.learning.runtime.load import load
 from tests.raftlab.learning.rafts import designs, generated_designs
@@ -74,7 +74,7 @@ class InSafetyTests(NamedTuple):
 class InSituation(NamedTuple):
     """The lab reports these rules as broken during this situation of its fault scenario."""
 
-    situation: situations.Situation
+    situation: situations.LabSituation
     broken: list[rules.Rule]
     nodes: int = 3
 
@@ -121,14 +121,14 @@ class Mistake:
         return file
 
 
-def results_of(file: Path, lesson: Lesson, runs: Path | None = None) -> list[Result]:
+def results_of(file: Path, lesson: Lesson, runs: Path | None = None) -> list[ScenarioResult]:
     """Run the lesson until a scenario fails."""
     results = list(run_lesson(partial(examine, load(file), runs=runs), lesson))
     assert [each.not_applicable for each in results if each.unreadable] == []
     return results
 
 
-def find(mistake: Mistake, directory: Path) -> Result:
+def find(mistake: Mistake, directory: Path) -> ScenarioResult:
     """Run the lesson of the mistake until a scenario fails."""
     file = mistake.write(Path(tempfile.mkdtemp(dir=directory)))
     return results_of(file, LESSONS[mistake.lesson - 1])[-1]

@@ -13,7 +13,7 @@ from raftlab.learning.lessons.scenarios.election import newer_term
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.kinds import as_program
-from raftlab.learning.runtime.observer import Observer
+from raftlab.learning.runtime.observer import StateObserver
 from raftlab.simulation.core.world import World
 
 student_raft = factory(MyRaft)
@@ -27,14 +27,14 @@ def only(*names):
 
 def test_vote_for_the_same_candidate_is_reported_again():
     server = Lab(as_program(MyRaft), 1, SCENARIO).server(term=1, voted_for="n2")
-    observer = Observer("n1", server.raft)
+    observer = StateObserver("n1", server.raft)
     server.receive("n2", RequestVote(2, 0, 0))
     assert VoteGranted(term=2, candidate_id="n2") in list(observer.changes())
 
 
 def test_leader_counts_its_own_vote_after_another_one():
     raft = Lab(as_program(MyRaft), 1, SCENARIO).server(term=1).raft
-    observer = Observer("n1", raft)
+    observer = StateObserver("n1", raft)
     raft.current_term, raft.role, raft.voted_for = 2, "candidate", "n1"
     list(observer.changes())
     raft.voted_for = "n2"
@@ -50,14 +50,14 @@ def test_leader_counts_its_own_vote_after_another_one():
 def test_reason_of_a_leader_that_steps_down(term, cause, reason):
     raft = Lab(as_program(MyRaft), 1, SCENARIO).server(term=2).raft
     raft.role = "leader"
-    observer = Observer("n1", raft)
+    observer = StateObserver("n1", raft)
     raft.current_term, raft.role = term, "follower"
     assert next(event.reason for event in observer.changes(cause) if isinstance(event, SteppedDown)) == reason
 
 
 def test_leader_is_reported_with_the_log_that_won_the_election():
     server = Lab(as_program(MyRaft), 1, SCENARIO).server(term=1)
-    observer = Observer("n1", server.raft)
+    observer = StateObserver("n1", server.raft)
     server.raft.on_timer()
     list(observer.changes())
 
@@ -71,7 +71,7 @@ def test_leader_that_is_overwritten_steps_down_with_its_own_log():
     raft = Lab(as_program(MyRaft), 1, SCENARIO).server(term=2).raft
     raft.role = "leader"
     raft.log += [Entry(1, 1), Entry(2, 1)]
-    observer = Observer("n1", raft)
+    observer = StateObserver("n1", raft)
 
     raft.on_message("n2", AppendEntries(3, 0, 0, (Entry(1, 3),), 0))
     assert next(event.last_log_index for event in observer.changes() if isinstance(event, SteppedDown)) == 2

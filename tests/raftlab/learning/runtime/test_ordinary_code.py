@@ -11,7 +11,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.cli.grade import grade
 from raftlab.learning import Entry
 from raftlab.learning.runtime.languages import TEMPLATES, built
-from raftlab.learning.runtime.processes import Host
+from raftlab.learning.runtime.processes import ProgramHost
 from raftlab.learning.runtime.program import ProgramError
 from tests.released import extract
 from tests.support.sampling import sweep
@@ -55,7 +55,7 @@ def on_timer(language, code, template=current):
     file = Path(f"my_raft.{language}")
     file.write_text(source, encoding="utf-8")
     printed = []
-    with contextlib.closing(Host(built(file), is_class=False)) as host:
+    with contextlib.closing(ProgramHost(built(file), is_class=False)) as host:
         server = host.start_server(False, printed.append)
         server.ask(START)
         return server.ask({"type": "timer"}), "".join(printed)

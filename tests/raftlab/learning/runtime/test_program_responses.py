@@ -11,7 +11,7 @@ from raftlab.learning import Entry
 from raftlab.learning.lessons.solo import Solo
 from raftlab.learning.runtime import processes
 from raftlab.learning.runtime.exits import explain_exit
-from raftlab.learning.runtime.processes import Host
+from raftlab.learning.runtime.processes import ProgramHost
 from raftlab.learning.runtime.program import ProgramError
 
 STATE = {"role": "follower", "current_term": 0, "voted_for": "", "commit_index": 0, "peers": []}
@@ -43,7 +43,7 @@ def on_timer(tmp_path, monkeypatch):
         file.write_text(f"#!/bin/sh\nread line\n{respond()}\nread line || exit\n{script}\n")
         file.chmod(0o755)
         printed = []
-        with contextlib.closing(Host(file, is_class=False, free=free)) as host:
+        with contextlib.closing(ProgramHost(file, is_class=False, free=free)) as host:
             server = host.start_server(False, printed.append)
             server.ask({"type": "start"})
             monkeypatch.setattr(processes, "RESPONSE_S_MAX", timeout_s)
@@ -62,7 +62,7 @@ def test_empty_log_is_no_change(tmp_path):
     file = tmp_path / "my_raft"
     file.write_text(f"#!/bin/sh\nwhile read line; do {respond(log=[])}; done\n")
     file.chmod(0o755)
-    with contextlib.closing(Host(file, is_class=False)) as host:
+    with contextlib.closing(ProgramHost(file, is_class=False)) as host:
         server = Solo(host.program, save_always=True, starts_timer=False)
         server.start()
     assert [entry.index for entry in server.raft.log] == [0]

@@ -11,7 +11,7 @@ from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime import processes
 from raftlab.learning.runtime.languages import TEMPLATES, built, reusable_launcher
-from raftlab.learning.runtime.processes import Host
+from raftlab.learning.runtime.processes import ProgramHost
 from raftlab.learning.runtime.program import ProgramError
 from tests.raftlab.learning.rafts.solutions import whole_raft
 
@@ -103,7 +103,7 @@ def thread_id(server):
 def outcomes(program, *commands):
     """Give each command to a new server, and return their errors and output."""
     seen = []
-    with contextlib.closing(Host(program, is_class=False)) as host:
+    with contextlib.closing(ProgramHost(program, is_class=False)) as host:
         for command in commands:
             try:
                 start(host, seen).ask({"type": "command", "command": command})
@@ -114,7 +114,7 @@ def outcomes(program, *commands):
 
 
 def test_only_an_ended_server_passes_on_its_jvm(obedient):
-    with contextlib.closing(Host(obedient, is_class=False)) as host:
+    with contextlib.closing(ProgramHost(obedient, is_class=False)) as host:
         first = start(host)
         first_id = thread_id(first)
         second = start(host)

@@ -13,7 +13,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.base import rules
 from raftlab.learning.safety import run
 from raftlab.learning.safety.run import outcome_of, run_tests
-from raftlab.learning.safety.scenario import Scenario
+from raftlab.learning.safety.scenario import SafetyScenario
 from raftlab.simulation.core import known_bugs
 from tests.raftlab.learning.planting import changed, first_violation
 from tests.raftlab.learning.rafts import RAFTS, designs
@@ -135,7 +135,7 @@ def test_infinite_loop_is_inconclusive(monkeypatch):
 
     monkeypatch.setattr(run, "SCENARIO_CPU_S_MAX", 0.01)
 
-    assert "did not finish" in outcome_of(Scenario("Loop", loop)).missing
+    assert "did not finish" in outcome_of(SafetyScenario("Loop", loop)).missing
 
 
 @pytest.mark.nightly

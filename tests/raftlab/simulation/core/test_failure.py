@@ -10,7 +10,7 @@ from raftlab.simulation.command import simulate
 from raftlab.simulation.core import command
 from raftlab.simulation.core.known_bugs import BUGS, find
 from raftlab.simulation.core.network import NORMAL
-from raftlab.simulation.core.run import Result, run_plan
+from raftlab.simulation.core.run import CoreResult, run_plan
 from raftlab.simulation.core.run_folder import write_run
 from raftlab.simulation.core.world import World
 from raftlab.verdict.reading.gather import MESSAGES_FILE
@@ -63,7 +63,7 @@ def test_messages_of_a_run_have_their_own_times(tmp_path):
 @pytest.mark.slow
 def test_long_explanation_is_wrapped_between_words(monkeypatch):
     why = f"n4 became leader of term 4 with the votes of {', '.join(f'n{number}' for number in range(1, 15))}."
-    failed = Result(1, Counter(), "InvariantError", Violation(what="-", why=(why,)))
+    failed = CoreResult(1, Counter(), "InvariantError", Violation(what="-", why=(why,)))
     monkeypatch.setattr(command, "run_seed", lambda _: failed)
     found = CliRunner().invoke(simulate, ["--core", "--seeds", "2", "--jobs", "1"])
     assert why not in found.output

@@ -3,7 +3,7 @@
 import pytest
 
 from raftlab.learning.lessons import run_page
-from raftlab.learning.lessons.cluster import Cluster
+from raftlab.learning.lessons.cluster import LessonCluster
 from raftlab.simulation.core.network import bridge, one_way, split
 from raftlab.simulation.core.trace import utc
 from raftlab.verdict.check import check_run
@@ -33,7 +33,7 @@ def periods(cluster):
     ],
 )
 def test_partition_is_named_after_its_smaller_side(links, labels):
-    cluster = Cluster(5)
+    cluster = LessonCluster(5)
 
     cluster.world.network.cut(links)
 
@@ -41,7 +41,7 @@ def test_partition_is_named_after_its_smaller_side(links, labels):
 
 
 def test_partition_lasts_until_another_replaces_it():
-    cluster = Cluster(3)
+    cluster = LessonCluster(3)
 
     cluster.disconnect("n1")
     cluster.wait(1)
@@ -57,7 +57,7 @@ def test_partition_lasts_until_another_replaces_it():
 
 
 def test_partition_lasts_while_a_server_joins():
-    cluster = Cluster(3)
+    cluster = LessonCluster(3)
 
     cluster.disconnect("n1")
     cluster.wait(1)
@@ -67,7 +67,7 @@ def test_partition_lasts_while_a_server_joins():
 
 
 def test_crashes_last_until_the_restart():
-    cluster = Cluster(5)
+    cluster = LessonCluster(5)
 
     cluster.crash("n1", "n2", "n3")
     cluster.world.servers["n4"].crash("at stage sent")
@@ -89,7 +89,7 @@ def reported_timeline(cluster, folder):
 
 
 def test_report_shows_an_immediate_restart_and_the_election_that_follows(tmp_path):
-    cluster = Cluster(3, seed=1)  # another server wins
+    cluster = LessonCluster(3, seed=1)  # another server wins
     old = cluster.leader()
     cluster.wait(1)
     cluster.crash(old)
@@ -106,7 +106,7 @@ def test_report_shows_an_immediate_restart_and_the_election_that_follows(tmp_pat
 
 
 def test_crowded_picture_of_a_violation_shows_the_latest_faults(tmp_path):
-    cluster = Cluster(3)
+    cluster = LessonCluster(3)
     for name in [*["n1"] * FAULTS_MAX, "n2"]:
         cluster.crash(name)
         cluster.restart(name)

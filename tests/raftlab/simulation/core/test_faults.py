@@ -11,9 +11,9 @@ import pytest
 
 from raft_zmq.wire.client_messages import Done, Unknown
 from raftlab.simulation.core import network
-from raftlab.simulation.core.faults import Fault
+from raftlab.simulation.core.faults import PlannedFault
 from raftlab.simulation.core.options import Options
-from raftlab.simulation.core.plan import Plan
+from raftlab.simulation.core.plan import CorePlan
 from raftlab.simulation.core.run import AGREEMENT_S_MAX, run_plan
 from raftlab.simulation.core.trace import as_text
 from raftlab.simulation.core.world import World, noop_command
@@ -34,10 +34,10 @@ def survives(request):
         options = msgspec.structs.replace(UNDER_LOAD, **changed)
         for seed in request.param:
             faults = tuple(
-                Fault(0.5 + 0.25 * number, kinds[number % len(kinds)], seconds, 1000 * seed + number)
+                PlannedFault(0.5 + 0.25 * number, kinds[number % len(kinds)], seconds, 1000 * seed + number)
                 for number in range(12)
             )
-            result, world = run_plan(Plan(seed, options, faults, CHAOS_S))
+            result, world = run_plan(CorePlan(seed, options, faults, CHAOS_S))
             assert not result.failure, "\n".join([*as_text(world.trace[-40:]), f"seed {seed}: {result.failure}"])
             counts += world.counts
         return counts

@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 from raft_zmq.wire.client_messages import Done, Response
-from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
+from raftlab.learning.lessons.cluster import ELECTION_S, LessonCluster
 from raftlab.simulation.core import network
 from raftlab.simulation.core.server import STAGES
 from raftlab.simulation.core.world import World
@@ -12,7 +12,7 @@ from raftlab.simulation.core.world import World
 LONG_S = 5 * ELECTION_S
 
 
-def submit(cluster: Cluster, name: str) -> tuple[bytes, list[Response]]:
+def submit(cluster: LessonCluster, name: str) -> tuple[bytes, list[Response]]:
     """Send a client's command to a server. Returns the command and the list for its responses."""
     command, responses = cluster.command(), []
     cluster.world.servers[name].service.ask_for_client(command, is_read=False, respond=responses.append)
@@ -23,7 +23,7 @@ def is_committed(responses: list[Response]) -> bool:
     return any(isinstance(response, Done) for response in responses)
 
 
-def assert_stable(cluster: Cluster) -> None:
+def assert_stable(cluster: LessonCluster) -> None:
     """The leader keeps its term and commits commands quickly; after the faults have ended, all servers agree."""
     leader = cluster.leader()
     term = cluster.world.servers[leader].core.status().term
@@ -52,7 +52,7 @@ def assert_stable(cluster: Cluster) -> None:
 )
 def test_partition_does_not_replace_a_connected_leader(servers, partition):
     """Thesis 9.6: the followers that do not hear the leader get no pre-votes."""
-    cluster = Cluster(servers)
+    cluster = LessonCluster(servers)
     cluster.one(servers)
     leader = cluster.leader()
     cluster.world.network.cut(partition([leader, *cluster.others(leader)]))
@@ -62,7 +62,7 @@ def test_partition_does_not_replace_a_connected_leader(servers, partition):
 
 def test_only_connected_server_becomes_leader():
     """All others reach only this one, so the old leader must step down."""
-    cluster = Cluster(5)
+    cluster = LessonCluster(5)
     cluster.one(5)
     hub = cluster.others(cluster.leader())[0]
     spokes = [name for name in cluster.names if name != hub]
@@ -74,7 +74,7 @@ def test_only_connected_server_becomes_leader():
 @pytest.mark.parametrize("fault", ["full", "failing_sync"])
 def test_follower_with_failed_disk_acknowledges_nothing(fault):
     """Rule 25: the follower stops."""
-    cluster = Cluster(3)
+    cluster = LessonCluster(3)
     cluster.one(3)
     leader = cluster.leader()
     (other, follower) = cluster.others(leader)
@@ -96,7 +96,7 @@ def test_crash_of_all_keeps_acknowledged_commands(stage):
     """All servers lose their unsynced writes at the same step of a round."""
     fates = set()
     for seed in range(4):
-        cluster = Cluster(3, seed=seed, sync_s=(0.001, 0.003), snapshot_entries=4, trailing_entries=0)
+        cluster = LessonCluster(3, seed=seed, sync_s=(0.001, 0.003), snapshot_entries=4, trailing_entries=0)
         cluster.one(3)
         leader = cluster.leader()
         for server in cluster.world.servers.values():
@@ -114,7 +114,7 @@ def test_crash_of_all_keeps_acknowledged_commands(stage):
 
 
 def test_slow_follower_disk_does_not_delay_commits():
-    cluster = Cluster(3)
+    cluster = LessonCluster(3)
     cluster.one(3)
     cluster.world.servers[cluster.others(cluster.leader())[0]].sync_s = (1.0, 1.0)
     assert_stable(cluster)
@@ -133,7 +133,7 @@ def test_slow_disks_have_a_leader_within_ten_seconds(sync_s):
 
 
 def test_leader_with_a_slow_disk_is_replaced():
-    cluster = Cluster(3)
+    cluster = LessonCluster(3)
     cluster.one(3)
     leader = cluster.leader()
     cluster.world.servers[leader].sync_s = (1.0, 1.0)
@@ -143,9 +143,9 @@ def test_leader_with_a_slow_disk_is_replaced():
 
 
 @pytest.fixture
-def receiving() -> tuple[Cluster, str, str]:
+def receiving() -> tuple[LessonCluster, str, str]:
     """A cluster, its leader, and a disconnected follower that has received a part of a snapshot."""
-    cluster = Cluster(3, snapshot_entries=10, trailing_entries=0, chunk_bytes=10)
+    cluster = LessonCluster(3, snapshot_entries=10, trailing_entries=0, chunk_bytes=10)
     cluster.one(3)
     leader = cluster.leader()
     follower = cluster.others(leader)[0]
@@ -159,7 +159,7 @@ def receiving() -> tuple[Cluster, str, str]:
     return cluster, leader, follower
 
 
-def received_bytes(cluster: Cluster, name: str) -> int:
+def received_bytes(cluster: LessonCluster, name: str) -> int:
     incoming = cluster.world.servers[name].core.state.snapshot_in
     return incoming.next_offset if incoming is not None else 0
 

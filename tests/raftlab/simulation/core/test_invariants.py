@@ -16,7 +16,7 @@ from raftlab.base.rules import (
     SAFETY_TESTS,
 )
 from raftlab.simulation.core import checker, invariants
-from raftlab.simulation.core.disk import Log
+from raftlab.simulation.core.disk import SyncedLog
 from raftlab.simulation.core.invariants import Seen, View
 from raftlab.verdict.check import CHECKS
 from raftlab.verdict.explaining.usual_causes import USUAL_CAUSES
@@ -39,8 +39,8 @@ def view(**changed: object) -> View:
     return View(**{**fields, **changed})
 
 
-def log_of(*terms: int, start: int = 0, start_term: int = 0) -> Log:
-    log = Log()
+def log_of(*terms: int, start: int = 0, start_term: int = 0) -> SyncedLog:
+    log = SyncedLog()
     log.reset(start, start_term)
     if terms:
         log.put(entries(*terms, start=start + 1))

@@ -8,8 +8,8 @@ from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, EntryKind, HardState
 from raft_zmq.core.ready import Ready
 from raftlab.simulation.core import network
-from raftlab.simulation.core.clock import Clock
-from raftlab.simulation.core.disk import Disk, Snapshot, seal
+from raftlab.simulation.core.clock import DriftingClock
+from raftlab.simulation.core.disk import CoreDisk, Snapshot, seal
 from raftlab.simulation.core.simulation import TooSlowError
 from raftlab.simulation.core.world import World
 
@@ -22,13 +22,13 @@ def entries(first: int, last: int, term: int = 1) -> list[Entry]:
 
 
 def test_a_clock_has_its_own_zero_and_speed():
-    clock = Clock(offset_s=100.0, rate=1.5)
+    clock = DriftingClock(offset_s=100.0, rate=1.5)
     assert clock.local_s(2.0) == 103.0
     assert clock.world_s(103.0) == 2.0
 
 
 def test_clock_never_runs_backward():
-    clock = Clock()
+    clock = DriftingClock()
     clock.jump(1.0, 5.0)
     assert clock.local_s(2.0) == 7.0
     clock.freeze(2.0, 3.0)
@@ -39,7 +39,7 @@ def test_clock_never_runs_backward():
 
 
 def test_a_frozen_clock_can_be_thawed_early():
-    clock = Clock()
+    clock = DriftingClock()
     clock.freeze(1.0, 10.0)
     clock.thaw(2.0)
     assert clock.local_s(3.0) == 2.0
@@ -48,8 +48,8 @@ def test_a_frozen_clock_can_be_thawed_early():
 # -- the disk ----------------------------------------------------------------------------------------------------------
 
 
-def disk_with(last_index: int) -> Disk:
-    disk = Disk("n1.1")
+def disk_with(last_index: int) -> CoreDisk:
+    disk = CoreDisk("n1.1")
     disk.write(Ready(hard_state=HardState(1, "n1"), entries=entries(1, last_index)))
     disk.sync()
     return disk

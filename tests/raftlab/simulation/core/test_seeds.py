@@ -13,7 +13,7 @@ from raft_zmq.errors import InvariantError
 from raftlab.simulation.core.command import simulate
 from raftlab.simulation.core.faults import KINDS
 from raftlab.simulation.core.options import Options
-from raftlab.simulation.core.plan import Plan, draw
+from raftlab.simulation.core.plan import CorePlan, draw
 from raftlab.simulation.core.run import check_linearizable, run_plan
 from raftlab.simulation.core.trace import as_text
 from tests.support.sampling import sweep
@@ -81,7 +81,7 @@ def stale_voters_need_only_their_own_entries(state):
 def test_restore_of_all_disks_finds_a_wrong_election(monkeypatch, replaced, broken, failure):
     monkeypatch.setattr(witness, replaced, broken)
     one_by_one = Options(clients=3, think_s=0.02, append_bytes_max=1, inflight_messages_max=1)
-    plans = (Plan(seed, one_by_one, faults=(), chaos_s=1.0, restores_disks=True) for seed in SEEDS)
+    plans = (CorePlan(seed, one_by_one, faults=(), chaos_s=1.0, restores_disks=True) for seed in SEEDS)
     plan = next(plan for plan in plans if failure in run_plan(plan)[0].failure)
 
     monkeypatch.undo()

@@ -1,13 +1,13 @@
 """A failing schedule becomes a short one that still fails alike."""
 
-from raftlab.simulation.core.faults import Fault
+from raftlab.simulation.core.faults import PlannedFault
 from raftlab.simulation.core.plan import draw
 from raftlab.simulation.core.run import run_plan
 from raftlab.simulation.core.shrink import fewest, kind_of, shrink
 
 
-def fault(number: int) -> Fault:
-    return Fault(float(number), "crash", 0.1, number)
+def fault(number: int) -> PlannedFault:
+    return PlannedFault(float(number), "crash", 0.1, number)
 
 
 def test_only_the_faults_that_matter_are_left():

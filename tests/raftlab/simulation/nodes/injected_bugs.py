@@ -20,8 +20,8 @@ from raft_zmq.errors import OutcomeUnknownError, StorageError
 from raft_zmq.requests.costs import UNKNOWN
 from raft_zmq.wire.client_messages import Write
 from raft_zmq.wire.commands import Put, SessionCommand, decode_client_command
-from raftlab.simulation.nodes.promises.fairness import Cell
-from raftlab.simulation.nodes.run import Plan, draw, run_plan
+from raftlab.simulation.nodes.promises.fairness import FairnessCell
+from raftlab.simulation.nodes.run import NodesPlan, draw, run_plan
 
 SEEDS_MAX = 20  # each bug must be caught within this many seeds
 
@@ -34,7 +34,7 @@ class Bug(msgspec.Struct, frozen=True):
     faults: tuple[str, ...]
     load: str
     promises: tuple[str, ...] = ()
-    cell: Cell | None = None
+    cell: FairnessCell | None = None
 
     @property
     def name(self) -> str:
@@ -50,7 +50,7 @@ class Bug(msgspec.Struct, frozen=True):
         with patch(self.replaces, property(broken) if isinstance(original, property) else broken):
             yield
 
-    def plan(self, seed: int) -> Plan:
+    def plan(self, seed: int) -> NodesPlan:
         return msgspec.structs.replace(
             draw(seed, self.load), nodes=3, faults=self.faults, promises=self.promises, cell=self.cell
         )
@@ -68,7 +68,7 @@ BUGS: list[Bug] = []
 
 
 def _bug(
-    replaces: str, *faults: str, load: str = "light", promise: str = "", cell: Cell | None = None
+    replaces: str, *faults: str, load: str = "light", promise: str = "", cell: FairnessCell | None = None
 ) -> Callable[[Callable[..., Any]], None]:
     promises = (promise,) if promise else ()
     return lambda broken: BUGS.append(Bug(f"raft_zmq.{replaces}", broken, faults, load, promises, cell))
@@ -252,7 +252,7 @@ def ready_with_a_backlog(_original: Any, **_: Any) -> bool:
     return True
 
 
-@_bug("requests.turns.Turns.pop", "snapshot", cell=Cell("a small write", "a slow apply", "fast"))
+@_bug("requests.turns.Turns.pop", "snapshot", cell=FairnessCell("a small write", "a slow apply", "fast"))
 def connections_share_one_queue(original: Any, turns: Any) -> Any:
     """Writes enter the log in the order of their arrival, so every client waits for an import."""
     name, connection = min(turns._connections.items(), key=lambda item: item[1].writes[0][0].arrived_s)
@@ -261,31 +261,31 @@ def connections_share_one_queue(original: Any, turns: Any) -> Any:
     return original(turns)
 
 
-@_bug("requests.turns.Turns._line_up", "snapshot", cell=Cell("a large write", "costly operations", "fast"))
+@_bug("requests.turns.Turns._line_up", "snapshot", cell=FairnessCell("a large write", "costly operations", "fast"))
 def turns_are_charged_by_bytes(original: Any, turns: Any, name: bytes, connection: Any, start_bytes: float) -> None:
     """A large write waits until every other connection has sent as many bytes."""
     original(turns, name, connection, start_bytes)
     connection.overdue_at = math.inf
 
 
-@_bug("requests.turns.Turns.begin_proposal", "snapshot", cell=Cell("concurrent writes", "a slow link", "slow"))
+@_bug("requests.turns.Turns.begin_proposal", "snapshot", cell=FairnessCell("concurrent writes", "a slow link", "slow"))
 def turns_count_writes_while_bytes_are_scarce(*_: Any) -> None:
     """Only a few small writes enter the log for each large one."""
 
 
-@_bug("requests.waits.Watches._line_up", "snapshot", cell=Cell("few watchers", "rate-limited watchers", "fast"))
+@_bug("requests.waits.Watches._line_up", "snapshot", cell=FairnessCell("few watchers", "rate-limited watchers", "fast"))
 def watchers_share_one_queue(_original: Any, watches: Any, *watcher: Any) -> None:
     """At the rate limit, a watcher waits for all watchers of other connections."""
     watches._ready.setdefault(b"", deque()).append(watcher)
 
 
-@_bug("requests.window.Window.room_us", "snapshot", cell=Cell("a lock renewal", "costly operations", "fast"))
+@_bug("requests.window.Window.room_us", "snapshot", cell=FairnessCell("a lock renewal", "costly operations", "fast"))
 def window_trusts_cheap_writes(*_: Any) -> float:
     """After cheap writes, any number of costly ones enter the log at once."""
     return math.inf
 
 
-@_bug("requests.writes.cost_of", "snapshot", cell=Cell("concurrent writes", "no load", "slow"))
+@_bug("requests.writes.cost_of", "snapshot", cell=FairnessCell("concurrent writes", "no load", "slow"))
 def only_puts_are_cheap(original: Any, operation: Any) -> Any:
     """The window holds as few deletes or increments as operations of an unknown state machine."""
     return original(operation) if type(operation) is Put else UNKNOWN
@@ -338,7 +338,7 @@ def pending_writes_are_acknowledged(original: Any, session_id: int, number: int,
     return original(session_id, number, number - 1, operation)
 
 
-@_bug("requests.writes.Writes._keeps_order", "transfer", promise="order")
+@_bug("requests.writes.WriteQueue._keeps_order", "transfer", promise="order")
 def write_overtakes_rejected_one(*_: Any) -> bool:
     """The leader accepts a write although it has rejected or missed the one before it."""
     return True

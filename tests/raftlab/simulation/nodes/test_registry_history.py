@@ -3,18 +3,18 @@
 import pytest
 
 from raft_zmq.errors import InvariantError
-from raftlab.simulation.nodes.registry_history import Operation, check_linearizable
+from raftlab.simulation.nodes.registry_history import RegistryCall, check_linearizable
 
 A, B = (b"a", b"1"), (b"b", b"1")
-PUTS = [Operation("put", 0, *pair, token=7, return_s=1, output=True) for pair in (A, B)]
+PUTS = [RegistryCall("put", 0, *pair, token=7, return_s=1, output=True) for pair in (A, B)]
 
 
 def read(at_s, *pairs):
-    return Operation("read", at_s, return_s=at_s + 0.5, output=frozenset(pairs))
+    return RegistryCall("read", at_s, return_s=at_s + 0.5, output=frozenset(pairs))
 
 
 def end(call_s, **response):
-    return Operation("end_lock", call_s, token=7, **response)
+    return RegistryCall("end_lock", call_s, token=7, **response)
 
 
 @pytest.mark.parametrize(
@@ -22,9 +22,9 @@ def end(call_s, **response):
     [
         ([end(5)], read(2, A, B), read(2)),
         ([end(2, return_s=3)], read(4), read(4, A, B)),
-        ([end(2), Operation("has_ended", 3, token=7, return_s=4, output=True)], read(5), read(5, A, B)),
+        ([end(2), RegistryCall("has_ended", 3, token=7, return_s=4, output=True)], read(5), read(5, A, B)),
         ([end(2)], read(3), read(3, A)),
-        ([Operation("delete_prefix", 2), read(3)], read(4), read(4, A, B)),
+        ([RegistryCall("delete_prefix", 2), read(3)], read(4), read(4, A, B)),
     ],
     ids=["vanishes early", "outlives a release", "outlives an expiry", "ends alone", "returns after a deletion"],
 )

@@ -14,8 +14,8 @@ from click.testing import CliRunner
 from raftlab.simulation import command
 from raftlab.simulation.core.trace import as_text
 from raftlab.simulation.nodes.node import SimulatedNode
-from raftlab.simulation.nodes.promises.fairness import Cell
-from raftlab.simulation.nodes.run import Plan, draw, run_plan, run_seed
+from raftlab.simulation.nodes.promises.fairness import FairnessCell
+from raftlab.simulation.nodes.run import NodesPlan, draw, run_plan, run_seed
 from tests.raftlab.simulation.nodes.injected_bugs import BUGS
 from tests.support.sampling import nightly, slow
 
@@ -43,7 +43,7 @@ TELLING_BUGS = {  # in the storage, the node, transactions, locks and watches
 )
 def test_cluster_survives_random_faults(load):
     plan = draw(int(os.environ.get("RAFT_SEED", 3)), load)
-    quick_cell = Cell("a small write", "a slow apply", "fast")  # test_fairness.py has the others
+    quick_cell = FairnessCell("a small write", "a slow apply", "fast")  # test_fairness.py has the others
     result, trace = run_plan(msgspec.structs.replace(plan, cell=quick_cell))
     print(*as_text(trace[-80:]), sep="\n")
     assert result.failure == ""
@@ -64,7 +64,7 @@ def case(bug):
 @functools.cache
 def failure_without_bug(encoded_plan):
     """Several bugs are found with the same plan."""
-    return run_plan(msgspec.json.decode(encoded_plan, type=Plan))[0].failure
+    return run_plan(msgspec.json.decode(encoded_plan, type=NodesPlan))[0].failure
 
 
 @pytest.mark.parametrize("bug", [case(bug) for bug in BUGS], ids=lambda bug: bug.name)

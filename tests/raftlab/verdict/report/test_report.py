@@ -14,10 +14,10 @@ from click.testing import CliRunner
 from raftlab.base import rules
 from raftlab.base.rules import ACKNOWLEDGED_BY_A_MAJORITY, EXPECTATION, FAULT_SCENARIO, SIMULATOR
 from raftlab.verdict.check import CHECKS, check_run
-from raftlab.verdict.facts import RaftLog, Run, Simulated
+from raftlab.verdict.facts import RecentLog, Run, Simulated
 from raftlab.verdict.report.command import report
 from raftlab.verdict.report.latency import duration, percentile
-from raftlab.verdict.report.logs import Cell, side_by_side
+from raftlab.verdict.report.logs import LogCell, side_by_side
 from raftlab.verdict.times import seconds, with_run_times
 from raftlab.verdict.verdict import Violation
 from tests.raftlab.verdict.report.pages import text_of
@@ -151,15 +151,15 @@ def test_page_says_what_was_tried_in_the_time_of_the_terminal(tmp_path: Path) ->
 
 
 def test_logs_are_shown_around_a_conflict_or_the_commit_index() -> None:
-    def log(node: str, first_index: int, commit_index: int, terms: list[int]) -> RaftLog:
+    def log(node: str, first_index: int, commit_index: int, terms: list[int]) -> RecentLog:
         entries = tuple((index, term, "put") for index, term in enumerate(terms, first_index))
-        return RaftLog(node, "follower", 2, commit_index, first_index, entries)
+        return RecentLog(node, "follower", 2, commit_index, first_index, entries)
 
     table = side_by_side([log("n1", 1, 29, [1] * 60), log("n2", 20, 30, [1] * 10 + [2])])
     first, second = (row.cells for row in table.rows)
     assert [column.start for column in table.columns[4:9]] == [28, 29, 30, 31, 32]
-    assert first[5:8] == [Cell(1, "put", True), Cell(1, "put", False), Cell(1, "put", False)]
-    assert second[5:8] == [Cell(1, "put", True), Cell(2, "put", True), None]
+    assert first[5:8] == [LogCell(1, "put", True), LogCell(1, "put", False), LogCell(1, "put", False)]
+    assert second[5:8] == [LogCell(1, "put", True), LogCell(2, "put", True), None]
     lagging = side_by_side([log("n1", 200, 219, [1] * 40), log("n2", 1, 9, [1] * 9)])
     assert range(219, 220) in lagging.columns
     assert side_by_side([log("n1", 1, 0, [])]) is None

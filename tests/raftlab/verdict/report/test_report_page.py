@@ -13,7 +13,7 @@ from playwright.sync_api import Browser, Page, sync_playwright
 from raftlab.base.rules import FAULT_SCENARIO
 from raftlab.cli.experiment import experiment
 from raftlab.simulation.core.known_bugs import BUGS
-from raftlab.simulation.core.run import Result, run_plan
+from raftlab.simulation.core.run import CoreResult, run_plan
 from raftlab.simulation.core.run_folder import write_run
 from raftlab.verdict.check import check_run
 from raftlab.verdict.facts import FaultScenario, Reached
@@ -34,7 +34,7 @@ OVERVIEW = """(() => {
 })()"""
 
 
-def elects_incomplete_leader(result: Result) -> bool:
+def elects_incomplete_leader(result: CoreResult) -> bool:
     return bool(result.violation and result.violation.rule == "Leader Completeness")
 
 

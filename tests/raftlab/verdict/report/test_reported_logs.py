@@ -9,7 +9,7 @@ from raftlab.base.rules import LOG_MATCHING
 from raftlab.verdict.check import check_run
 from raftlab.verdict.facts import FaultScenario, Reached
 from raftlab.verdict.reading.gather import gather
-from raftlab.verdict.report.logs import UNKNOWN, Cell
+from raftlab.verdict.report.logs import UNKNOWN, LogCell
 from raftlab.verdict.report.page import render
 from raftlab.verdict.report.reported_logs import at_violation, before_and_after
 from raftlab.verdict.verdict import Gap
@@ -63,23 +63,30 @@ def test_terms_before_a_reported_entry_are_those_of_the_leader_that_created_it(t
 def test_entry_is_absent_beyond_the_reported_end_of_the_log(tmp_path):
     cells = cells_of(elected_without_entry_32(), tmp_path)
     assert list(cells["raft-1"]) == [1, 2, 4, 8, 16, 31, 32], "later reports do not count"
-    assert [cells["raft-1"][index] for index in (16, 31, 32)] == [Cell(1, digest(16), True), Cell(1, "", False), None]
-    assert [cells["raft-0"][index] for index in (31, 32)] == [Cell(1, "", True), Cell(1, digest(32), True)]
+    assert [cells["raft-1"][index] for index in (16, 31, 32)] == [
+        LogCell(1, digest(16), True),
+        LogCell(1, "", False),
+        None,
+    ]
+    assert [cells["raft-0"][index] for index in (31, 32)] == [LogCell(1, "", True), LogCell(1, digest(32), True)]
 
 
 def test_node_is_shown_at_its_evidence_if_that_came_later(tmp_path):
     sample = elected_without_entry_32()
     sample.logs["raft-2"] = [line for line in sample.logs["raft-2"] if line.get("index") != 32]
     sample.change("raft-0", "applied", {"index": 32}, ts="2026-05-04T12:00:05.860000Z")
-    assert [row[32] for row in cells_of(sample, tmp_path).values()] == [Cell(1, digest(32), True), None, UNKNOWN]
+    assert [row[32] for row in cells_of(sample, tmp_path).values()] == [LogCell(1, digest(32), True), None, UNKNOWN]
     run = gather(tmp_path)
     assert "term 1, 1.5 s later" in render(tmp_path, run, check_run(run))
 
 
 def test_digests_differ_and_truncated_entry_is_unknown(tmp_path):
     cells = cells_of(diverged_at_entry_64(), tmp_path)
-    assert [row[64] for row in cells.values()] == [*[Cell(2, digest(64), True)] * 2, Cell(2, "0123456789abcdef", True)]
-    assert [row[40] for row in cells.values()] == [UNKNOWN, Cell(1, "", True), UNKNOWN]
+    assert [row[64] for row in cells.values()] == [
+        *[LogCell(2, digest(64), True)] * 2,
+        LogCell(2, "0123456789abcdef", True),
+    ]
+    assert [row[40] for row in cells.values()] == [UNKNOWN, LogCell(1, "", True), UNKNOWN]
     assert 42 not in cells["raft-0"]
 
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from raftlab.clusters.log_command.command import log
 from raftlab.experiments.fault_scenario.phases import PHASES
 from raftlab.experiments.plan import catalog
-from raftlab.experiments.show import Row
+from raftlab.experiments.show import ResultRow
 from raftlab.servers.own_deployment.summary import write_summary
 from raftlab.verdict.check import check_run
 from raftlab.verdict.explaining.outcomes import QUESTIONS
@@ -113,7 +113,9 @@ def test_stage_of_a_deployment_has_its_story(tmp_path):
     (stage := tmp_path / "stage").mkdir()
     (stage / "experiment.json").write_bytes(msgspec.json.encode({"zero_ts": ts(0)}))
     (stage / "verdict.json").write_bytes(msgspec.json.encode(check_run(gather(Sample().write(stage)))))
-    write_summary(tmp_path, [Row("nodes", "passed"), Row("kill", "passed", folder=str(stage))], [], "make lab")
+    write_summary(
+        tmp_path, [ResultRow("nodes", "passed"), ResultRow("kill", "passed", folder=str(stage))], [], "make lab"
+    )
 
     stories = stories_of((tmp_path / "report.html").read_text())
     assert "raft-0 was killed at 4.300 s" in stories["✓ kill"]
@@ -130,7 +132,7 @@ def test_stage_without_a_fault_has_no_times_and_does_not_open_the_report(tmp_pat
         (tmp_path / name / "verdict.json").write_bytes(msgspec.json.encode(check_run(runs[name])))
     monkeypatch.setattr("raftlab.servers.own_deployment.summary.gather", lambda folder: runs[folder.name])
 
-    write_summary(tmp_path, [Row(name, "passed", folder=str(tmp_path / name)) for name in runs], [], "make lab")
+    write_summary(tmp_path, [ResultRow(name, "passed", folder=str(tmp_path / name)) for name in runs], [], "make lab")
 
     page = (tmp_path / "report.html").read_text()
     story = stories_of(page)["✓ calm"]

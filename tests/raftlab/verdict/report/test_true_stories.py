@@ -19,7 +19,7 @@ from raftlab.simulation.core.server import Server
 from raftlab.simulation.core.trace import BEGIN_S
 from raftlab.verdict.check import check_run
 from raftlab.verdict.explaining import outcomes
-from raftlab.verdict.explaining.answers.scene import Record, Scene
+from raftlab.verdict.explaining.answers.scene import CheckedRun, Scene
 from raftlab.verdict.explaining.situations import situations_of
 from raftlab.verdict.inferences.gaps import ROTATED
 from raftlab.verdict.reading.gather import gather
@@ -87,7 +87,7 @@ def with_gap(run, verdict, rng):
 
 def ask_everything(audit, run, verdict, end):
     """A story shows two answers at most, but any question may be asked about any situation."""
-    record = Record(run, verdict)
+    record = CheckedRun(run, verdict)
     for chapter in situations_of(run)[:STORIES_MAX]:
         period = chapter.begin, max(chapter.begin, min(chapter.end, end))
         scene = Scene(record, chapter._replace(end=period[1]))
