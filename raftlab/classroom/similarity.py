@@ -11,11 +11,11 @@ from collections.abc import Mapping
 from functools import cache
 from pathlib import Path
 
+from raftlab.base.lab_files import LAB_FILES
 from raftlab.learning.new import SERVICE_TEMPLATE, TEMPLATE
 from raftlab.learning.runtime.languages import TEMPLATES
 
-_INSTALLED = Path(__file__).with_name("examples")
-EXAMPLES = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[2] / "examples"  # in a checkout
+EXAMPLES = LAB_FILES / "examples"
 PUBLIC = ("my_raft.py", "my_raft.go", "my_service.py")
 
 RUN_TOKENS = 12

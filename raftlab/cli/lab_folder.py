@@ -1,7 +1,7 @@
 """The `raftlab init` command, which writes the Ansible lab into a directory.
 
 The lab builds its images from source, so the directory has the layout of a checkout, without the tests. pyproject.toml
-says where each file goes in the wheel, and this module applies that mapping in reverse.
+lists its files.
 """
 
 import shlex
@@ -15,8 +15,10 @@ import click
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.version import ROOT
+from raftlab.base.lab_files import LAB_FILES
 
-_PACKAGED_PROJECT = Path(__file__).parents[1] / "lab_files" / "pyproject.toml"
+_PACKAGES = ("raft_zmq", "raftlab")
+_NOT_SOURCES = {"__pycache__", "lab_files"}
 _LAB_MODULES = ("ansible", "pip")  # from the extra `lab`
 
 
@@ -67,23 +69,14 @@ def _run_command() -> str:
 
 def _lab_files() -> dict[Path, Path]:
     """The source of each file, by its path in the lab."""
-    names: dict[Path, Path] = {}
+    project = tomllib.loads((LAB_FILES / "pyproject.toml").read_text(encoding="utf-8"))
+    wheel = project["tool"]["hatch"]["build"]["targets"]["wheel"]
 
-    # Inner locations sort later and override outer ones: the wheel's chart is inside raftlab/, but belongs in chart/.
-    for location, name in sorted(_locations().items()):
-        for source in [location, *location.rglob("*")]:
-            if source.is_file() and source.parent.name != "__pycache__":
-                names[source] = name / source.relative_to(location)
-
-    return {name: source for source, name in names.items()}
-
-
-def _locations() -> dict[Path, Path]:
-    """The lab's top-level files and directories, by their location in this installation."""
-    is_checkout = not _PACKAGED_PROJECT.exists()
-    project = ROOT / "pyproject.toml" if is_checkout else _PACKAGED_PROJECT
-    wheel = tomllib.loads(project.read_text(encoding="utf-8"))["tool"]["hatch"]["build"]["targets"]["wheel"]
-
-    names = [*wheel["only-include"], *wheel["force-include"]]
-    moved = {} if is_checkout else wheel["sources"] | wheel["force-include"]
-    return {ROOT / moved.get(name, name): Path(name) for name in names}
+    sources = {}
+    for name in [*wheel["only-include"], *wheel["force-include"]]:
+        top = ROOT if name in _PACKAGES else LAB_FILES
+        for source in [top / name, *(top / name).rglob("*")]:
+            path = source.relative_to(top)
+            if source.is_file() and not _NOT_SOURCES.intersection(path.parts):
+                sources[path] = source
+    return sources

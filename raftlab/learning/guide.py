@@ -4,8 +4,9 @@ import posixpath
 import re
 from pathlib import Path
 
-_INSTALLED = Path(__file__).parents[1] / "browser" / "docs"
-DOCS = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[2] / "docs"  # in a checkout
+from raftlab.base.lab_files import LAB_FILES
+
+DOCS = LAB_FILES / "docs"
 GUIDES = {"en": "learn/write-your-own.md", "es": "es/write-your-own.md"}
 PAGES = (*GUIDES.values(), "reference/common-mistakes.md", "reference/json-protocol.md")
 IN_COURSE = "guide"  # the folder with a course's copy

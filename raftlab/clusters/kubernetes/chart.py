@@ -1,11 +1,10 @@
 """The `raftlab chart` command."""
 
-from pathlib import Path
-
 import click
 
-_INSTALLED = Path(__file__).parents[1] / "charts" / "raft"
-FOLDER = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[3] / "chart"  # in a checkout
+from raftlab.base.lab_files import LAB_FILES
+
+FOLDER = LAB_FILES / "chart"
 
 
 @click.command()

@@ -7,12 +7,12 @@ from msgspec.structs import replace
 
 from raft_zmq.errors import SettingsError
 from raftlab.base.described_file import Structs, read_file
+from raftlab.base.lab_files import LAB_FILES
 from raftlab.experiments.plan.experiment_format import RANDOM_FAULTS, ClientLoad, Expectations, Experiment, Step
 from raftlab.experiments.plan.random_steps import draw_one_at_a_time, draw_overlapping, drawn
 from raftlab.experiments.plan.targets import why_too_few
 
-_INSTALLED = Path(__file__).parents[1] / "files"
-FOLDER = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[3] / "experiments"  # in a checkout
+FOLDER = LAB_FILES / "experiments"
 
 _STRUCTS: Structs = {"": Experiment, "workload": ClientLoad, "steps": Step, "expect": Expectations}
 NODES = 3  # when mixing steps from several experiments

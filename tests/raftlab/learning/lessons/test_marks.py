@@ -82,7 +82,7 @@ def test_harmless_failure_does_not_hide_a_safety_violation(hint_lines, fits, cap
 @pytest.mark.parametrize(
     ("line", "loads"),
     [
-        ("from raftlab.classroom.examples.my_raft import MyRaft", True),
+        ("from raftlab.lab_files.examples.my_raft import MyRaft", True),
         ("MyRaft = runpy.run_path(similarity.EXAMPLES / 'my_raft.py')['MyRaft']", True),
         ("exec(next(Path(raftlab.__file__).parent.rglob('my_raft.py')).read_text())", True),
         ("from my_raft import MyRaft  # not examples/my_raft.py", False),
