@@ -12,9 +12,9 @@ from typing import NamedTuple
 import pytest
 import yaml
 
+from tests import ROOT
 from tests.ansible.deciding import Deciding
 
-ROOT = Path(__file__).parents[2]
 PLAYBOOK_COMMAND = str(Path(sys.executable).with_name("ansible-playbook"))
 
 

@@ -4,7 +4,8 @@ import json
 
 import pytest
 
-from tests.ansible.conftest import ROOT, fake_docker
+from tests import ROOT
+from tests.ansible.conftest import fake_docker
 from tests.ansible.deciding import FITTING
 from tests.chart.conftest import helm  # noqa: F401  (a fixture)
 from tests.support.sampling import sweep

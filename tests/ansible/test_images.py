@@ -7,7 +7,8 @@ import pytest
 from packaging.requirements import Requirement
 
 from roles.decide.decisions import images
-from tests.ansible.conftest import ROOT, fake_docker
+from tests import ROOT
+from tests.ansible.conftest import fake_docker
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ import yaml
 from roles.decide.decisions import site
 from roles.decide.decisions.decide import STEPS
 from roles.decide.decisions.lab import Lab
-from tests.ansible.conftest import ROOT
+from tests import ROOT
 
 pytestmark = pytest.mark.smoke
 

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.ansible.conftest import ROOT, Play, write_playbook
+from tests import ROOT
+from tests.ansible.conftest import Play, write_playbook
 from tests.ansible.processes import processes_in
 
 Run = Callable[..., Play]

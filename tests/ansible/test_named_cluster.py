@@ -12,7 +12,7 @@ from typing import NamedTuple
 import pytest
 
 from roles.decide.decisions import commands
-from tests.ansible.conftest import ROOT
+from tests import ROOT
 from tests.ansible.deciding import FITTING
 from tests.support.sampling import nightly, sweep
 

@@ -6,7 +6,8 @@ import sys
 import pytest
 
 from roles.upgrade.filter_plugins.upgrade_filters import compare_images
-from tests.ansible.conftest import ROOT, fake_docker, write_playbook
+from tests import ROOT
+from tests.ansible.conftest import fake_docker, write_playbook
 from tests.support.kubectl import Program, chart_nodes, node_pod
 from tests.support.running_cluster import RunningCluster
 from tests.support.sampling import nightly

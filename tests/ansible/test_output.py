@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 
 from playbooks.output.screen import wrap
-from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT, fake_docker, write_playbook
+from tests import ROOT
+from tests.ansible.conftest import PLAYBOOK_COMMAND, fake_docker, write_playbook
 from tests.support.waiting import wait_until
 
 LIVE = "build/output.log"  # the callback plugin `lab` shows it

@@ -9,7 +9,7 @@ from importlib.metadata import version
 import pytest
 import uv
 
-from tests.ansible.conftest import ROOT
+from tests import ROOT
 from tests.ansible.deciding import FITTING, RELEASE
 from tests.support.sampling import nightly
 

@@ -7,7 +7,8 @@ from collections import defaultdict
 import pytest
 
 from roles.validate.filter_plugins.validate_filters import next_steps
-from tests.ansible.conftest import ROOT, fake_docker
+from tests import ROOT
+from tests.ansible.conftest import fake_docker
 from tests.support.kubectl import Exit
 
 MINIKUBE = {"name": "minikube", "context": {"cluster": "minikube", "user": "minikube"}}

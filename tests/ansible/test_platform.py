@@ -9,7 +9,8 @@ import jinja2
 import pytest
 import yaml
 
-from tests.ansible.conftest import ROOT, Play, fake_docker
+from tests import ROOT
+from tests.ansible.conftest import Play, fake_docker
 
 Run = Callable[..., Play]
 PREFLIGHT = "playbooks/preflight.yml"

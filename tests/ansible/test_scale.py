@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.ansible.conftest import ROOT
+from tests import ROOT
 from tests.support.kubectl import Exit, chart_nodes, made
 
 INTERRUPTED = Exit("", 130)  # as after Ctrl-C; the playbook repeats a command with exit code 1 for a minute

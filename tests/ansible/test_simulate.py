@@ -6,7 +6,8 @@ import subprocess
 
 import pytest
 
-from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT
+from tests import ROOT
+from tests.ansible.conftest import PLAYBOOK_COMMAND
 from tests.ansible.processes import processes_in
 from tests.support.waiting import wait_until
 

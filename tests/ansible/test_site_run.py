@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 import testinfra
 
-from tests.ansible.conftest import ROOT
+from tests import ROOT
 from tests.support.sampling import nightly
 
 NODES = ("raft-0", "raft-1", "raft-2")

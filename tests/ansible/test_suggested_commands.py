@@ -9,7 +9,7 @@ import yaml
 
 from roles.decide.decisions import commands
 from roles.decide.decisions.commands import changed_from
-from tests.ansible.conftest import ROOT
+from tests import ROOT
 
 pytestmark = pytest.mark.smoke
 

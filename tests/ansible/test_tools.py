@@ -16,7 +16,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.ansible.conftest import ROOT, Play
+from tests import ROOT
+from tests.ansible.conftest import Play
 from tests.ansible.deciding import FITTING
 
 Run = Callable[..., Play]

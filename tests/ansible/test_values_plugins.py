@@ -6,7 +6,7 @@ import yaml
 from roles.decide.decisions.request import RefusalError
 from roles.decide.decisions.values import changed_values, conflicts, ignored_locally, local_log_level, requested
 from roles.decide.decisions.values_file import parse
-from tests.ansible.conftest import ROOT
+from tests import ROOT
 
 pytestmark = pytest.mark.smoke
 

@@ -5,7 +5,7 @@ import subprocess
 
 import yaml
 
-from tests.ansible.conftest import ROOT
+from tests import ROOT
 
 WORKFLOWS = ROOT / ".github" / "workflows"
 JOBS = yaml.safe_load((WORKFLOWS / "release.yml").read_text())["jobs"]

@@ -14,9 +14,9 @@ import kubernetes_validate.utils
 import pytest
 import yaml
 
+from tests import ROOT
 from tests.chart.api_server import READING, serving
 
-ROOT = Path(__file__).parents[2]
 CHART = ROOT / "chart"
 NAMESPACE = "lab"
 SHORT_GO_PROCESS = {"GOGC": "off", "GOMAXPROCS": "1"}  # saves a quarter of Helm's CPU time

@@ -9,7 +9,8 @@ from typing import Any, NamedTuple
 import pytest
 import yaml
 
-from tests.chart.conftest import CHART, NAMESPACE, ROOT
+from tests import ROOT
+from tests.chart.conftest import CHART, NAMESPACE
 from tests.support.sampling import nightly
 
 RULES = CHART / "files" / "alerts.yaml"

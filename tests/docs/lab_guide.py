@@ -6,7 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 
 GUIDE, SPANISH_GUIDE = ROOT / "docs" / "learn" / "lab-guide.md", ROOT / "docs" / "es" / "lab-guide.md"
 RESTART = "raftctl local up --dir build/local"

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from markdown_it import MarkdownIt
 
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 
 PAGES = ROOT / "docs" / "operate"
 NEXT_COMMAND = re.compile(r"\n(?=[^\s}])")  # an indented line or a closing brace continues a command

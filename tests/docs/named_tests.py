@@ -6,7 +6,8 @@ import tempfile
 from functools import cache
 from pathlib import Path
 
-ROOT = Path(__file__).parents[2]
+from tests import ROOT
+
 IS_CLONE = (ROOT / ".git").exists()
 
 

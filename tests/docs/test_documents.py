@@ -7,8 +7,9 @@ import pytest
 
 from raft_zmq.wire import commands
 from raftlab.learning.runtime import limits
+from tests import ROOT
 from tests.docs.documents import documents, messages
-from tests.docs.named_tests import ROOT, defines, tracked
+from tests.docs.named_tests import defines, tracked
 from tools.benchmark import document, figures
 from tools.reference import pages
 

@@ -4,8 +4,8 @@ import re
 
 import pytest
 
+from tests import ROOT
 from tests.docs.lab_guide import GUIDE, RESTART, SPANISH_GUIDE, blocks, check, to_run
-from tests.docs.named_tests import ROOT
 from tests.support.sampling import nightly
 
 pytestmark = pytest.mark.processes

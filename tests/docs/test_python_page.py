@@ -11,6 +11,7 @@ import pytest
 
 from raft_zmq.client import config
 from raft_zmq.local import cluster as local
+from tests import ROOT
 from tests.raft_zmq.state_machine.own_snapshots import Typo
 from tests.support.ports import free_port
 from tests.support.waiting import TIMEOUT_S
@@ -18,7 +19,7 @@ from tests.support.waiting import TIMEOUT_S
 pytestmark = pytest.mark.processes
 
 
-PAGE = Path(__file__).parents[2] / "docs" / "build-on-it" / "python.md"
+PAGE = ROOT / "docs" / "build-on-it" / "python.md"
 BLOCKS = re.findall(r"^```(\w+)\n(.*?)^```", PAGE.read_text(), re.MULTILINE | re.DOTALL)
 FIRST, *OTHERS = [code for language, code in BLOCKS if language == "python"]
 ENVIRONMENT = {**os.environ, "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}

@@ -4,7 +4,7 @@ import re
 
 from raft_zmq.settings import Settings
 from raft_zmq.transport.rejections import TransportCounters
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 
 TEXT = "".join((ROOT / "docs" / page).read_text() for page in ("operate/security.md", "reference/python-guarantees.md"))
 SETTINGS = re.findall(r"\(`(\w+_(?:max|s))`\)", TEXT)

@@ -12,8 +12,9 @@ from client.cli import client
 from raft_zmq.cli.ctl import raftctl
 from raft_zmq.cli.node import run as raft_node
 from raftlab.cli import raftlab
+from tests import ROOT
 from tests.docs.documents import documents, messages
-from tests.docs.named_tests import ROOT, tracked
+from tests.docs.named_tests import tracked
 
 PROGRAMS = {
     "raftctl": raftctl,

@@ -15,9 +15,9 @@ import testinfra
 import yaml
 from testinfra.host import Host
 
+from tests import ROOT
 from tests.ansible.conftest import Play, run_playbook
 from tests.conftest import LAB_CONTEXT
-from tests.docs.named_tests import ROOT
 from tests.support.commands import run
 
 CHART = str(ROOT / "chart")

@@ -7,7 +7,7 @@ import sys
 import time
 from pathlib import Path
 
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 from tests.kind.release import COMMAND_TIMEOUT_S
 
 KEEP_DEFINITIONS = "set -a; source ./definitions; trap '{ export -p; declare -f; } >definitions' EXIT"

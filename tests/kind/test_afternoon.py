@@ -12,8 +12,8 @@ from contextlib import contextmanager
 
 import pytest
 
+from tests import ROOT
 from tests.conftest import LAB_CONTEXT
-from tests.docs.named_tests import ROOT
 from tests.kind.release import CLUSTER, SMALL, Release, wait_for
 
 pytestmark = [pytest.mark.creates_lab, pytest.mark.timeout(1200)]

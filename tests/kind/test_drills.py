@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from raftlab.experiments.drills.table import DRILLS
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(1200)]
 

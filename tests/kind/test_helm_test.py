@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 from tests.kind.release import SMALL, WITHOUT_CLIENT
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(900)]

@@ -2,8 +2,8 @@
 
 import pytest
 
+from tests import ROOT
 from tests.docs.lab_guide import check, to_run
-from tests.docs.named_tests import ROOT
 
 pytestmark = [pytest.mark.nightly, pytest.mark.alone, pytest.mark.timeout(600)]
 

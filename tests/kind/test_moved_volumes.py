@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 from tests.kind.release import NODES, WITHOUT_CLIENT, temporary, wait_for
 from tests.kind.terminal import Terminal
 

@@ -8,7 +8,7 @@ import sys
 import pytest
 from packaging.utils import parse_wheel_filename
 
-from tests.ansible.conftest import ROOT
+from tests import ROOT
 from tests.ansible.wheelhouse import prepare_wheelhouse
 from tests.support.commands import run
 

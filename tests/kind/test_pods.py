@@ -9,8 +9,8 @@ import re
 import pytest
 
 from raft_zmq.waiting import wait
+from tests import ROOT
 from tests.docs.lab_guide import check
-from tests.docs.named_tests import ROOT
 from tests.kind.release import NODES
 from tests.support.waiting import TIMEOUT_S, wait_until
 

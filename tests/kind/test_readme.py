@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 from tests.kind.release import Release
 from tests.machines.conftest import clone
 from tests.machines.readme import COMMANDS, STEPS, TUTORIAL_COMMANDS, Terminal, first_commands

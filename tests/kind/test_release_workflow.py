@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.ansible.conftest import ROOT
+from tests import ROOT
 from tests.ansible.wheelhouse import engine_architecture, prepare_wheelhouse
 from tests.ansible.workflows import JOBS, STEPS, VERSION, path_with_gh, run_step
 from tests.kind.release import CLUSTER

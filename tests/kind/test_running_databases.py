@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from tests import ROOT
 from tests.conftest import LAB_CONTEXT
 from tests.kind.release import CLUSTER, Release
 from tests.raftlab.servers.running import raftlab
@@ -18,7 +19,7 @@ from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.nightly, pytest.mark.databases, pytest.mark.timeout(1200)]
 
-EXAMPLES = Path(__file__).parents[2] / "examples" / "databases"
+EXAMPLES = ROOT / "examples" / "databases"
 IMAGE = "raft-test-databases:1"
 DOCKERFILE = """
 FROM python:3.14-slim

@@ -10,9 +10,10 @@ from pathlib import Path
 import pytest
 import uv
 
+from tests import ROOT
 from tests.ansible.processes import processes_in
 from tests.conftest import succeeds
-from tests.docs.named_tests import ROOT, tracked
+from tests.docs.named_tests import tracked
 
 PYTHONS = ("3.14", "3.15")  # all supported versions
 LIKE_MACOS = {"PYTHONPATH": str(Path(__file__).with_name("like_macos"))} if sys.platform == "linux" else {}

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 from tests.machines.conftest import shell
 from tests.raftlab.experiments.verdicts import stall_in_output, without_stall
 from tests.raftlab.servers.running import HTTP, SERVERS

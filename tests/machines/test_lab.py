@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 import uv
 
+from tests import ROOT
 from tests.conftest import succeeds
-from tests.docs.named_tests import ROOT
 from tests.machines.conftest import LIKE_MACOS, OWN_SETTINGS, PYTHONS, check_passed_run, installed_pythons, shell
 
 pytestmark = pytest.mark.timeout(900)

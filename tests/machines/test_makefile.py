@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 from tests.machines.conftest import PYTHONS
 
 # From the NEWS file of GNU make: what 3.82 and later versions have added. 3.81 ignores some of it silently.

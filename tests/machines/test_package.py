@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 import uv
 
-from tests.docs.named_tests import ROOT, tracked
+from tests import ROOT
+from tests.docs.named_tests import tracked
 from tests.machines.conftest import installed_pythons
 from tests.machines.readme import Terminal, first_commands
 

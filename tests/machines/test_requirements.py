@@ -6,7 +6,7 @@ import subprocess
 import pytest
 import uv
 
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 from tests.machines.conftest import PYTHONS
 from tests.support.sampling import sweep
 

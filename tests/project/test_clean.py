@@ -1,11 +1,12 @@
 """`make clean`, in an empty directory."""
 
 import subprocess
-from pathlib import Path
 
 import pytest
 
-MAKEFILE = Path(__file__).parents[2] / "Makefile"
+from tests import ROOT
+
+MAKEFILE = ROOT / "Makefile"
 
 
 @pytest.mark.parametrize("backups", [[], ["a.backup", "b.volumes.tar.gz"]])

@@ -4,14 +4,12 @@ import re
 import sys
 import tomllib
 from importlib.metadata import packages_distributions
-from pathlib import Path
 
 import yaml
 
 from raft_zmq.measures import Counters
 from raftlab.experiments.drills.table import DRILLS, MEMORY_SHARE_MAX
-
-ROOT = Path(__file__).parents[2]
+from tests import ROOT
 
 
 def test_node_updates_each_counter():

@@ -7,15 +7,14 @@ import pkgutil
 import re
 import typing
 from functools import cache
-from pathlib import Path
 
 import click
 
 import raft_zmq
 from raft_zmq.settings import Settings
+from tests import ROOT
 from tests.released.documented_names import LIST, Name, listed
 
-ROOT = Path(__file__).parents[2]
 PROGRAMS = {
     "raftctl": "raft_zmq.cli.ctl:raftctl",
     "raft-node": "raft_zmq.cli.node:run",

@@ -5,8 +5,8 @@ import re
 import pytest
 import yaml
 
+from tests import ROOT
 from tests.docs.manual import CONFIRMED, NEWEST_BACKUP, Step, replaced, steps
-from tests.docs.named_tests import ROOT
 from tests.kind.disk_faults import corrupt_disk, empty_disk, lose_volume
 from tests.kind.sequences.admin import Admin
 from tests.kind.sequences.promises import crowded_pods, wait_for_ready_voters

@@ -19,7 +19,7 @@ from raft_zmq.state_machine import errors as machine_errors
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage import errors as storage_errors
 from raft_zmq.wire.commands import Outcome
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 from tests.raft_zmq.client.fake_nodes import Leader
 
 PAGES = "".join(

@@ -10,7 +10,6 @@ import subprocess
 import sys
 import time
 from contextlib import contextmanager
-from pathlib import Path
 
 import pytest
 
@@ -26,12 +25,13 @@ from raft_zmq import (
     embedded_node,
 )
 from raft_zmq.state_machine.errors import ApplyError
+from tests import ROOT
 from tests.support.ports import free_port
 from tests.support.waiting import TIMEOUT_S, wait_until
 
 pytestmark = [pytest.mark.processes, pytest.mark.smoke]
 
-EXAMPLES = Path(__file__).parents[3] / "examples"
+EXAMPLES = ROOT / "examples"
 
 
 @pytest.fixture

@@ -11,9 +11,10 @@ from pathlib import Path
 import yaml
 
 from raft_zmq.local.ports import HOST, free_ports
+from tests import ROOT
 from tests.support.waiting import wait_until
 
-ALERTS = Path(__file__).parents[3] / "chart" / "files" / "alerts.yaml"
+ALERTS = ROOT / "chart" / "files" / "alerts.yaml"
 
 
 class Prometheus:

@@ -16,8 +16,9 @@ from raft_zmq.node.mailbox import Mailbox
 from raftlab.simulation.core.trace import BEGIN_S
 from raftlab.simulation.nodes.host import SimulatedHost
 from raftlab.simulation.nodes.workloads import Writes
+from tests import ROOT
 
-RULES = (Path(__file__).parents[3] / "chart" / "files" / "alerts.yaml").read_text()
+RULES = (ROOT / "chart" / "files" / "alerts.yaml").read_text()
 BACKUP_MINUTES_MAX = 30  # instead of eight days
 BACKUP_TIME = "raft_backup_timestamp_seconds"
 

@@ -8,16 +8,15 @@ import os
 import subprocess
 import sys
 import threading
-from pathlib import Path
 
 import pytest
 
 from raft_zmq.events import EVENTS, Applied, BecameLeader, FaultCleared, PeerRejected, SteppedDown
 from raft_zmq.observability.log import EventLog
 from raft_zmq.wire.client_messages import NodeStatus
+from tests import ROOT
 from tests.support.waiting import TIMEOUT_S
 
-ROOT = Path(__file__).parents[3]
 EVENTS_BY_CLASS = {event.__name__: event for event in EVENTS.values()}
 LEADER = BecameLeader(term=7, last_log_index=3, last_log_term=6, commit_index=2, votes=("n1", "n2"))
 APPLIED = Applied(index=8, entry_term=2, digest="00000000000000ff")

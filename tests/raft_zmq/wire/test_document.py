@@ -2,7 +2,6 @@
 
 import json
 import re
-from pathlib import Path
 from typing import Any, get_args
 
 import msgspec
@@ -14,8 +13,9 @@ from raft_zmq.state_machine import sessions
 from raft_zmq.wire import client_messages as client
 from raft_zmq.wire import commands, frames
 from raft_zmq.wire.node_messages import NodeMessage
+from tests import ROOT
 
-DOCUMENT = (Path(__file__).parents[3] / "docs" / "reference" / "wire-protocol.md").read_text()
+DOCUMENT = (ROOT / "docs" / "reference" / "wire-protocol.md").read_text()
 
 EXAMPLES: dict[str, Any] = {  # by the type of the message
     "client-header": frames.ClientHeader,

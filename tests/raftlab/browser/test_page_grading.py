@@ -16,8 +16,9 @@ from raftlab.classroom.course_file import as_line
 from raftlab.cli.grade import grade
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.syllabus import Course
+from tests import ROOT
 from tests.raftlab.learning.rafts import RAFTS
-from tests.raftlab.learning.rafts.mistakes import EXAMPLE, ROOT, named
+from tests.raftlab.learning.rafts.mistakes import EXAMPLE, named
 from tests.support.sampling import nightly
 
 pytestmark = pytest.mark.timeout(900)  # a slow design is graded twice

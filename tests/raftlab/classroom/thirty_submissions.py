@@ -15,8 +15,9 @@ from raftlab.classroom.class_table import grade_class
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import LANGUAGES
+from tests import ROOT
 from tests.raftlab.learning.rafts.designs import source
-from tests.raftlab.learning.rafts.mistakes import ROOT, SOLUTION, named
+from tests.raftlab.learning.rafts.mistakes import SOLUTION, named
 from tests.raftlab.learning.rafts.solutions import whole_raft
 
 # A single mistake leaves most points, although it can cost two thirds of each lesson in which it violates safety.

@@ -1,7 +1,8 @@
 """The table in docs/lab/experiments.md: an injected bug, the experiment that shows it, and the broken rule."""
 
 import re
-from pathlib import Path
 
-DOCUMENT = Path(__file__).parents[3] / "docs" / "lab" / "experiments.md"
+from tests import ROOT
+
+DOCUMENT = ROOT / "docs" / "lab" / "experiments.md"
 ROWS = re.findall(r"^\| `([\w-]+)` \| `([\w-]+)` \| (.+) \|$", DOCUMENT.read_text(), re.MULTILINE)

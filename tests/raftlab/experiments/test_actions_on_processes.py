@@ -3,7 +3,6 @@
 import signal
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
@@ -12,6 +11,7 @@ from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
 from raftlab.verdict.check import check_run
 from raftlab.verdict.reading.gather import gather
+from tests import ROOT
 from tests.raftlab.experiments.verdicts import assert_passes
 from tests.support.sampling import sweep
 from tests.support.waiting import wait_until
@@ -38,7 +38,7 @@ steps:
   - {action: lose_disk, target: follower, duration: 500ms}
 expect: {voters: 3, lost_writes: 0, linearizable: true}
 """
-VOTES_TWICE = Path(__file__).parents[3] / "examples" / "votes_twice.py"
+VOTES_TWICE = ROOT / "examples" / "votes_twice.py"
 
 PARTITION = """name: long
 lesson: The runner ends before the step does.

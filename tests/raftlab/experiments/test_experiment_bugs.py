@@ -11,6 +11,7 @@ from raftlab.cli.experiment import experiment
 from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
+from tests import ROOT
 from tests.raftlab.experiments.shown_bugs import ROWS
 
 
@@ -70,7 +71,7 @@ def test_pass_with_an_injected_bug_says_that_it_stayed_hidden(tmp_path, monkeypa
 @pytest.mark.nightly
 def test_node_that_votes_twice_is_found(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    example = Path(__file__).parents[3] / "examples" / "votes_twice.py"
+    example = ROOT / "examples" / "votes_twice.py"
     done = CliRunner().invoke(experiment, ["run", "split-votes", "--raft", str(example)])
     assert done.exit_code == 1, done.output
     assert "FAILED  A server voted for two candidates in one term" in done.output

@@ -27,9 +27,9 @@ from raftlab.experiments.plan.targets import TargetedFault
 from raftlab.experiments.run import run
 from raftlab.verdict.facts import Histories
 from raftlab.verdict.verdict import Violation
+from tests import ROOT
 from tests.support.sampling import sweep
 
-ROOT = Path(__file__).parents[3]
 VALID = """name: mine
 lesson: One sentence.
 steps:

@@ -17,10 +17,11 @@ from raftlab.learning.runtime.observer import StateObserver
 from raftlab.learning.safety import lost_entries, mixed_faults, progress
 from raftlab.learning.safety.random_run import RandomRun
 from raftlab.learning.safety.run import run_tests
+from tests import ROOT
 from tests.raftlab.learning.accusations import IN_LESSONS, failed_safety_tests, lost_points
 from tests.raftlab.learning.rafts import RAFTS
 from tests.raftlab.learning.rafts.generated_designs import CHOICES, IN_THE_MANUAL, name_of, pairwise_designs, write
-from tests.raftlab.learning.rafts.mistakes import ROOT, named
+from tests.raftlab.learning.rafts.mistakes import named
 from tests.support.sampling import sweep
 
 DESIGNS = pairwise_designs()

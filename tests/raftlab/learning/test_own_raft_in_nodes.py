@@ -9,11 +9,12 @@ from click.testing import CliRunner
 from raft_zmq.cli.local import local
 from raft_zmq.errors import RaftLabError
 from raftlab.learning.new import TEMPLATE
+from tests import ROOT
 
 pytestmark = pytest.mark.processes
 
 
-EXAMPLE = str(Path(__file__).parents[3] / "examples" / "my_raft.py")
+EXAMPLE = str(ROOT / "examples" / "my_raft.py")
 
 
 @pytest.mark.parametrize("line", ["    def __init__(", "        self.votes = {self.me}\n"])

@@ -3,7 +3,9 @@
 import shutil
 from pathlib import Path
 
-EXAMPLE = Path(__file__).parents[3] / "examples" / "assignment"
+from tests import ROOT
+
+EXAMPLE = ROOT / "examples" / "assignment"
 PROGRAMS = ("cmd/server/server", "cmd/client/client", "lab-client")
 
 _VOLUME = """\

@@ -13,8 +13,8 @@ from raftlab.servers.command import KINDS
 from raftlab.servers.server_yaml.node_commands import plan
 from raftlab.servers.server_yaml.reading import STRUCTS, read_server
 from raftlab.servers.server_yaml.wrapped_code import SOURCES
+from tests import ROOT
 
-ROOT = Path(__file__).parents[3]
 CLIENT = "client: {put: {url: 'http://{node}/{key}/{value}'}, get: {url: 'http://{node}/{key}'}}"
 
 

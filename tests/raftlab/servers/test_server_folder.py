@@ -20,6 +20,7 @@ from raftlab.servers.platforms.described_server import not_tested
 from raftlab.servers.server_yaml.reading import read_running
 from raftlab.servers.server_yaml.server_format import Chart
 from raftlab.servers.smoke_test.first_operations import some_lines
+from tests import ROOT
 from tests.raftlab.servers.commands import run
 from tests.support.kubectl import Exit
 
@@ -141,7 +142,7 @@ def test_comment_in_a_dockerfile_compiles_nothing(comment):
 
 
 def test_example_needs_no_edit():
-    example = Path(__file__).parents[3] / "examples" / "assignment"
+    example = ROOT / "examples" / "assignment"
     shutil.copytree(example, ".", ignore=shutil.ignore_patterns("server.yaml"), dirs_exist_ok=True)
 
     draft = describe_folder(Path())

@@ -11,7 +11,7 @@ import yaml
 from raft_zmq.errors import RaftLabError
 from raftlab.experiments.show import NOT_RUN, ResultRow, json_output
 from raftlab.servers.server_yaml.github_workflow import TEMPLATE
-from tests.docs.named_tests import ROOT
+from tests import ROOT
 
 WARNING = "::warning title=Not checked::"
 

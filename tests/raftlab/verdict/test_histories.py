@@ -12,6 +12,7 @@ from raftlab.verdict.command import verify
 from raftlab.verdict.parsers.edn import read_edn
 from raftlab.verdict.reading.gather import gather
 from raftlab.verdict.report.command import report
+from tests import ROOT
 
 
 def checked(path: Path, text: str, *options: str) -> dict[str, str]:
@@ -276,6 +277,6 @@ def test_broken_edn_is_reported(text):
 
 
 def test_example_of_the_page_is_a_correct_history(tmp_path):
-    page = (Path(__file__).parents[3] / "docs" / "lab" / "verdicts.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs" / "lab" / "verdicts.md").read_text(encoding="utf-8")
     example = page.partition("```json\n")[2].partition("```")[0]
     assert checked(tmp_path / "history.jsonl", example) == {"acknowledged_writes": "pass", "linearizability": "pass"}

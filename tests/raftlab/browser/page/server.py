@@ -11,8 +11,9 @@ from pathlib import Path
 from typing import ClassVar, NamedTuple
 
 from raftlab.browser.build import build, is_current
+from tests import ROOT
 
-SITE = Path(__file__).parents[4] / "build" / "site"
+SITE = ROOT / "build" / "site"
 FOLDERS = ("/raft-2026/", "/raft-2027/")  # two courses on one host
 
 

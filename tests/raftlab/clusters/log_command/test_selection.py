@@ -6,7 +6,6 @@ import re
 import runpy
 import shlex
 import sys
-from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
@@ -15,9 +14,10 @@ from raft_zmq.errors import SettingsError
 from raftlab.clusters.log_command import columns, command
 from raftlab.clusters.log_command.command import log
 from raftlab.clusters.log_command.selection import EventFilter
+from tests import ROOT
 from tests.support.kubectl import FORBIDDEN, Exit, chart_nodes, node_pod
 
-FILTERS = Path(__file__).parents[4] / "roles/validate/filter_plugins/validate_filters.py"
+FILTERS = ROOT / "roles/validate/filter_plugins/validate_filters.py"
 
 
 def at(seconds):

@@ -8,14 +8,14 @@ import os
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
+
+from tests import ROOT
 
 pytestmark = pytest.mark.processes
 
 
-ROOT = Path(__file__).parents[4]
 SYNC = "self._disk.fdatasync(self._descriptor)"
 
 

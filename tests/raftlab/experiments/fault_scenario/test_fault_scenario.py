@@ -17,7 +17,7 @@ from raftlab.verdict.check import CHECKS, check_run
 from raftlab.verdict.facts import Fault, FaultScenario, Reached, Restart, Run
 from raftlab.verdict.reading.gather import read_node_log
 from raftlab.verdict.words import utc
-from tests.ansible.conftest import ROOT
+from tests import ROOT
 
 
 def event(at_s, name, term=2, **fields):

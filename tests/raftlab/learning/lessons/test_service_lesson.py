@@ -14,8 +14,8 @@ from raftlab.learning.lessons.explain import HIDDEN
 from raftlab.learning.lessons.grade import SEEDS, SERVICE_LESSON, examine, run_all
 from raftlab.learning.runtime.kinds import SERVICE
 from raftlab.learning.runtime.load import import_class
+from tests import ROOT
 from tests.raftlab.learning.rafts.endless_loops import OUT_OF_CPU_TIME, without_wait
-from tests.raftlab.learning.rafts.mistakes import ROOT
 
 SOLUTION = ROOT / "examples" / "my_service.py"
 MISTAKES = {

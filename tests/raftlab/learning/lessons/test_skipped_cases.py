@@ -1,13 +1,12 @@
 """A scenario that passes without all its cases says so."""
 
-from pathlib import Path
-
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.lab import LessonScenario
 from raftlab.learning.runtime.failure import NotRunError
 from raftlab.learning.runtime.load import load
+from tests import ROOT
 
-SOLUTION = Path(__file__).parents[4] / "examples" / "my_raft.py"
+SOLUTION = ROOT / "examples" / "my_raft.py"
 
 
 def test_skipped_case_of_a_python_solution_is_reported():

@@ -1,8 +1,8 @@
 """Correct designs that differ from examples/my_raft.py as much as the paper allows. The lessons must accept them."""
 
-from pathlib import Path
+from tests import ROOT
 
-SOLUTION = Path(__file__).parents[4] / "examples" / "my_raft.py"
+SOLUTION = ROOT / "examples" / "my_raft.py"
 
 TICKS = (  # the timer expires every 10 ms, and the class counts, as in the MIT labs and in etcd
     (

@@ -15,10 +15,10 @@ from raftlab.experiments.fault_scenario import situations
 from raftlab.learning.lessons.explain import ScenarioResult
 from raftlab.learning.lessons.grade import LESSONS, Lesson, examine, run_lesson
 from raftlab.learning.runtime.load import load
+from tests import ROOT
 from tests.raftlab.learning.rafts import designs, generated_designs
 from tests.raftlab.learning.rafts.designs import COMMIT_QUORUM, READ_QUORUM, after, before
 
-ROOT = Path(__file__).parents[4]
 SOLUTION = ROOT / "examples" / "my_raft.py"
 DOCUMENT = ROOT / "docs" / "reference" / "common-mistakes.md"
 HEAD = """# Common mistakes

@@ -4,13 +4,14 @@ import re
 from collections import Counter
 from collections.abc import Iterator
 from functools import cache
-from pathlib import Path
 
 import libcst
 from libcst import matchers
 from mutmut.mutation.mutators import mutation_operators
 
-SOLUTION = Path(__file__).parents[4] / "examples" / "my_raft.py"
+from tests import ROOT
+
+SOLUTION = ROOT / "examples" / "my_raft.py"
 REMOVABLE = matchers.Expr(matchers.Call()) | matchers.Assign() | matchers.AugAssign() | matchers.Del()
 # The lesson that teaches a piece of code, by a pattern for its method and line. The first match wins.
 TAUGHT_IN = (

@@ -13,6 +13,7 @@ from raftlab.learning import Entry
 from raftlab.learning.runtime.languages import TEMPLATES, built
 from raftlab.learning.runtime.processes import ProgramHost
 from raftlab.learning.runtime.program import ProgramError
+from tests import ROOT
 from tests.released import extract
 from tests.support.sampling import sweep
 
@@ -223,7 +224,7 @@ def test_compiler_error_names_the_students_file():
     ],
 )
 def test_work_that_the_response_omits_is_explained(field, scenario, advice):
-    source = (Path(__file__).parents[4] / "examples" / "my_raft.go").read_text(encoding="utf-8")
+    source = (ROOT / "examples" / "my_raft.go").read_text(encoding="utf-8")
     Path("my_raft.go").write_text(source.replace(f'json:"{field}', 'json:"unused'), encoding="utf-8")
 
     done = CliRunner().invoke(grade, ["my_raft.go", "--only", scenario])

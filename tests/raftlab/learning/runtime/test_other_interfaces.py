@@ -8,7 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from raftlab.cli.grade import grade
-from tests.raftlab.learning.rafts.mistakes import ROOT
+from tests import ROOT
 from tests.support.sampling import slow
 
 pytestmark = pytest.mark.go

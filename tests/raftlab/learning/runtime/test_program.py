@@ -10,7 +10,8 @@ from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.program import SEPARATOR, ProgramError
-from tests.raftlab.learning.rafts.mistakes import ROOT, results_of
+from tests import ROOT
+from tests.raftlab.learning.rafts.mistakes import results_of
 from tests.support.sampling import sweep
 from tests.support.waiting import wait_until
 
