@@ -127,7 +127,7 @@ export function showViolation(element, violation) {
   const make = (name, text) => Object.assign(document.createElement(name), { textContent: text });
   const why = document.createElement("ul");
   const inSeconds = (clock) => clock.replace(CLOCK, (_, minutes, rest) => seconds(60 * minutes + Number(rest)));
-  const line = ({ text, parts }) => translated({ text, parts: { ...parts, 0: inSeconds(parts[0]) } }); // the time comes first
+  const line = ({ text, parts }) => translated({ text, parts: { ...parts, time: inSeconds(parts.time) } });
   why.append(...violation.why.map((each) => make("li", line(each))));
   const what = Object.assign(make("p", translated(violation.what)), { className: "what" });
   const title = `${translated(violation.rule)} (${translated(violation.section)})`;

@@ -42,7 +42,8 @@ def explain(found: Violation, world: World) -> Violation:
         if what == "became_leader":
             invented = [vote for vote in event["votes"] if vote != place and (event["term"], vote, place) not in votes]
             text = Text(t"{text}, but {listed(invented)} did not vote for it") if invented else text
-        why.append(Text(t"{clock(utc(at_s))}: {place} {text}."))
+        # The page reformats the part `time`, so it needs a name.
+        why.append(Text("{time}: {server} {event}.", time=clock(utc(at_s)), server=place, event=text))
     return msgspec.structs.replace(found, ts=utc(world.now_s), why=tuple(why[-EVENTS_MAX:]))
 
 
