@@ -8,6 +8,7 @@ During a rotation, `cluster.secret` has several lines, with the newest last, and
 accepted. Nodes use the newest secret that is not marked `next`.
 """
 
+import codecs
 import contextlib
 import os
 import secrets
@@ -237,12 +238,10 @@ def read_secrets(folder: Path) -> Secrets:
 
 def parse_secrets(content: bytes, source: str) -> Secrets:
     """Raises SettingsError with the name of the `source`, without quoting the content."""
-    try:  # unlike decode_text, this keeps a byte-order mark, because existing keys were derived with it
-        lines = [line.split() for line in content.decode().splitlines() if line.strip()]
+    try:
+        lines = [line.split() for line in _secret_text(content).splitlines() if line.strip()]
     except UnicodeDecodeError as error:
-        raise SettingsError(
-            f"{source}: expected UTF-8 text. Save it as UTF-8 without a byte-order mark, or copy it from another node."
-        ) from error
+        raise SettingsError(f"{source}: expected text, found binary data. Copy the file from another node.") from error
     if not lines or any(words[:-1] not in ([], ["next"]) or len(words[-1]) < SECRET_CHARACTERS_MIN for words in lines):
         raise SettingsError(
             f"{source}: expected a random string of at least {SECRET_CHARACTERS_MIN} characters on each line, found "
@@ -252,6 +251,11 @@ def parse_secrets(content: bytes, source: str) -> Secrets:
     if not used:
         raise SettingsError(f"{source}: expected a line without `next`, found none. Remove the word from one line.")
     return Secrets(used[-1], [words[-1] for words in lines])
+
+
+def _secret_text(content: bytes) -> str:
+    """Decode cluster.secret. A UTF-8 byte-order mark is kept, because existing keys were derived with it."""
+    return content.decode("utf-16" if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8")
 
 
 def read_clients(folder: Path, kind: Any = ClientRecord) -> dict[str, Any]:

@@ -75,12 +75,12 @@ def test_each_step_of_a_rotation_accepts_its_neighbors(folder: Path) -> None:
         assert prepared.own.public.decode() in node.clients
 
 
-def test_secret_in_utf_16_is_rejected_with_the_fix(folder: Path) -> None:
+def test_secret_in_utf_16_is_the_same(folder: Path) -> None:
     """As PowerShell saves the output of a command."""
+    used = key_folder.load_node_keys(folder).own
     secret = folder / "cluster.secret"
     secret.write_text(secret.read_text(), encoding="utf-16")
-    with pytest.raises(SettingsError, match="Save it as UTF-8 without a byte-order mark"):
-        key_folder.load_node_keys(folder)
+    assert key_folder.load_node_keys(folder).own == used
 
 
 def test_secrets_are_for_their_owner_alone(folder: Path) -> None:
@@ -161,7 +161,7 @@ def test_names_of_clients_are_checked(name: str, tmp_path: Path) -> None:
         (lambda path: path.write_text("hunter2"), "at least 32 characters"),
         (lambda path: path.write_text(f"previous {OLD}"), "at least 32 characters"),
         (lambda path: path.write_text(f"next {OLD}"), "a line without `next`"),
-        (lambda path: path.write_bytes(b"\xff" * 40), "copy it from another node"),
+        (lambda path: path.write_bytes(b"\xff" * 40), "Copy the file from another node"),
     ],
 )
 def test_a_wrong_secret_is_named_and_not_quoted(harm: Callable[[Path], object], expected: str, folder: Path) -> None:
