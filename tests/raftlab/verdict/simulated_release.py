@@ -8,10 +8,8 @@ As with real pods:
 - The journal is in the data directory, and shares its fate. On kind, Docker can read it without a container.
 """
 
-import json
 import re
 from functools import partial
-from subprocess import CompletedProcess
 
 import msgspec
 import pytest
@@ -21,6 +19,7 @@ from raftlab.clusters import programs
 from raftlab.clusters.evidence.collect import collect
 from raftlab.clusters.evidence.settling import ROLLOUT_S
 from raftlab.clusters.kubernetes import kind_volumes
+from raftlab.clusters.kubernetes.pods import container_of
 from raftlab.clusters.kubernetes.release import Release
 from raftlab.simulation.core.trace import BEGIN_S
 from raftlab.simulation.nodes.cluster import SimulatedCluster
@@ -28,10 +27,13 @@ from raftlab.verdict.command import check_folder
 from raftlab.verdict.parsers.evidence_file import read_manifest, write_manifest
 from raftlab.verdict.words import utc
 from tests.raftlab.clusters.fake_release import BOUND_CLAIM, UNSCHEDULABLE, use_clock
+from tests.support.kubectl import Exit, Kubectl, chart_nodes, made
 
 START_S = 1.0  # of a container
 BACKOFF_S = 10.0
 KUBELET_S = 0.1  # between its rounds
+CLIENT_LOG = "Step 1\nRESULT: passed, 1 of 1 steps passed\n"
+REFUSED = Exit("Error from server")
 
 
 class Replica:
@@ -113,7 +115,7 @@ class SimulatedRelease:
     def verdict(self, folder):
         """Run the real collector and checker. The nodes keep running meanwhile, and new pods start."""
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(programs, "run", self._kubectl)
+            patch.setattr(programs, "run", self._kubectl(folder).run)
             patch.setattr(kind_volumes, "copy_text", self._copy_text)
             use_clock(patch, self.now_s, self._run_while_collecting)
             release = Release("kind-lab" if self.is_on_kind else "prod")
@@ -202,51 +204,42 @@ class SimulatedRelease:
 
     # -- kubectl
 
-    def _kubectl(self, command, **_):
-        output = self._output([word for word in command[3:] if word != "--timestamps"])
-        return CompletedProcess(command, int(output is None), output or "", "Error from server" * (output is None))
+    def _kubectl(self, folder):
+        kubectl = Kubectl(folder)
+        kubectl.objects = [made("ConfigMap", "raft") | {"data": {"raft.yaml": "data_dir: /var/lib/raft/data"}}]
+        kubectl.live_objects = lambda: [self._statefulset(), *self._pods(), *self._claims()]
+        kubectl.logs = {("client", "history"): self.history, ("client", "client"): CLIENT_LOG}
+        kubectl.replies = {" logs raft-": self._log, " exec ": self._execute}
+        return kubectl
 
-    def _output(self, arguments):
-        match arguments:
-            case ["get", "pods", *_]:
-                return json.dumps({"items": self._pods()})
-            case ["get", "statefulsets", *_]:
-                return json.dumps({"items": [self._statefulset()]})
-            case ["get", "configmap", *_]:
-                return "data_dir: /var/lib/raft/data"
-            case ["get", "persistentvolumeclaim", claim, _] if claim.removeprefix("data-") in self.replicas:
-                return json.dumps(BOUND_CLAIM)
-            case ["logs", "client", container]:
-                return (
-                    self.history if container.endswith("history") else "Step 1\nRESULT: passed, 1 of 1 steps passed\n"
-                )
-            case ["logs", pod, _, *options]:
-                return self._log_of(self.replicas[pod], "--previous" in options)
-            case ["exec", pod, *program] if self.allows_exec and self.replicas[pod].is_running:
-                return self._execute(self.replicas[pod], " ".join(program))
-        return None
-
-    def _execute(self, replica, program):
-        if "/status" in program:
+    def _execute(self, call):
+        replica = self.replicas[call.words[1]]
+        if not (self.allows_exec and replica.is_running):
+            return REFUSED
+        if "/status" in call.line:
             return msgspec.json.encode(replica.node.status).decode() if replica.node.is_up else ""
         return "" if self.keeps_all_lines else _text(replica.journal)
 
     def _runs_of(self, replica):
         return [replica.printed] if self.keeps_all_lines else replica.containers
 
-    def _log_of(self, replica, is_previous):
-        runs = self._runs_of(replica)[: -1 if is_previous and replica.is_running else None]
-        return _text(runs[-1]) if runs else None
+    def _log(self, call):
+        replica = self.replicas[call.words[1]]
+        runs = self._runs_of(replica)[: -1 if "previous" in call.options and replica.is_running else None]
+        return _text(runs[-1]) if runs else REFUSED
 
     def _statefulset(self):
-        return {
-            "metadata": {
-                "name": "raft",
-                "creationTimestamp": self._installed,
-                "annotations": {"raft-zmq/replicas": "3"},
-            },
-            "spec": {"replicas": len(self.with_pods()), "template": _pod("", "server", raft={})},
-        }
+        nodes = chart_nodes()
+        nodes["metadata"]["creationTimestamp"] = self._installed
+        nodes["spec"] |= {"replicas": len(self.with_pods()), "volumeClaimTemplates": [{"metadata": {"name": "data"}}]}
+        container_of(nodes)["volumeMounts"] = [{"name": "data", "mountPath": "/var/lib/raft"}]
+        return nodes
+
+    def _claims(self):
+        for name in self.replicas:
+            claim = made("PersistentVolumeClaim", f"data-{name}", **BOUND_CLAIM["spec"])
+            claim["metadata"] |= BOUND_CLAIM["metadata"]
+            yield claim
 
     def _pods(self):
         replicas = self.replicas.values() if self.keeps_all_lines else self.with_pods()
@@ -280,12 +273,10 @@ class SimulatedRelease:
 
 
 def _pod(name, component, **containers):
-    return {
-        "kind": "Pod",
-        "metadata": {"name": name, "uid": name, "labels": {"app.kubernetes.io/component": component}},
-        "spec": {"containers": [{"name": container} for container in containers]},
-        "status": {"containerStatuses": [{"name": container, **status} for container, status in containers.items()]},
-    }
+    labels = {"app.kubernetes.io/instance": "raft", "app.kubernetes.io/component": component}
+    pod = made("Pod", name, labels, containers=[{"name": container} for container in containers])
+    pod["status"]["containerStatuses"] = [{"name": container, **status} for container, status in containers.items()]
+    return pod
 
 
 def _text(lines):

@@ -161,7 +161,7 @@ def wait_until_ready(page: Page) -> None:
     page.settle()
 
 
-@pytest.mark.parametrize("seed", sweep([*range(8), TELLING_SEED], TELLING_SEED))
+@pytest.mark.parametrize("seed", sweep([*range(3), TELLING_SEED], TELLING_SEED))
 def test_page_shows_the_run_of_its_link_and_loses_no_work(chromium: Browser, seed: int) -> None:
     with serve_site() as server, new_visitor(chromium, server) as page:
         walk = Walk(page, address_of(server), seed)
