@@ -70,7 +70,7 @@ class Started(_Event):
     is_leader: bool
 
 
-class AppliedCommand(_Event):
+class AppliedCommand(_Event, tag="applied"):
     """A command on the apply channel. It is "" if the lessons did not create it."""
 
     index: int
