@@ -31,7 +31,9 @@ jobs:
             3.15
             3.14
           cache: pip
-          cache-dependency-path: requirements*.txt
+          cache-dependency-path: |
+            requirements*.txt
+            tools/images/*.txt
       - uses: actions/setup-go@v7
         with:
           go-version: "1.27"

@@ -28,7 +28,9 @@ jobs:
         with:
           python-version-file: .python-version
           cache: pip
-          cache-dependency-path: requirements.txt
+          cache-dependency-path: |
+            requirements.txt
+            tools/images/*.txt
       - uses: actions/setup-node@v7
         with:
           node-version: "26"

@@ -59,7 +59,9 @@ jobs:
         with:
           python-version-file: .python-version
           cache: pip
-          cache-dependency-path: requirements*.txt
+          cache-dependency-path: |
+            requirements*.txt
+            tools/images/*.txt
       - uses: actions/setup-go@v7
         with:
           go-version: "1.27"

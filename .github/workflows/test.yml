@@ -37,7 +37,9 @@ jobs:
         with:
           python-version-file: .python-version
           cache: pip
-          cache-dependency-path: requirements.txt
+          cache-dependency-path: |
+            requirements.txt
+            tools/images/*.txt
       - name: Remove the runner's tools
         run: type -aP kind kubectl helm | xargs sudo rm -f
       - run: make lab LAB_PLATFORM=kind
