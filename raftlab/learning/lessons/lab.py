@@ -13,7 +13,7 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
 from raftlab.base import rules
 from raftlab.learning import Message, Node
-from raftlab.learning.lessons.checks.every_call import RULES, CheckedServer
+from raftlab.learning.lessons.checks.every_call import RULES, RuleCheckingServer
 from raftlab.learning.lessons.checks.reads import UNCONFIRMED_READ
 from raftlab.learning.lessons.cluster import AGREE_S, LessonCluster
 from raftlab.learning.lessons.disguise import Disguise
@@ -32,7 +32,7 @@ SNAPSHOT_LESSON = 6
 MEMBERSHIP_LESSON = 7
 TIMER_S_MAX = 10.0  # a longer timer is assumed to be in milliseconds
 JITTER_S = 0.15  # added to election timeouts if lesson 1 failed
-# `CheckedServer` decides these rules, not the simulator. On disk, deleting a conflict without appending looks like
+# `RuleCheckingServer` decides these, not the simulator. On disk, deleting a conflict without appending looks like
 # rewriting an entry or resetting the log. And only a leader knows whether all servers have acknowledged an old entry.
 LEFT_TO_CALLS = {
     rules.TRUNCATES_ONLY_A_CONFLICT.id,
@@ -144,7 +144,7 @@ class Lab:
             "checked_lessons": self.scenario.checked_lessons,
             "checks_reads": UNCONFIRMED_READ.id not in self.scenario.ignored,
         }
-        checks = () if issubclass(self.program, CheckedServer) else (CheckedServer,)
+        checks = () if issubclass(self.program, RuleCheckingServer) else (RuleCheckingServer,)
         return type("Server", (Forgiving, *variants, self.program, *checks), settings)
 
     def server(self, *terms: int, has_leader: bool = False, **state: Any) -> Solo:

@@ -43,7 +43,7 @@ class Services:
         self.log += requests
 
 
-class PendingRead(NamedTuple):
+class ServiceRead(NamedTuple):
     """A pending read."""
 
     key: str
@@ -60,7 +60,7 @@ class ServiceReplica:
         self._reference = ReferenceService()
         for request in cluster.log[:applied]:
             self._reference.apply(request)
-        self._reads: dict[int, PendingRead] = {}
+        self._reads: dict[int, ServiceRead] = {}
         self._read_count = 0
         self._service = cluster.program(self, snapshot)
 
@@ -85,7 +85,7 @@ class ServiceReplica:
         """Read a key. By default, the last log entry must be visible."""
         index = len(self._cluster.log) if read_index is None else read_index
         self._read_count += 1
-        self._reads[self._read_count] = PendingRead(key, index)
+        self._reads[self._read_count] = ServiceRead(key, index)
         self._cluster.note(
             "read",
             Text(t"{self.name} receives read {self._read_count} for key {key} with read_index {index}"),

@@ -93,7 +93,7 @@ class Solo:
 
     def __init__(self, new_raft: NewRaft, *, save_always: bool, starts_timer: bool) -> None:
         self._new_raft = new_raft
-        self._violations: list[ViolationError] = getattr(new_raft, "violations", [])  # see `CheckedServer`
+        self._violations: list[ViolationError] = getattr(new_raft, "violations", [])  # see `RuleCheckingServer`
         self.violation: UnsafeCallError | None = None  # the first one; the scenario may have a better explanation
         self._starts_timer = starts_timer  # on behalf of the class; only lesson 1 penalizes a missing timer
         self._save_always = save_always  # otherwise, a message must wait for `save`
@@ -408,7 +408,7 @@ class Solo:
         return result
 
     def _note_violation(self, method: str) -> None:
-        """Keep the first violation that `CheckedServer` has found, with the events and lines that led to it."""
+        """Keep the first violation that `RuleCheckingServer` has found, with the events and lines that led to it."""
         if self._violations and not self.violation:
             found = self._violations[0]
             self.violation = UnsafeCallError(said(found), found.rule, self.events)

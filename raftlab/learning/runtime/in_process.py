@@ -1,4 +1,4 @@
-"""Run a student's Raft in the browser, which cannot start processes, with the same results as `processes.Host`.
+"""Run a student's Raft in the browser, which cannot start processes, with the same results as `processes.ProgramHost`.
 
 Each server has its own copy of the module and its own random numbers, and exchanges only JSON with the lessons.
 """

@@ -14,7 +14,7 @@ from raftlab.base import rules
 from raftlab.base.rules import Rule
 from raftlab.base.texts import said
 from raftlab.learning.lessons import explain, lab
-from raftlab.learning.lessons.checks.every_call import LESSON_OF, RULES, CheckedServer
+from raftlab.learning.lessons.checks.every_call import LESSON_OF, RULES, RuleCheckingServer
 from raftlab.learning.lessons.cluster import LessonCluster
 from raftlab.learning.lessons.features import FEATURES, MEMBERSHIP, SNAPSHOTS, absent_in, with_usual_timeouts
 from raftlab.learning.lessons.grade import LESSONS
@@ -62,7 +62,7 @@ class OwnRaft:
         executable = built(file)
         self._host = ProgramHost(executable, is_class=not is_program(executable), scratch=scratch)
         scaled = with_usual_timeouts(self._host.program)
-        self._program: Any = type("CheckedServer", (CheckedServer, scaled), {})
+        self._program: Any = type("CheckedServer", (RuleCheckingServer, scaled), {})
 
         self._absent = absent_in(scaled)
         self._host.failures = 0  # a scenario will run into the same problem, and report it

@@ -7,13 +7,13 @@ from msgspec.structs import replace
 from raftlab.base import rules
 from raftlab.base.texts import Text
 from raftlab.learning.lessons import advice
-from raftlab.learning.lessons.checks.state import Broken, Knowledge, ServerState, is_majority, latest_members, names
+from raftlab.learning.lessons.checks.state import Broken, Knowledge, StateAfterCall, is_majority, latest_members, names
 
 ANNOUNCES_COMMIT = replace(rules.COMMITTED_IS_DURABLE, decided="sent", hint=advice.ANNOUNCES_COMMIT[1])
 COUNTS_REPLICAS = replace(rules.COMMITTED_IS_DURABLE, hint=advice.MORE_THAN_HALF)
 
 
-def broken_by_commit(known: Knowledge, before: ServerState, after: ServerState) -> Iterator[Broken]:
+def broken_by_commit(known: Knowledge, before: StateAfterCall, after: StateAfterCall) -> Iterator[Broken]:
     """Check that the server can know that its new commit index is committed."""
     me, index = known.me, after.commit_index
     if index > after.log[-1].index:
@@ -46,7 +46,7 @@ def broken_by_commit(known: Knowledge, before: ServerState, after: ServerState) 
         )
 
 
-def _was_told(known: Knowledge, state: ServerState) -> bool:
+def _was_told(known: Knowledge, state: StateAfterCall) -> bool:
     index = state.commit_index
     return any(
         index <= term.leader_commit and known.matches_leader(number, state, index)
@@ -54,7 +54,7 @@ def _was_told(known: Knowledge, state: ServerState) -> bool:
     )
 
 
-def _has_counted(known: Knowledge, before: ServerState, after: ServerState) -> bool:
+def _has_counted(known: Knowledge, before: StateAfterCall, after: StateAfterCall) -> bool:
     """Whether a majority has acknowledged this or a later entry in its term, in which the server was the leader."""
     for entry in after.log[max(0, after.commit_index - after.log[0].index) :]:
         if known.terms[entry.term].has_won:
@@ -65,7 +65,7 @@ def _has_counted(known: Knowledge, before: ServerState, after: ServerState) -> b
     return False
 
 
-def broken_by_announcement(known: Knowledge, state: ServerState, index: int) -> Iterator[Broken]:
+def broken_by_announcement(known: Knowledge, state: StateAfterCall, index: int) -> Iterator[Broken]:
     if index > state.commit_index:
         problem = Text(t"{known.me} sent leader_commit={index}, but its commit index is {state.commit_index}.")
         yield ANNOUNCES_COMMIT, problem

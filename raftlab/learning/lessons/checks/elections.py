@@ -8,7 +8,7 @@ from raftlab.base import rules
 from raftlab.base.texts import Text
 from raftlab.learning import RequestVote
 from raftlab.learning.lessons import advice
-from raftlab.learning.lessons.checks.state import Broken, Knowledge, ServerState, latest_members, names
+from raftlab.learning.lessons.checks.state import Broken, Knowledge, StateAfterCall, latest_members, names
 
 KEEPS_VOTE = replace(
     rules.VOTE_NEVER_CHANGES,
@@ -27,7 +27,7 @@ COMPARES_LOGS = replace(
 DESCRIBES_LOG = replace(rules.ELECTION_RESTRICTION, hint=advice.DESCRIBES_LOG[1])
 
 
-def broken_by_call(known: Knowledge, before: ServerState, after: ServerState) -> Iterator[Broken]:
+def broken_by_call(known: Knowledge, before: StateAfterCall, after: StateAfterCall) -> Iterator[Broken]:
     me = known.me
     if after.term < before.term:
         problem = Text(t"{me} went back from term {before.term} to term {after.term}.")
@@ -48,7 +48,7 @@ def broken_by_call(known: Knowledge, before: ServerState, after: ServerState) ->
         yield COUNTS_VOTES, problem
 
 
-def changes_vote(before: ServerState, after: ServerState) -> bool:
+def changes_vote(before: StateAfterCall, after: StateAfterCall) -> bool:
     return after.term == before.term and before.vote not in (None, after.vote)
 
 
@@ -57,7 +57,7 @@ def rules_out_rivals(last_term: int, term: int) -> bool:
     return last_term == term
 
 
-def _may_be_counted(known: Knowledge, candidate: str | None, state: ServerState) -> bool:
+def _may_be_counted(known: Knowledge, candidate: str | None, state: StateAfterCall) -> bool:
     """Whether a vote in the current term may be part of a majority: its candidate has neither lost nor given up."""
     has_lost = known.terms[state.term].leader not in ("", candidate)
     has_given_up = candidate == known.me and state.role == "follower" and state.term not in known.led_terms
@@ -68,7 +68,7 @@ def _votes_twice(me: str, term: int, first: str | None, second: str) -> Text:
     return Text(t"{me} voted in term {term} for {first} and again for {second}.")
 
 
-def broken_by_vote(known: Knowledge, state: ServerState, candidate: str) -> Iterator[Broken]:
+def broken_by_vote(known: Knowledge, state: StateAfterCall, candidate: str) -> Iterator[Broken]:
     """Check a vote that the server has sent in its current term."""
     me = known.me
     term = known.terms[state.term]
@@ -91,7 +91,7 @@ def broken_by_vote(known: Knowledge, state: ServerState, candidate: str) -> Iter
         yield COMPARES_LOGS, problem
 
 
-def broken_by_vote_request(known: Knowledge, state: ServerState, request: RequestVote) -> Iterator[Broken]:
+def broken_by_vote_request(known: Knowledge, state: StateAfterCall, request: RequestVote) -> Iterator[Broken]:
     if (request.last_log_term, request.last_log_index) > state.end and not known.terms[state.term].leader:
         problem = Text(
             t"{known.me} requested votes with last_log_index={request.last_log_index} and "

@@ -12,7 +12,7 @@ from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, V
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks import commits, elections, logs, members
 from raftlab.learning.lessons.checks.reads import CheckedReads
-from raftlab.learning.lessons.checks.state import Broken, Knowledge, ServerState
+from raftlab.learning.lessons.checks.state import Broken, Knowledge, StateAfterCall
 from raftlab.learning.runtime.program import Save, Send
 from raftlab.simulation.core.checker import ViolationError
 from raftlab.simulation.core.violated import violated
@@ -54,7 +54,7 @@ RULES: dict[int, tuple[Rule, ...]] = {
 LESSON_OF = {rule: lesson for lesson, taught in RULES.items() for rule in taught}
 
 
-class CheckedServer(CheckedReads):
+class RuleCheckingServer(CheckedReads):
     """A server that raises ViolationError from the call that breaks a rule."""
 
     checked_lessons: ClassVar[Iterable[int]] = tuple(RULES)  # only their rules apply
@@ -92,8 +92,8 @@ class CheckedServer(CheckedReads):
             self._report(logs.broken_by_new_log(self._known, self._before, self._state()))
         super()._do(action, event, received)
 
-    def _state(self) -> ServerState:
-        return ServerState(self.role, self.current_term, self.voted_for, list(self.log), self.commit_index)
+    def _state(self) -> StateAfterCall:
+        return StateAfterCall(self.role, self.current_term, self.voted_for, list(self.log), self.commit_index)
 
     def _report(self, broken: Iterable[Broken]) -> None:
         for rule, problem in broken:
@@ -106,7 +106,7 @@ class CheckedServer(CheckedReads):
             self.violations.append(violated(rule, problem))
 
 
-def broken_by_start(me: str, stored: ServerState, after: ServerState) -> Iterator[Broken]:
+def broken_by_start(me: str, stored: StateAfterCall, after: StateAfterCall) -> Iterator[Broken]:
     """A server may start an election at once, but it forgets nothing."""
     if after.term < stored.term:
         lost = Text(t"term {stored.term}")
@@ -119,7 +119,7 @@ def broken_by_start(me: str, stored: ServerState, after: ServerState) -> Iterato
     yield KEEPS_STORED_STATE, Text(t"{me} started without {lost}, which is on its disk.")
 
 
-def broken_by_call(known: Knowledge, before: ServerState, after: ServerState) -> Iterator[Broken]:
+def broken_by_call(known: Knowledge, before: StateAfterCall, after: StateAfterCall) -> Iterator[Broken]:
     yield from elections.broken_by_call(known, before, after)
     if after.log != before.log:
         yield from logs.broken_by_new_log(known, before, after)
@@ -128,7 +128,7 @@ def broken_by_call(known: Knowledge, before: ServerState, after: ServerState) ->
         yield from commits.broken_by_commit(known, before, after)
 
 
-def broken_by_message(known: Knowledge, state: ServerState, to: str, message: Message) -> Iterator[Broken]:
+def broken_by_message(known: Knowledge, state: StateAfterCall, to: str, message: Message) -> Iterator[Broken]:
     """Check that what a message claims is true."""
     if message.term != state.term or not message.term:
         return  # it has waited in an outbox, or belongs to a pre-vote

@@ -9,7 +9,7 @@ from raftlab.base import rules
 from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, Entry
 from raftlab.learning.lessons import advice
-from raftlab.learning.lessons.checks.state import Broken, Knowledge, ServerState
+from raftlab.learning.lessons.checks.state import Broken, Knowledge, StateAfterCall
 from raftlab.learning.runtime.log import common_length
 from raftlab.verdict.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES, STORES_WHAT_WAS_SENT
 
@@ -27,7 +27,7 @@ DROPS_CONFLICTING_LOG = replace(
 SENDS_ITS_LOG = replace(SENDS_ITS_OWN_ENTRIES, hint=advice.ENTRIES_KEEP_TERM)
 
 
-def broken_by_new_log(known: Knowledge, before: ServerState, after: ServerState) -> Iterator[Broken]:
+def broken_by_new_log(known: Knowledge, before: StateAfterCall, after: StateAfterCall) -> Iterator[Broken]:
     start = after.log[0]
     position = start.index - before.log[0].index
     if before.term_at(start.index) == start.term:
@@ -43,7 +43,7 @@ def broken_by_new_log(known: Knowledge, before: ServerState, after: ServerState)
 
 
 def _broken_by_deletion(
-    known: Knowledge, before: ServerState, after: ServerState, deleted: Sequence[Entry]
+    known: Knowledge, before: StateAfterCall, after: StateAfterCall, deleted: Sequence[Entry]
 ) -> Iterator[Broken]:
     entry = next(filter(after.lacks, deleted), None)
     if entry is None:
@@ -63,7 +63,7 @@ def _broken_by_deletion(
         yield rules.TRUNCATES_ONLY_A_CONFLICT, Text(t"{what}, although no leader has sent a conflicting one.")
 
 
-def _is_known_conflict(known: Knowledge, state: ServerState, entry: Entry) -> bool:
+def _is_known_conflict(known: Knowledge, state: StateAfterCall, entry: Entry) -> bool:
     """Whether a current leader has revealed that its log lacks this entry."""
     leader_logs = (term.leader_log for number, term in known.terms.items() if number >= state.term)
     return any(
@@ -74,7 +74,7 @@ def _is_known_conflict(known: Knowledge, state: ServerState, entry: Entry) -> bo
 
 
 def _broken_by_entry(
-    known: Knowledge, before: ServerState, after: ServerState, previous: Entry, entry: Entry
+    known: Knowledge, before: StateAfterCall, after: StateAfterCall, previous: Entry, entry: Entry
 ) -> Iterator[Broken]:
     """Check that a new entry is the server's own as a leader, or follows the same entry as in a leader's log."""
     me = known.me
@@ -107,7 +107,7 @@ def _broken_by_entry(
         yield rules.LOG_MATCHING, problem
 
 
-def broken_by_request(known: Knowledge, state: ServerState, request: AppendEntries) -> Iterator[Broken]:
+def broken_by_request(known: Knowledge, state: StateAfterCall, request: AppendEntries) -> Iterator[Broken]:
     """Check that a leader sends what its log has."""
     for entry in request.entries:
         if state.lacks(entry):
@@ -115,7 +115,7 @@ def broken_by_request(known: Knowledge, state: ServerState, request: AppendEntri
             yield SENDS_ITS_LOG, problem
 
 
-def broken_by_acknowledgment(known: Knowledge, state: ServerState, index: int) -> Iterator[Broken]:
+def broken_by_acknowledgment(known: Knowledge, state: StateAfterCall, index: int) -> Iterator[Broken]:
     is_committed = index <= max(state.log[0].index, min(state.commit_index, state.log[-1].index))
     if not is_committed and not known.matches_leader(state.term, state, index):
         problem = Text(

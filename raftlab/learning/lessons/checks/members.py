@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from raftlab.base import rules
 from raftlab.base.texts import Text
 from raftlab.learning import Configuration, Entry
-from raftlab.learning.lessons.checks.state import Broken, Knowledge, ServerState, latest_members, names
+from raftlab.learning.lessons.checks.state import Broken, Knowledge, StateAfterCall, latest_members, names
 
 COMPACTS_CONFIGURATION = replace(
     rules.LATEST_MEMBERSHIP_COUNTS,
@@ -16,7 +16,7 @@ COMPACTS_CONFIGURATION = replace(
 )
 
 
-def broken_by_new_log(known: Knowledge, before: ServerState, after: ServerState) -> Iterator[Broken]:
+def broken_by_new_log(known: Knowledge, before: StateAfterCall, after: StateAfterCall) -> Iterator[Broken]:
     start = after.log[0]
     if start != before.log[0] and isinstance(start.command, Configuration):
         is_snapshot = start.index == known.snapshot.index
@@ -38,7 +38,7 @@ def broken_by_new_log(known: Knowledge, before: ServerState, after: ServerState)
         yield from _broken_by_change(known.me, after, last)
 
 
-def _broken_by_change(me: str, state: ServerState, change: Entry) -> Iterator[Broken]:
+def _broken_by_change(me: str, state: StateAfterCall, change: Entry) -> Iterator[Broken]:
     old, new = state.members_at(change.index - 1), state.members_at(change.index)
     if not old or old == new:
         return

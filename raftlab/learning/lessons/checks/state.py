@@ -11,7 +11,7 @@ from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, M
 Broken = tuple[Rule, str]  # a rule, and how the server has broken it
 
 
-class ServerState(Struct, frozen=True):
+class StateAfterCall(Struct, frozen=True):
     """A server between two calls."""
 
     role: str
@@ -100,7 +100,7 @@ class Knowledge:
         term = self.terms[number]
         return term.voters if term.chosen else {self.me, *term.voters}
 
-    def has_won(self, number: int, *states: ServerState) -> bool:
+    def has_won(self, number: int, *states: StateAfterCall) -> bool:
         """Whether a majority has voted for the server. The first answer stands, because a leader changes members."""
         term = self.terms[number]
         if not term.has_won:
@@ -111,7 +111,7 @@ class Knowledge:
         """The leader, and the peers that have acknowledged this index in its term."""
         return {self.me, *(peer for peer, last in self.terms[number].acknowledged.items() if last >= index)}
 
-    def matches_leader(self, number: int, state: ServerState, index: int) -> bool:
+    def matches_leader(self, number: int, state: StateAfterCall, index: int) -> bool:
         """Whether the log is known to equal that of this term's leader through this index (Log Matching)."""
         revealed = self.terms[number].leader_log
         later = state.log[max(0, index - state.log[0].index) :]

@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 from raftlab.learning import AppendEntries
 from raftlab.learning.lessons.mit.dialect import Dialect
-from raftlab.learning.lessons.mit.peers import Rpc
+from raftlab.learning.lessons.mit.peers import PendingRpc
 from raftlab.learning.lessons.mit.request_kinds import RequestKind, kinds_of
 from raftlab.learning.lessons.mit.simulation import CrashError, GoSimulation
 from raftlab.learning.lessons.mit.solo import MitSolo
@@ -61,7 +61,7 @@ class _ObservedLeader(MitSolo):
     def _copied(self) -> list[int]:
         return self.followers[LAGGING].terms[1:] if LAGGING in self.followers else []
 
-    def _see_call(self, call: Rpc) -> None:
+    def _see_call(self, call: PendingRpc) -> None:
         super()._see_call(call)
         if call.to != LAGGING:
             return

@@ -12,7 +12,7 @@ from raftlab.learning.lessons.solo import CALL_FAILS_S, ScriptedFollower
 VOTE_FAILS_S = 2.5  # until an unanswered RequestVote returns false: long enough for a late reply in the next election
 
 
-class Rpc(msgspec.Struct):
+class PendingRpc(msgspec.Struct):
     """An RPC made by the server. `request` is None for InstallSnapshot."""
 
     event: Called
@@ -32,7 +32,7 @@ class Rpc(msgspec.Struct):
 class RequiredReply(msgspec.Struct):
     """The reply that Figure 2 requires for a call, and the state of the peer that would give it."""
 
-    call: Rpc
+    call: PendingRpc
     reply: VoteReply | AppendReply | None  # None for InstallSnapshot
     log: Sequence[Entry] = ()
     rival_term: int = 0  # the term in which the peer has voted for another candidate
@@ -46,13 +46,13 @@ class SimulatedPeers:
 
     def __init__(self, followers: dict[str, ScriptedFollower]) -> None:
         self._followers = followers
-        self.open: list[Rpc] = []
+        self.open: list[PendingRpc] = []
         self._asked: set[tuple[str, type, int]] = set()  # receiver, type and term of each call so far
         self._stored: dict[tuple[str, int], int] = {}  # by peer and leader's term: the last entry that the peer has
         self._reported: dict[tuple[str, int], int] = {}  # the same, as reported to the leader so far
         self._silent: set[str] = set()  # peers whose last call failed
 
-    def add(self, call: Rpc) -> None:
+    def add(self, call: PendingRpc) -> None:
         self.open.append(call)
         if call.request is not None:
             self._asked.add((call.to, type(call.request), call.request.term))
@@ -60,12 +60,12 @@ class SimulatedPeers:
     def was_asked(self, peer: str, kind: type, term: int) -> bool:
         return (peer, kind, term) in self._asked
 
-    def newest(self, peer: str, kind: type, term: int) -> Rpc | None:
+    def newest(self, peer: str, kind: type, term: int) -> PendingRpc | None:
         """The latest pending call of this type and term."""
         calls = (call for call in reversed(self.open) if call.to == peer and type(call.request) is kind)
         return next((call for call in calls if call.request and call.request.term == term), None)
 
-    def take_failed(self, now_s: float) -> list[Rpc]:
+    def take_failed(self, now_s: float) -> list[PendingRpc]:
         """Remove the calls that have timed out."""
         failed = []
         for call in self.open:
@@ -108,7 +108,7 @@ class SimulatedPeers:
         self._reported[key] = max(reply.match_index if reply.success else -1, self._reported.get(key, -1))
         return RequiredReply(call, reply, log)
 
-    def _gets_answer(self, call: Rpc) -> bool:
+    def _gets_answer(self, call: PendingRpc) -> bool:
         if isinstance(call.request, RequestVote):
             return False
         if call.to in self._followers or call.request is None:

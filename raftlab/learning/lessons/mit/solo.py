@@ -13,7 +13,7 @@ from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, M
 from raftlab.learning.lessons.mit.applying import check_order
 from raftlab.learning.lessons.mit.dialect import Dialect, command_of, index_of, readdressed
 from raftlab.learning.lessons.mit.known_state import KnownState
-from raftlab.learning.lessons.mit.peers import RequiredReply, Rpc, SimulatedPeers, index_of_server
+from raftlab.learning.lessons.mit.peers import PendingRpc, RequiredReply, SimulatedPeers, index_of_server
 from raftlab.learning.lessons.mit.probes import Probes, unreachable
 from raftlab.learning.lessons.mit.request_kinds import RequestKind, kinds_of
 from raftlab.learning.lessons.mit.simulation import (
@@ -153,7 +153,7 @@ class MitSolo(Solo):
             case Started():
                 self._started.append(event)
             case Called():
-                self._see_call(Rpc(event, self._dialect.decode(event)))
+                self._see_call(PendingRpc(event, self._dialect.decode(event)))
             case Replied():
                 self._see_reply(event)
             case AppliedCommand() | Restored():
@@ -166,7 +166,7 @@ class MitSolo(Solo):
             case _:
                 assert_never(event)
 
-    def _see_call(self, call: Rpc) -> None:
+    def _see_call(self, call: PendingRpc) -> None:
         self._peers.add(call)
         if call.request is None:
             self.snapshots.append(call.to)
@@ -371,10 +371,10 @@ class MitSolo(Solo):
         self.simulation.reply(call.event, readdressed(follower.last_reply, index_of_server(LEADER), 0))
         self._take_events()
 
-    def _take_call(self, peer: str, index: int) -> Rpc:
+    def _take_call(self, peer: str, index: int) -> PendingRpc:
         """Wait for a call that ends at this index, and keep it from timing out."""
 
-        def calls() -> list[Rpc]:
+        def calls() -> list[PendingRpc]:
             return [call for call in self._peers.open if (call.to, call.last_index) == (peer, index)]
 
         self._await_request(index, calls)

@@ -9,7 +9,7 @@ from raftlab.base import rules
 from raftlab.learning import AppendEntries, Entry
 from raftlab.learning.lessons.checks.every_call import broken_by_call, broken_by_start
 from raftlab.learning.lessons.checks.reads import PendingRead
-from raftlab.learning.lessons.checks.state import Knowledge, ServerState
+from raftlab.learning.lessons.checks.state import Knowledge, StateAfterCall
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.failure import expect
 from raftlab.learning.runtime.program import ProgramError
@@ -21,7 +21,7 @@ from tests.raftlab.learning.rafts.designs import REPEATS_CONFIGURATION, SOLUTION
 from tests.raftlab.learning.rafts.mistakes import Mistake
 
 LOG = [Entry(0, 0), Entry(1, 1), Entry(2, 1)]
-LEADER = ServerState(role="leader", term=2, vote="n1", log=LOG, commit_index=1)
+LEADER = StateAfterCall(role="leader", term=2, vote="n1", log=LOG, commit_index=1)
 
 
 def test_new_scenario_of_a_lesson_is_included_by_itself(monkeypatch):
