@@ -6,7 +6,6 @@ import json
 import re
 from collections.abc import Iterator
 from pathlib import Path
-from string.templatelib import Interpolation, Template
 
 import polib
 import pytest
@@ -29,6 +28,7 @@ from raftlab.learning.lessons.grade import LESSONS, SERVICE_LESSON
 from raftlab.simulation.core import invariants
 from raftlab.simulation.core.failure import CHANGES, ELECTIONS
 from raftlab.verdict.explaining.client_words import CREATION, DONE, FOUND_NOTHING, GAVE
+from tests.raftlab.base.templates import templates_in
 
 ROOT = Path(raftlab.__file__).parent
 PAGE_TEXT = re.compile(r'^  \w+:\s*\n?\s*("(?:[^"\\]|\\.)*"),$', re.MULTILINE)
@@ -47,24 +47,11 @@ SAYS = {"expect": 1, "expect_progress": 1, "RuleBrokenError": 0}  # the place of
 TRANSLATIONS = {name: texts.translations(name) for name in LANGUAGES if name != "en"}
 
 
-def template_of(node: ast.TemplateStr) -> str:
-    """The key of a t-string in the catalog."""
-    pieces = (
-        Interpolation("", each.str) if isinstance(each, ast.Interpolation) else each.value for each in node.values
-    )
-    return Text(Template(*pieces)).template
-
-
 def of_python() -> Iterator[str]:
-    """The template of each t-string and `Text("…")`."""
-    sources = (file.read_text(encoding="utf-8") for file in ROOT.rglob("*.py"))
-    for source in (source for source in sources if re.search(r'Text\(|\bt"', source)):
-        for node in ast.walk(ast.parse(source)):
-            match node:
-                case ast.TemplateStr():
-                    yield template_of(node)
-                case ast.Call(ast.Name("Text"), [ast.Constant(str(template))]):
-                    yield template
+    for file in ROOT.rglob("*.py"):
+        source = file.read_text(encoding="utf-8")
+        if re.search(r'Text\(|\bt"', source):
+            yield from templates_in(source)
 
 
 def of_page() -> Iterator[str]:

@@ -24,6 +24,7 @@ from raftlab.learning.lessons.scenarios import election, replication
 from raftlab.learning.lessons.solo import SAVES, Solo
 from raftlab.learning.mit.build import build
 from raftlab.learning.mit.solution import find_solution, require_solution
+from tests.raftlab.base.templates import templates_in
 from tests.raftlab.learning.rafts import mit
 from tests.raftlab.learning.rafts.mit import BUG_VARIABLE, BUGS, Bug, adding
 from tests.support.sampling import nightly, sweep
@@ -314,8 +315,8 @@ def test_solution_is_not_a_raft_for_our_nodes():
 
 
 def test_reworded_texts_still_exist():
-    scenarios = inspect.getsource(election) + inspect.getsource(replication) + inspect.getsource(Solo)
-    assert [template for template in wording.PROBLEMS if template not in scenarios] == []
+    source = inspect.getsource(election) + inspect.getsource(replication) + inspect.getsource(Solo)
+    assert [each for each in wording.PROBLEMS.keys() - templates_in(source) if each not in source] == []
     hints = {each.name: each.hint for lesson in LESSONS for each in lesson.scenarios()}
     assert [name for name in wording.HINTS if not wording.OUR_INTERFACE.search(hints[name])] == []
     assert wording.hint(SAVES[1], "SaveVote") == wording.PERSIST
