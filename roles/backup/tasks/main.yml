@@ -12,7 +12,8 @@
       "$python" -m raft_zmq.cli.ctl backup check "$new"
       "$python" -c 'import pathlib, sys; from raft_zmq import own_files
       own_files.move(*map(pathlib.Path, sys.argv[1:]))' "$new" "$file"
-      "$python" -m raftlab.clusters.backups.release_files {{ lab.release_options | map('quote') | join(' ') }} save "$file"
+      "$python" -m raftlab.clusters.backups.release_files \
+        {{ lab.release_options | map('quote') | join(' ') }} save "$file"
   register: backup_checked
   changed_when: true
 

@@ -1,7 +1,8 @@
 ---
 - name: Provide the Secret
   ansible.builtin.command:
-    argv: "{{ [ansible_playbook_python, '-m', 'raftlab.clusters.backups.release_files'] + restore_arguments | flatten }}"
+    argv: >-
+      {{ [ansible_playbook_python, '-m', 'raftlab.clusters.backups.release_files'] + restore_arguments | flatten }}
   vars:
     restore_arguments:
       - "{{ lab.release_options }}"

@@ -4,7 +4,8 @@
   block:
     - name: Read the copy of the volumes
       ansible.builtin.command:
-        argv: "{{ [ansible_playbook_python, '-m', 'raftlab.clusters.backups.conversion', lab.volumes_copy, lab.backup] }}"
+        argv: >-
+          {{ [ansible_playbook_python, '-m', 'raftlab.clusters.backups.conversion', lab.volumes_copy, lab.backup] }}
       register: restore_converted
       changed_when: true
 
