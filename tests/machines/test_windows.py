@@ -20,7 +20,7 @@ def run(code, *command):
 
 
 @pytest.mark.parametrize(
-    ("module", "command"), [("raftlab", ["experiment"]), ("raft_zmq.cli.ctl", []), ("raft_zmq.cli.node", [])]
+    ("module", "command"), [("raftlab.cli", ["experiment"]), ("raft_zmq.cli.ctl", []), ("raft_zmq.cli.node", [])]
 )
 def test_command_prints_one_line(module, command):
     done = run(f"from {module} import main; main()", *command)
