@@ -139,10 +139,10 @@ class Walk:
 
         run, link = page.evaluate(RUN), page.evaluate(LINK)
         if link not in self._linked_runs:
-            with new_visitor(page.tab.context.browser, page.server) as stranger:
-                load(stranger, self._address + link)
-                self._linked_runs[link] = stranger.evaluate(RUN)
-                page.problems += stranger.problems
+            with new_visitor(page.tab.context.browser, page.server) as other_page:
+                load(other_page, self._address + link)
+                self._linked_runs[link] = other_page.evaluate(RUN)
+                page.problems += other_page.problems
         assert run == self._linked_runs[link], link
 
     def _in_cluster(self) -> Page:
