@@ -46,13 +46,14 @@ def _client(number: int, load: Load) -> _Client:
     """Open a session and write a value, then read it or write it again. Receives the result of each request."""
     put = Put(f"bench/{number}".encode(), os.urandom(load.size))
     session = ClientSession(output_of((yield Write(number, opening()))))  # type: ignore[arg-type]
-    written = yield Write(number, session.next_command(put))
+    yield Write(number, session.next_command(put))
     read, value = Read(number, _encode(Get(put.key))), _encode(Outcome(put.value))
     rng = random.Random(number)
     while True:
         reads = rng.random() < READ_SHARE[load.op]
         found = yield read if reads else Write(number, session.next_command(put))
-        if found != (value if reads else written):
+        is_expected = found == value if reads else output_of(found) is None
+        if not is_expected:
             raise RejectedError("unexpected_result", f"Client {number} received {output_of(found)!r:.100}.")
 
 

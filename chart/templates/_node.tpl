@@ -59,6 +59,7 @@
       {{- end }}
       volumeMounts:
         - {name: data, mountPath: /var/lib/raft}
+        - {name: scan-spool, mountPath: /var/tmp}
         - {{ include "raft.configMount" . }}
         {{- with .Values.extraVolumeMounts }}
         {{- toYaml . | nindent 8 }}
@@ -68,6 +69,7 @@
     {{- end }}
   volumes:
     - {{- include "raft.configVolume" . | nindent 6 }}
+    - {name: scan-spool, emptyDir: {}}
     {{- with .Values.extraVolumes }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -1,6 +1,7 @@
 """The `raftctl backup` and `raftctl restore` commands."""
 
 import sys
+from datetime import datetime
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO
@@ -13,7 +14,7 @@ from raft_zmq.cli.context import POLL_S, GlobalOptions, check_no_terminal, pass_
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import NotDoneError, RejectedError, SettingsError
 from raft_zmq.own_files import sync_output
-from raft_zmq.state_machine.replica import revoked_in
+from raft_zmq.state_machine.snapshot_format import revoked_in
 from raft_zmq.storage.backup import explained_damage
 from raft_zmq.storage.snapshot_file import SnapshotReader, verify
 from raft_zmq.wire.client_messages import RestoreCluster
@@ -86,19 +87,27 @@ def _print_backup(client: RaftClient, node: str) -> None:
 
 @click.command()
 @click.argument("file", type=click.Path(path_type=Path, exists=True, dir_okay=False, allow_dash=True))
+@click.option(
+    "--time",
+    type=click.DateTime(["%Y-%m-%dT%H:%M:%S%z"]),
+    metavar="TIME",
+    show_default="now",
+    help="Time from which revisions and fencing tokens continue, if the backup was taken with a clock that was ahead.",
+)
 @pass_control
-def restore(control: GlobalOptions, file: Path) -> None:
+def restore(control: GlobalOptions, file: Path, time: datetime | None) -> None:
     """Create a new cluster from a backup.
 
     All nodes must be running with empty data directories; a cluster that already holds data is left unchanged. Clients
     that are waiting for a response must reconnect. Use `-` as FILE to read from standard input.
     """
+    unix_time_s = time.timestamp() if time else 0.0
     if str(file) == "-":
         check_no_terminal(sys.stdin, "kubectl exec -i POD -- raftctl restore - < FILE")
-        _restore(control.client(), sys.stdin.buffer, control.timeout_s)
+        _restore(control.client(), sys.stdin.buffer, control.timeout_s, unix_time_s)
     else:
         check_file(file)
-        restore_file(file, control.client(), control.timeout_s)
+        restore_file(file, control.client(), control.timeout_s, unix_time_s)
 
 
 def check_file(file: Path) -> None:
@@ -114,14 +123,14 @@ def revoked_clients(file: Path) -> tuple[str, ...]:
         return revoked_in(reader.chunks())
 
 
-def restore_file(file: Path, client: RaftClient, timeout_s: float) -> None:
+def restore_file(file: Path, client: RaftClient, timeout_s: float, unix_time_s: float = 0.0) -> None:
     """Create a cluster from this backup. Raises SettingsError if a node already has data."""
     with file.open("rb") as content:
-        _restore(client, content, timeout_s)
+        _restore(client, content, timeout_s, unix_time_s)
 
 
-def _restore(client: RaftClient, content: BinaryIO, timeout_s: float) -> None:
-    size_bytes = send_backup(client, content, timeout_s)
+def _restore(client: RaftClient, content: BinaryIO, timeout_s: float, unix_time_s: float) -> None:
+    size_bytes = send_backup(client, content, timeout_s, unix_time_s)
     click.echo("The data is restored on the first node. Waiting for the other nodes to join …")
     leader = wait_for_leader(client, lambda leader: not leader.learners, JOIN_S + size_bytes / JOIN_BYTES_PER_S)
     if leader is None:
@@ -132,14 +141,18 @@ def _restore(client: RaftClient, content: BinaryIO, timeout_s: float) -> None:
     click.echo(f"The cluster is running. Leader: {leader.node_id}")
 
 
-def send_backup(client: RaftClient, content: BinaryIO, timeout_s: float) -> int:
-    """Send a backup to the first node, which checks the whole file after the last part. Returns its size."""
+def send_backup(client: RaftClient, content: BinaryIO, timeout_s: float, unix_time_s: float = 0.0) -> int:
+    """Send a backup to the first node, which checks the whole file after the last part. Returns its size.
+
+    The cluster continues at the latest of three times: `unix_time_s`, and those of this machine and of the node.
+    """
     founder = _choose_founder(client, timeout_s)
     _wait_until_accepted(client, founder, timeout_s)
     offset, data = 0, content.read(PART_BYTES)
     while True:
         following = content.read(PART_BYTES)
-        part = partial(RestoreCluster, offset=offset, data=data, last=not following)
+        now_s = max(unix_time_s, client.host.unix_time_s())
+        part = partial(RestoreCluster, offset=offset, data=data, last=not following, unix_time_s=now_s)
         client.ask(part, type(None), founder, SNAPSHOT_S, retry=False)
         if not following:
             return offset + len(data)

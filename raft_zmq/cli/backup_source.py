@@ -13,7 +13,7 @@ from raft_zmq.client.calls import Call
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.engine import Engine
 from raft_zmq.errors import NotDoneError, OutcomeUnknownError, PeerError, RaftLabError, RejectedError
-from raft_zmq.state_machine.replica import without_history
+from raft_zmq.state_machine.snapshot_format import without_history
 from raft_zmq.storage.snapshot_stream import StreamCopy
 from raft_zmq.waiting import wait
 from raft_zmq.wire.client_messages import CopyData, NodeStatus, ReadSnapshot, SnapshotPart, Status, TakeSnapshot

@@ -12,7 +12,9 @@ COMMANDS = {  # title: {name: module}
     "Read and write keys": {
         **dict.fromkeys(("put", "get", "delete", "cas", "append", "incr"), "raft_zmq.cli.values"),
         **dict.fromkeys(("scan", "import", "watch"), "raft_zmq.cli.streams"),
+        "register": "raft_zmq.cli.register",
         "lock": "raft_zmq.cli.lock",
+        "locks": "raft_zmq.cli.locks",
     },
     "Monitor the cluster": dict.fromkeys(("status", "top", "log"), "raft_zmq.cli.admin"),
     "Manage the cluster": {

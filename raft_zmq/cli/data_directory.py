@@ -14,10 +14,11 @@ from raft_zmq.requests.administration import BOOTSTRAP_ID_BYTES
 from raft_zmq.settings import Settings, parse_members
 from raft_zmq.state_machine.loading import new_machine
 from raft_zmq.state_machine.replica import Replica
+from raft_zmq.state_machine.revisions import floor_at
 from raft_zmq.state_machine.version_1 import spoken_version
 from raft_zmq.storage import identity as identities
-from raft_zmq.storage.backup import BACKUP_FILE
-from raft_zmq.storage.disk import REAL_DISK, Disk
+from raft_zmq.storage.backup import BACKUP_FILE, TIME_FILE
+from raft_zmq.storage.disk import REAL_DISK, Disk, read_file
 from raft_zmq.storage.errors import DataDirectoryError
 from raft_zmq.storage.replay import read_log
 from raft_zmq.storage.snapshot_file import SnapshotReader, verify
@@ -25,7 +26,6 @@ from raft_zmq.storage.snapshots import SnapshotStore
 from raft_zmq.storage.storage import DISCARDED_FILE, OUTDATED_FILE, Storage, check_complete
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
-ENTRIES_PER_S_MAX = 1_000_000  # far more than any cluster appends; indexes stay below 2**53 until the year 2255
 LOST_ENTRIES_MAX = 1 << 40
 
 
@@ -88,7 +88,10 @@ def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST, rep
         new = msgspec.structs.replace(new, protocol_version=spoken_version(old))  # a rollback stays possible
         replica.apply([entry for entry in storage.stored.entries if entry.index > replica.last_applied])  # uncommitted
         last_index = replica.last_applied
-        _write_snapshot(storage, replica, storage.stored.hard_state.current_term + 1, new, host)
+        floor = floor_at(host.unix_time_s())
+        if floor <= replica.history.revision:  # the clock is wrong, which must not prevent a recovery
+            floor = replica.history.revision + LOST_ENTRIES_MAX
+        _write_snapshot(storage, replica, storage.stored.hard_state.current_term + 1, new, floor)
     disk.unlink(directory / OUTDATED_FILE)
     names = ", ".join(member.node_id for member in new.learners) or "no other node"
     return (
@@ -103,14 +106,16 @@ def use_backup(settings: Settings, disk: Disk = REAL_DISK, host: Host = REAL_HOS
     The other initial members become empty learners. See `recover`.
     """
     directory = Path(settings.data_dir)
-    backup = directory / BACKUP_FILE
+    backup, time_file = directory / BACKUP_FILE, directory / TIME_FILE
     if not disk.exists(backup):
         return
     with Storage(directory, cluster_id=settings.cluster_id, node_id=settings.node_id, disk=disk) as storage:
         if not storage.snapshots.newest.index:  # otherwise, only the last step was interrupted
             replica, last_term = read_backup(backup, disk, new_replica(settings))
             members = _membership_with_sole_voter(storage.identity, parse_members(settings.members), host)
-            _write_snapshot(storage, replica, last_term + 1, members, host)
+            accepted_s = float(read_file(disk, time_file)) if disk.exists(time_file) else 0.0
+            _write_snapshot(storage, replica, last_term + 1, members, floor_at(max(accepted_s, host.unix_time_s())))
+    disk.unlink(time_file)
     disk.unlink(backup)
 
 
@@ -122,19 +127,9 @@ def read_backup(file: Path, disk: Disk = REAL_DISK, replica: Replica | None = No
         return replica, reader.meta.term
 
 
-def _unused_index(last_index: int, unix_time_s: float) -> int:
-    """Return an index that no earlier cluster with this data has reached.
-
-    The data says nothing about lost entries or earlier restores of the same backup, but no log grows as fast as the
-    clock. A clock that is behind the data is wrong, which must not prevent a recovery.
-    """
-    index = int(unix_time_s * ENTRIES_PER_S_MAX)
-    return index if index > last_index else last_index + LOST_ENTRIES_MAX
-
-
-def _write_snapshot(storage: Storage, replica: Replica, term: int, members: Membership, host: Host) -> None:
-    """Add a configuration to the state, make it the newest snapshot, and restart the log after it."""
-    replica.skip_past(_unused_index(replica.last_applied, host.unix_time_s()))
+def _write_snapshot(storage: Storage, replica: Replica, term: int, members: Membership, floor: int) -> None:
+    """Add a configuration above the revision `floor`, make that the newest snapshot, and restart the log after it."""
+    replica.skip_past(floor)
     index = replica.last_applied + 1
     replica.apply([Entry(index, term, EntryKind.CONFIGURATION, encode(members))])
     with storage.snapshot_writer(index, term, members) as writer:

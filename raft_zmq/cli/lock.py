@@ -25,24 +25,18 @@ CHECK_S = 0.1  # polling interval
 _ROOT = str(Path(__file__).parents[2])
 _SUPERVISOR = f"import sys; sys.path.append({_ROOT!a}); from {supervisor.__name__} import main; main(*sys.argv[1:])"
 
+ttl_option = partial(click.option, "--ttl-s", type=click.FloatRange(1, 3600), default=DEFAULT_TTL_S)
+wait_option = click.option(
+    "--wait-s", type=click.FloatRange(0), show_default="no limit", help="Maximum time in seconds to wait for the lock."
+)
 _exit_code_option = partial(click.option, type=click.IntRange(0, 255), default=1)
 
 
 @click.command()
 @click.argument("name")
 @click.argument("command", nargs=-1, metavar="[-- COMMAND...]")
-@click.option(
-    "--ttl-s",
-    type=click.FloatRange(1, 3600),
-    default=DEFAULT_TTL_S,
-    help="Time in seconds after which the lock expires if its holder dies.",
-)
-@click.option(
-    "--wait-s",
-    type=click.FloatRange(0),
-    show_default="no limit",
-    help="Maximum time in seconds to wait for the lock.",
-)
+@ttl_option(help="Time in seconds after which the lock expires if its holder dies.")
+@wait_option
 @click.option(
     "--put",
     "pairs",
@@ -68,7 +62,8 @@ def lock(
 
     COMMAND receives the fencing token in RAFTCTL_LOCK_TOKEN. raftctl forwards signals to COMMAND, and exits with its
     exit code once its background processes have ended too. If the lock may have been lost, or raftctl is killed, they
-    are all killed. Without COMMAND, raftctl prints the token and holds the lock until interrupted.
+    are all killed. Without COMMAND, raftctl prints the token and holds the lock until interrupted. For service
+    discovery, use `raftctl register`, which never stops COMMAND.
     """
     supervisor.handle_signals(lambda number: sys.exit(128 + number))  # an exception releases the lock
     wait_s = math.inf if wait_s is None else wait_s

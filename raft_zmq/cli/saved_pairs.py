@@ -6,7 +6,7 @@ The array may be formatted in any way. Its items alone work too, as `jq '.[]'` p
 import codecs
 import re
 from collections.abc import Iterator
-from typing import BinaryIO, NamedTuple
+from typing import Annotated, BinaryIO, NamedTuple
 
 import msgspec
 
@@ -28,17 +28,19 @@ class _Item(msgspec.Struct, forbid_unknown_fields=True, gc=False):
     key_base64: bytes | None = None
     value_base64: bytes | None = None
     lock: str | None = None
+    flags: Annotated[int, msgspec.Meta(ge=0)] = 0
 
 
 _decode_item = msgspec.json.Decoder(_Item).decode
 
 
 class SavedPair(NamedTuple):
-    """A key, its value, and whether it belonged to a lock."""
+    """A key, its value, its flags, and whether it belonged to a lock."""
 
     key: bytes
     value: bytes
     has_lock: bool
+    flags: int = 0
 
 
 class SavedPairs:
@@ -98,7 +100,7 @@ class SavedPairs:
             size_of("value", value, VALUE_BYTES_MAX)
         except (*UNREADABLE, RejectedError) as error:
             raise self._error(str(error)) from error
-        return SavedPair(key, value, item.lock is not None)
+        return SavedPair(key, value, item.lock is not None, item.flags)
 
     def _data(self, field: str, text: str, binary: bytes | None) -> bytes:
         """Return a field's bytes. The text beside binary data only shows it, so an edit of that would be lost."""

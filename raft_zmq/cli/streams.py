@@ -1,7 +1,7 @@
 """The commands for any number of keys, in constant memory: scan, import and watch."""
 
-import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
 from typing import BinaryIO
 
 import click
@@ -10,12 +10,14 @@ import msgspec
 from raft_zmq.cli.context import GlobalOptions, check_no_terminal, json_option, pass_control
 from raft_zmq.cli.escapes import json_fields, one_line, printable
 from raft_zmq.cli.saved_pairs import SavedPair, SavedPairs
+from raft_zmq.cli.spool import Row, open_spool
 from raft_zmq.cli.values import encoded, value_command
-from raft_zmq.client.checks import expect
-from raft_zmq.client.client import RaftClient
+from raft_zmq.client.steps import run
+from raft_zmq.client.store import Store
 from raft_zmq.client.threads import received
-from raft_zmq.errors import RaftLabError, SettingsError
-from raft_zmq.wire.commands import KEYS_MAX, Change, GetPrefix, Page
+from raft_zmq.errors import RaftLabError, RejectedError, SettingsError
+from raft_zmq.wire.client_messages import NO_WATCHES
+from raft_zmq.wire.commands import KEYS_MAX, Change
 
 _BATCH_BYTES = 1 << 20  # of one transaction, unless a single value is larger
 
@@ -29,34 +31,37 @@ _BATCH_BYTES = 1 << 20  # of one transaction, unless a single value is larger
 def scan(control: GlobalOptions, prefix: bytes, limit: int | None, after: bytes) -> None:
     """Print keys and values in key order, one pair per line.
 
-    With PREFIX, only keys that start with it are printed. Control characters are escaped, such as \\n for a newline.
-    With --json, a key or value that is not valid UTF-8 is also included losslessly as key_base64 or value_base64, and
-    a key that belongs to a lock has its name in the field `lock`.
+    With PREFIX, only keys that start with it are printed. All pairs are from one revision, so a large result waits in a
+    temporary file until it is complete. Control characters are escaped, such as \\n for a newline. With --json, a key
+    or value that is not valid UTF-8 is also included losslessly as key_base64 or value_base64. A key that has `flags`,
+    or belongs to a `lock`, gets a field of that name.
     """
-    pages = _pages(control.client(), prefix, after, limit or sys.maxsize)
-    if control.as_json:
-        _print_array(map(_json_items, pages))
-        return
-    for page in pages:
-        click.echo("\n".join(f"{one_line(key)}\t{one_line(value)}" for key, value in page.pairs))
+    store = Store(control.client().engine)
+    with open_spool(limit) as spool:
+        read = partial(store.read_prefix, prefix, timeout_s=control.timeout_s)
+        try:
+            run(store.engine, read(after, spool))
+        except RejectedError as error:
+            if NO_WATCHES not in str(error):
+                raise
+            click.echo("The keys are from several revisions, because a custom state machine has no watches.", err=True)
+            run(store.engine, read(spool.last_key(), spool, at_one_revision=False))
 
-
-def _pages(client: RaftClient, prefix: bytes, after: bytes, limit: int) -> Iterator[Page]:
-    while limit > 0:
-        page = expect(client.query(GetPrefix(prefix, after)), Page)
-        if page.pairs:
-            yield msgspec.structs.replace(page, pairs=page.pairs[:limit])
-        if not page.more:
+        if control.as_json:
+            _print_array([*map(_json_item, rows)] for rows in spool.parts())
             return
-        after, limit = page.pairs[-1][0], limit - len(page.pairs)
+        for rows in spool.parts():
+            click.echo("\n".join(f"{one_line(row.key)}\t{one_line(row.value)}" for row in rows))
 
 
-def _json_items(page: Page) -> list[dict[str, str | None]]:
-    locks = {key: {"lock": printable(name)} for key, name in page.locks}
-    return [json_fields(key=key, value=value) | locks.get(key, {}) for key, value in page.pairs]
+def _json_item(row: Row) -> Mapping[str, object]:
+    item = json_fields(key=row.key, value=row.value)
+    if row.lock:
+        item["lock"] = printable(row.lock)
+    return item if row.flags == "0" else {**item, "flags": int(row.flags)}
 
 
-def _print_array(parts: Iterable[list[dict[str, str | None]]]) -> None:
+def _print_array(parts: Iterable[list[Mapping[str, object]]]) -> None:
     """Print one JSON array. After an error, it has no closing bracket, so that no reader takes it for complete."""
     before = b"["
     for items in parts:
@@ -80,8 +85,9 @@ def import_(control: GlobalOptions, file: BinaryIO) -> None:
     imported = skipped = 0
     try:
         for batch in _batches(SavedPairs(file)):
-            lasting = [(pair.key, pair.value) for pair in batch if not pair.has_lock]
-            client.transact(put=dict(lasting))
+            lasting = [pair for pair in batch if not pair.has_lock]
+            flags = {pair.key: pair.flags for pair in lasting if pair.flags}
+            client.transact(put={pair.key: pair.value for pair in lasting}, flags=flags)
             imported += len(lasting)
             skipped += len(batch) - len(lasting)
     except RaftLabError as error:
@@ -124,15 +130,27 @@ def _batches(pairs: Iterable[SavedPair]) -> Iterator[list[SavedPair]]:
 @click.option(
     "--after", metavar="REVISION", type=click.IntRange(0), show_default="now", help="Revision to resume from."
 )
+@click.option(
+    "--after-key",
+    metavar="KEY",
+    type=encoded,
+    help="Key of the last change that was handled, to get the rest of the transaction with the revision --after.",
+)
+@click.option("--key", "is_exact", is_flag=True, help="Watch only the key that equals PREFIX.")
 @json_option
 @pass_control
-def watch(control: GlobalOptions, prefix: bytes, after: int | None) -> None:
+def watch(control: GlobalOptions, prefix: bytes, after: int | None, after_key: bytes | None, is_exact: bool) -> None:
     """Stream changes to the keys that start with PREFIX.
 
-    Each line contains the revision, the operation (put or delete), the key and the new value. The command runs until
-    interrupted, and exits with 1 if the requested changes are no longer available.
+    Each line contains the revision, the operation (put or delete), the key and the new value. The changes of a
+    transaction share a revision, so resume with both --after and --after-key. The command runs until interrupted, and
+    exits with 1 if the requested changes are no longer available.
     """
-    watching = control.client().watch(prefix, after=after)
+    if after_key is not None and not after:
+        raise click.UsageError("--after-key needs the revision of that change in --after.")
+    start = Change(after, after_key, None) if after and after_key is not None else after
+    client = control.client()
+    watching = client.watch(key=prefix, after=start) if is_exact else client.watch(prefix, after=start)
     for first in watching:
         changes = [first, *received(watching)]
         click.echo(b"\n".join(map(_json_line, changes)) if control.as_json else "\n".join(map(_text_line, changes)))

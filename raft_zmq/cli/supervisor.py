@@ -22,7 +22,7 @@ LOST = "lost"
 CHECK_S = 0.05  # polling interval
 CLEANUP_S = 3.0  # how long the rest of a signaled command may continue, under the lock, after its first process exits
 
-_FROM_KEYBOARD = (signal.SIGINT, signal.SIGQUIT)
+FROM_KEYBOARD = (signal.SIGINT, signal.SIGQUIT)
 
 
 def handle_signals(handler: Callable[[int], object]) -> None:
@@ -111,7 +111,7 @@ class _Supervisor:
         if self._process.returncode is not None:  # only background jobs are left
             self._cut_short_code = 128 + number
             targets = self._remaining()
-        if not (self._group and number in _FROM_KEYBOARD):  # the terminal sends those to the command itself
+        if not (self._group and number in FROM_KEYBOARD):  # the terminal sends those to the command itself
             send(targets, number)
 
     def _is_held(self, wait_s: float | None) -> bool:

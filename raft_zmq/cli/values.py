@@ -3,6 +3,7 @@
 import re
 import sys
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from itertools import takewhile
 
@@ -11,7 +12,8 @@ import click
 from raft_zmq.cli.context import GlobalOptions, check_no_terminal, json_option, pass_control
 from raft_zmq.cli.escapes import json_fields, printable, readable
 from raft_zmq.client.client import RaftClient
-from raft_zmq.errors import RaftLabError
+from raft_zmq.client.receipt import Receipt
+from raft_zmq.errors import RaftLabError, RejectedError
 from raft_zmq.wire.commands import VALUE_BYTES_MAX
 
 _HINT_TIMEOUT_S = 1.0
@@ -71,8 +73,8 @@ def put(control: GlobalOptions, key: bytes, value: bytes) -> None:
 
     If VALUE is "-", it is read from standard input. If KEY or VALUE starts with two hyphens, put `--` before KEY.
     """
-    control.client().put(key, value)
-    control.show({**json_fields(key=key), "ok": True}, "ok")
+    revision = control.client().put(key, value)
+    control.show({**json_fields(key=key), "ok": True, "revision": revision}, "ok")
 
 
 @_key_command
@@ -82,18 +84,37 @@ def get(control: GlobalOptions, raw: bool, key: bytes) -> None:
 
     Text values are printed with a trailing newline. Binary values are written unchanged to a file or pipe, and escaped
     on a terminal. Exits with 1 if the key does not exist. The read is linearizable: it sees every previously
-    acknowledged write.
+    acknowledged write. --json adds the revisions at which the key was `created` and `modified`, and its `flags`.
     """
     if raw:
         check_no_terminal(sys.stdout, "raftctl get --raw KEY > FILE")
-    value = control.client().get(key)
-    if control.as_json:
-        control.show(json_fields(key=key, value=value), None)
-    elif value is not None:
+    value = _show_json(control, key) if control.as_json else control.client().get(key)
+    if value is not None and not control.as_json:
         shown = readable(value) if sys.stdout.isatty() else value
         click.echo(shown, nl=not raw and _needs_new_line(shown))
     if value is None:
         raise RaftLabError(f"The key {printable(key)!r} does not exist. `raftctl scan` lists the keys.")
+
+
+def _show_json(control: GlobalOptions, key: bytes) -> bytes | None:
+    """Print a key with what is known about it, and return its value."""
+    values = control.client().get_many([key])
+    shown: dict[str, object] = {**json_fields(key=key, value=values.get(key))}
+    with suppress(KeyError, RejectedError):  # it does not exist, or the upgrade is not finalized
+        info = values.info(key)
+        shown |= {"created": info.created, "modified": info.modified, "flags": info.flags}
+    control.show(shown, None)
+    return values.get(key)
+
+
+def _written[T](write: Callable[[], T]) -> tuple[T, int | None]:
+    """Return the result of a write, and its revision unless the upgrade is not finalized."""
+    with Receipt() as receipt:
+        result = write()
+    try:
+        return result, receipt.revision
+    except RejectedError:
+        return result, None
 
 
 @value_command()
@@ -113,11 +134,12 @@ def delete(control: GlobalOptions, key: bytes | None, prefix: bool, everything: 
         raise click.UsageError("Expected either KEY or --all.")
 
     if key is None or prefix:
-        deleted = control.client().delete_prefix(key or b"", everything=everything)
-        control.show({"deleted": deleted}, f"deleted {deleted}")
+        deleted, revision = _written(lambda: control.client().delete_prefix(key or b"", everything=everything))
+        control.show({"deleted": deleted, "revision": revision}, f"deleted {deleted}")
     else:
-        existed = control.client().delete(key)
-        control.show({**json_fields(key=key), "existed": existed}, "deleted" if existed else "the key did not exist")
+        existed, revision = _written(lambda: control.client().delete(key))
+        text = "deleted" if existed else "the key did not exist"
+        control.show({**json_fields(key=key), "existed": existed, "revision": revision}, text)
 
 
 @_key_command
@@ -134,8 +156,8 @@ def cas(control: GlobalOptions, absent: bool, key: bytes, values: tuple[str, ...
         raise click.UsageError(f"Expected {wanted}, found {len(values)} values after the key.")
     expected = None if absent else encoded(values[0])
     client = control.client()
-    swapped = client.cas(key, expected, _value(values[-1]))
-    control.show({**json_fields(key=key), "swapped": swapped}, "swapped" if swapped else None)
+    swapped, revision = _written(lambda: client.cas(key, expected, _value(values[-1])))
+    control.show({**json_fields(key=key), "swapped": swapped, "revision": revision}, "swapped" if swapped else None)
     if not swapped:
         what = "already exists" if expected is None else f"does not have the value {printable(expected)!r}"
         hint = "" if expected is None or control.as_json else _whitespace_hint(client, key, expected)
@@ -160,8 +182,8 @@ def append(control: GlobalOptions, key: bytes, value: bytes) -> None:
 
     Prints the new length in bytes. If VALUE is "-", it is read from standard input.
     """
-    length = control.client().append(key, value)
-    control.show({**json_fields(key=key), "bytes": length}, str(length))
+    length, revision = _written(lambda: control.client().append(key, value))
+    control.show({**json_fields(key=key), "bytes": length, "revision": revision}, str(length))
 
 
 @_key_command
@@ -171,5 +193,5 @@ def incr(control: GlobalOptions, key: bytes, amount: int) -> None:
 
     Prints the new number.
     """
-    number = control.client().incr(key, amount)
-    control.show({**json_fields(key=key), "number": number}, str(number))
+    number, revision = _written(lambda: control.client().incr(key, amount))
+    control.show({**json_fields(key=key), "number": number, "revision": revision}, str(number))

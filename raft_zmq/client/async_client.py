@@ -6,18 +6,22 @@ from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping
 from contextlib import AbstractAsyncContextManager, aclosing, asynccontextmanager, suppress
 from functools import partial
 
+from raft_zmq.client import lock as locking
 from raft_zmq.client.async_engine import AsyncEngine
 from raft_zmq.client.checks import Output, check_seconds, expect
 from raft_zmq.client.client import DEFAULT_TIMEOUT_S
 from raft_zmq.client.config import ConfigSource, as_config
 from raft_zmq.client.lock import DEFAULT_TTL_S, Lock
+from raft_zmq.client.registration import Registrar, Registration
 from raft_zmq.client.store import CLOSE_S, ScanCursor, Values
-from raft_zmq.client.tasks import AsyncClaim, AsyncLockBlock, AsyncWatch
+from raft_zmq.client.tasks import AsyncClaim, AsyncLockBlock, AsyncRegistration, AsyncWatch
 from raft_zmq.client.threads import Scope
-from raft_zmq.client.watch import WatchCursor
+from raft_zmq.client.transaction import Transaction
+from raft_zmq.client.watch import FollowCursor, WatchCursor
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire import commands
 from raft_zmq.wire.client_messages import Holder
+from raft_zmq.wire.commands import Change, Match
 
 
 class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
@@ -80,7 +84,7 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         if engine.tasks:
             await asyncio.wait(engine.tasks)  # if the loop ends now, they still need the engine
         try:
-            await engine.run(engine.store.close_session(min(self.timeout_s, CLOSE_S)))
+            await engine.close_sessions(min(self.timeout_s, CLOSE_S))
         finally:
             self._reset()
             engine.close()
@@ -91,13 +95,15 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
 
     async def put(
         self, key: bytes, value: bytes, *, while_held: Lock | None = None, timeout_s: float | None = None
-    ) -> None:
-        """Set the key. With `while_held`, it is deleted when that lock ends. Raises LockLostError if it has ended."""
+    ) -> int | None:
+        """Set the key, and return the revision (None until an upgrade is finalized).
+
+        With `while_held`, it is deleted when that lock ends. Raises LockLostError if it has ended.
+        """
+        engine = self._engine()
         if while_held is None:
-            await self._write(commands.Put(key, value), timeout_s)
-        else:
-            engine = self._engine()
-            await engine.run(engine.store.put_while_held(key, value, while_held, self._timeout_s(timeout_s)))
+            return await engine.run(engine.store.put(key, value, self._timeout_s(timeout_s)))
+        return await engine.run(engine.store.put_while_held(key, value, while_held, self._timeout_s(timeout_s)))
 
     async def get(self, key: bytes, *, timeout_s: float | None = None) -> bytes | None:
         """Return the value of the key, or None."""
@@ -158,24 +164,46 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         self,
         *,
         require: Iterable[Lock] = (),
-        expect: Mapping[bytes, bytes | None] = {},
+        expect: Mapping[bytes, bytes | Match | None] = {},
         put: Mapping[bytes, bytes] = {},
         delete: Iterable[bytes] = (),
+        flags: Mapping[bytes, int] = {},
+        attach: Mapping[bytes, Lock] = {},
+        detach: Iterable[bytes] = (),
         timeout_s: float | None = None,
     ) -> bool:
         """Atomically put and delete keys if all `expect` values match (None: absent). Returns whether they matched.
 
-        Raises LockLostError and changes nothing if a required lock is not held.
+        Raises LockLostError and changes nothing if a required lock is not held. A key in `put` keeps its flags and its
+        lock, unless it gets new `flags`, or you `attach` it to a lock or `detach` it from a required one.
         """
-        engine = self._engine()
-        return await engine.run(engine.store.transact(require, expect, put, delete, self._timeout_s(timeout_s)))
+        engine, transaction = self._engine(), Transaction(require, expect, put, delete, flags, attach, detach)
+        return await engine.run(engine.store.transact(transaction, self._timeout_s(timeout_s)))
 
-    def watch(self, prefix: bytes = b"", *, after: int | None = None) -> AsyncWatch:
+    def watch(self, prefix: bytes = b"", *, key: bytes | None = None, after: int | Change | None = None) -> AsyncWatch:
         """Iterate over each change under the prefix exactly once, in order, after a revision or from the first use.
 
-        The iterator raises CompactedError if the next changes have been compacted away.
+        `after` is a revision, or the last change that was handled. `key` selects one key instead of a prefix. The
+        iterator raises CompactedError if the next changes have been compacted away.
         """
-        return AsyncWatch(self._scope, self._engine, self.timeout_s, WatchCursor(prefix, after))
+        return AsyncWatch(self._scope, self._engine, self.timeout_s, WatchCursor(prefix, after, key))
+
+    def follow(self, prefix: bytes = b"", *, key: bytes | None = None) -> AsyncWatch[Values]:
+        """Iterate over the values under the prefix, or of one key: first the current ones, then after they change.
+
+        Each state is that of one revision. A slow reader skips some, and never gets CompactedError.
+        """
+        return AsyncWatch(self._scope, self._engine, self.timeout_s, FollowCursor(prefix, key))
+
+    def register(
+        self, key: bytes, value: bytes, *, ttl_s: float = DEFAULT_TTL_S
+    ) -> AbstractAsyncContextManager[Registration]:
+        """Keep a key in the store for the duration of the block, and put it again after an outage, expiry or delete.
+
+        The block starts after the first attempt, even if the cluster is down or another process has the key. It is
+        never interrupted. If the process dies, the key is deleted after `ttl_s`.
+        """
+        return AsyncRegistration(self._engine, self.timeout_s, Registrar(key, value, ttl_s, self.host, self.timeout_s))
 
     def lock(
         self, name: bytes, *, ttl_s: float = DEFAULT_TTL_S, wait_s: float = math.inf, identity: bytes | None = None
@@ -200,6 +228,30 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         """Return the token and identity of the lock's current holder, or None if the lock is free."""
         engine = self._engine()
         return await engine.run(engine.store.holder(name, self._timeout_s(timeout_s)))
+
+    async def claim(
+        self, name: bytes, *, ttl_s: float = DEFAULT_TTL_S, wait_s: float = math.inf, identity: bytes | None = None
+    ) -> Lock:
+        """Acquire a lock that only `renew` keeps and only `release` ends, in any process that has its `handle`.
+
+        Raises LockBusyError after `wait_s`.
+        """
+        claims, lock = self._engine().for_locks(), Lock(name, ttl_s, self.host, identity)
+        try:
+            return await claims.run(locking.claim(claims.store, lock, check_seconds("wait_s", wait_s), self.timeout_s))
+        except asyncio.CancelledError, Exception:  # not GeneratorExit, after which nothing can be awaited
+            await claims.release(lock, self.timeout_s)
+            raise
+
+    async def renew(self, handle: str, *, timeout_s: float | None = None) -> Lock:
+        """Extend a lock by its `ttl_s`, and return it. Raises LockLostError if it has ended."""
+        claims = self._engine().for_locks()
+        return await claims.run(locking.renew_handle(claims.store, handle, self._timeout_s(timeout_s)))
+
+    async def release(self, handle: str, *, timeout_s: float | None = None) -> None:
+        """Release a lock, unless it has ended. Its holder is not told, so it must have stopped its work."""
+        claims = self._engine().for_locks()
+        await claims.run(locking.release_handle(claims.store, handle, self._timeout_s(timeout_s)))
 
     async def execute(self, operation: bytes, *, timeout_s: float | None = None) -> bytes:
         """Apply an operation to a custom state machine exactly once, and return its outcome."""

@@ -5,6 +5,7 @@ import math
 import os
 from collections import deque
 from collections.abc import Callable, Coroutine
+from contextlib import suppress
 from functools import partial
 from typing import Any
 from weakref import WeakSet
@@ -13,7 +14,7 @@ from raft_zmq.client.alarms import Alarms
 from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.engine import Engine
-from raft_zmq.client.lock import UNRELEASED_MAX, Lock, release_command
+from raft_zmq.client.lock import UNRELEASED_MAX, Lock, release, release_command
 from raft_zmq.client.outages import RETRY_S, is_outage
 from raft_zmq.client.steps import CLOSED, Steps
 from raft_zmq.client.store import Store
@@ -89,7 +90,19 @@ class AsyncEngine:
         else:
             self.loop.call_later(step, on_end)
 
-    def release_after_outage(self, lock: Lock, timeout_s: float) -> None:
+    async def release(self, lock: Lock, timeout_s: float, wait_s: float | None = None) -> None:
+        """Release a lock. After `wait_s` (default: `timeout_s`) of an outage, keep trying in the background."""
+        with suppress(NotDoneError):  # the engine was closed
+            if await self.run(release(lock, self.store, timeout_s if wait_s is None else wait_s)):
+                self._release_after_outage(lock, timeout_s)
+
+    async def close_sessions(self, timeout_s: float) -> None:
+        """End this engine's session and that of its registrations, if the cluster responds in time."""
+        until_s = self.store.now_s() + timeout_s
+        for engine in filter(None, (self, self._for_locks)):
+            await engine.run(engine.store.close_session(until_s - self.store.now_s()))
+
+    def _release_after_outage(self, lock: Lock, timeout_s: float) -> None:
         """Repeat the releases, one at a time, until they get through or the engine is closed."""
         if len(self._unreleased) < UNRELEASED_MAX:
             self._unreleased.append(lock)

@@ -8,14 +8,24 @@ import msgspec
 from raft_zmq.client.leader import Leader
 from raft_zmq.errors import RaftLabError
 from raft_zmq.transport.sockets import SLOW_BYTES_PER_S
-from raft_zmq.wire.client_messages import AwaitLock, DirectRequest, GetHolder, LogRange, Read, Status, Watch, Write
+from raft_zmq.wire.client_messages import (
+    AwaitLock,
+    DirectRequest,
+    GetHolder,
+    ListLocks,
+    LogRange,
+    Read,
+    Status,
+    Watch,
+    Write,
+)
 from raft_zmq.wire.commands import OpenSession, decode_client_command
 
 RESEND_S = 1.0  # initial retransmission timeout; it doubles after each attempt
 LATE_S = 0.5  # how far a node may overrun a long poll's `wait_s`
 
 _LONG_POLLS = (Watch, AwaitLock)
-_READS = (Read, *_LONG_POLLS, GetHolder, Status, LogRange)
+_READS = (Read, *_LONG_POLLS, GetHolder, ListLocks, Status, LogRange)
 
 
 class CallState(Enum):

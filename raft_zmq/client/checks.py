@@ -26,7 +26,7 @@ _SIZES_MAX = {
 # A leader of the previous release responds with this during a rolling upgrade.
 _UNKNOWN_OPERATION = re.compile(r"expected an encoded operation, found: Invalid value '(?P<name>\w+)'")
 
-_decode_outcome = msgspec.msgpack.Decoder(commands.Outcome).decode
+_decode_outcome = msgspec.msgpack.Decoder(commands.Written).decode
 
 
 def check(asked: commands.Operation | commands.Query) -> None:
@@ -40,6 +40,8 @@ def check(asked: commands.Operation | commands.Query) -> None:
         _check_transaction(asked)
     elif isinstance(asked, commands.TransactOnPrefixes):
         _check_transaction(asked.transaction, asked.prefixes)
+    elif isinstance(asked, commands.ExtendedTransact):
+        _check_extended(asked)
     elif isinstance(asked, commands.GetMany):
         _check_count("keys", len(asked.keys))
         for key in asked.keys:
@@ -87,12 +89,36 @@ def _check_fields(asked: object) -> None:
         raise OperationError(f"amount: expected a signed 64-bit integer, found {amount}")
 
 
-def _check_transaction(transaction: commands.Transact, prefixes: tuple[bytes, ...] = ()) -> None:
+def _check_extended(asked: commands.ExtendedTransact) -> None:
+    _check_count("expect", len(asked.matches))
+    named = (*asked.matches, *asked.flags, *asked.owners)
+    names_bytes = sum(len(name or b"") for _, name in asked.owners) + sum(check_key(key) for key, _ in named)
+    for _, match in asked.matches:
+        names_bytes += 0 if match.lock is None else size_of("lock", match.lock, KEY_BYTES_MAX)
+        for name in ("created", "modified", "flags"):
+            _check_unsigned(name, getattr(match, name) or 0)
+    for _, flags in asked.flags:
+        _check_unsigned("flags", flags)
+    _check_transaction(asked.transaction, asked.prefixes, names_bytes)
+
+    put = {bytes(key) for key, value in asked.transaction.writes if value is not None}
+    if not put.issuperset(bytes(key) for key, _ in (*asked.flags, *asked.owners)):
+        raise RejectedError("invalid", "flags, attach and detach: expected only keys that are in `put`")
+    if len({bytes(key) for key, _ in asked.owners}) < len(asked.owners):
+        raise RejectedError("invalid", "attach and detach: expected unique keys, found a duplicate")
+
+
+def _check_unsigned(name: str, number: object) -> None:
+    if type(number) is not int or not 0 <= number < 1 << 64:
+        raise RejectedError("invalid", f"{name}: expected an unsigned 64-bit integer, found {number!r}")
+
+
+def _check_transaction(transaction: commands.Transact, prefixes: tuple[bytes, ...] = (), size_bytes: int = 0) -> None:
     _check_count("require", len(transaction.locks))
     _check_count("expect", len(transaction.expected))
     _check_count("expect", len(prefixes))
     _check_count("put and delete", len(transaction.writes))
-    size_bytes = sum(len(name) for name, _ in transaction.locks) + sum(map(len, prefixes))
+    size_bytes += sum(len(name) for name, _ in transaction.locks) + sum(map(len, prefixes))
     for key, value in (*transaction.expected, *transaction.writes):
         size_bytes += check_key(key) + (0 if value is None else size_of("value", value, VALUE_BYTES_MAX))
     _check_total("transaction", size_bytes)
@@ -112,6 +138,11 @@ def _check_total(name: str, size_bytes: int) -> None:
 
 def output_of(body: bytes) -> Output:
     """Return the output in the response to a read or write. Raises OperationError if there is an error instead."""
+    return outcome_of(body).output
+
+
+def outcome_of(body: bytes) -> commands.Written:
+    """Like `output_of`, with the revision of a write."""
     try:
         outcome = _decode_outcome(body)
     except (msgspec.MsgspecError, UnicodeDecodeError) as error:
@@ -120,7 +151,7 @@ def output_of(body: bytes) -> Output:
             f"Cannot decode the leader's response: {error}. For a custom state machine, use `execute` and `read`."
         ) from error
     if outcome.error is None:
-        return outcome.output
+        return outcome
     if unknown := _UNKNOWN_OPERATION.match(outcome.error):
         raise RejectedError("not_upgraded", not_upgraded(unknown["name"]))
     raise OperationError(outcome.error)

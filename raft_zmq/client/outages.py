@@ -17,7 +17,11 @@ def pause_or_raise(error: RaftLabError, what: str) -> Steps[None]:
     """Pause before the next attempt. Raises the error if a retry cannot help."""
     if not is_outage(error):
         raise error
+    warn_of_retry(error, what)
+    yield RETRY_S
+
+
+def warn_of_retry(error: RaftLabError, what: str) -> None:
     import logging  # slow import
 
     logging.getLogger("raft_zmq.client").warning("Retrying %s: %s", what, error)
-    yield RETRY_S

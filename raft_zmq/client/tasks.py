@@ -1,4 +1,4 @@
-"""The locks and watches of the asyncio client. threads.py is the blocking counterpart.
+"""The locks, registrations and watches of the asyncio client. threads.py is the blocking counterpart.
 
 Their requests outlive the task that waits for them. Cancelling it therefore loses neither a change nor the release of a
 lock.
@@ -17,10 +17,11 @@ from raft_zmq.client.calls import Call
 from raft_zmq.client.checks import check_seconds
 from raft_zmq.client.interruption import Interruption
 from raft_zmq.client.lock import Lock
-from raft_zmq.client.steps import Steps
+from raft_zmq.client.registration import Registrar, Registration
+from raft_zmq.client.steps import CLOSED, Steps
 from raft_zmq.client.store import Store
 from raft_zmq.client.threads import Scope
-from raft_zmq.client.watch import NO_CHANGE, WatchCursor
+from raft_zmq.client.watch import NO_CHANGE, Cursor, take_transaction
 from raft_zmq.errors import LockLostError, NotDoneError
 from raft_zmq.wire.commands import Change
 
@@ -162,8 +163,7 @@ class AsyncClaim:
             if not self._scope.closed:  # the next holder must see the writes that were started under the lock
                 wait_s = min(self._lock.expires_in_s, self._timeout_s / 2)
                 await self._engine.run(store.wait_for_earlier_writes(store.now_s() + wait_s))
-            if await self._claims.run(locking.release(self._lock, self._claims.store, until_s - store.now_s())):
-                self._claims.release_after_outage(self._lock, self._timeout_s)
+        await self._claims.release(self._lock, self._timeout_s, until_s - store.now_s())
 
 
 class AsyncLockBlock(AbstractAsyncContextManager[Lock], AsyncContextDecorator):
@@ -184,6 +184,55 @@ class AsyncLockBlock(AbstractAsyncContextManager[Lock], AsyncContextDecorator):
         with suppress(RuntimeError):  # an abandoned coroutine is closed outside its loop
             task = asyncio.current_task()
         return await self._blocks.take(task).__aexit__(*error)
+
+
+class AsyncRegistration(AbstractAsyncContextManager[Registration]):
+    """Keeps a registration in a background task, for the duration of one `async with` block."""
+
+    def __init__(self, engine: Callable[[], AsyncEngine], timeout_s: float, registrar: Registrar) -> None:
+        self._open_engine = engine
+        self._timeout_s = timeout_s
+        self._registrar = registrar
+
+    async def __aenter__(self) -> Registration:
+        self._engine = self._open_engine()
+        self._is_stopped = False
+        started = self._engine.loop.create_future()
+        self._task = self._engine.start(self._work(started), self._stop)
+        try:
+            await asyncio.wait([started, self._task], return_when=asyncio.FIRST_COMPLETED)
+        except BaseException:
+            self._stop()
+            raise
+
+        if self._task.cancelled():
+            raise NotDoneError(CLOSED)
+        if self._task.done():
+            self._task.result()
+        return self._registrar.registration
+
+    async def __aexit__(self, *_: object) -> None:
+        if not (self._engine.is_inherited or self._engine.loop.is_closed()):
+            self._stop()
+            await asyncio.wait([self._task])
+
+    def _stop(self) -> None:
+        if not self._is_stopped:  # a second cancellation would abort the release
+            self._is_stopped = True
+            self._registrar.give_up()
+            self._task.cancel()
+
+    async def _work(self, started: asyncio.Future[None]) -> None:
+        claims = self._engine.for_locks()
+        try:
+            await claims.run(self._registrar.start(claims.store))
+            started.set_result(None)
+            await claims.run(self._registrar.keep(claims.store))
+        except asyncio.CancelledError, Exception:  # not GeneratorExit, after which nothing can be awaited
+            self._is_stopped = True
+            self._registrar.give_up()
+            await claims.release(self._registrar.claim, self._timeout_s)
+            raise
 
 
 class _Poll:
@@ -220,20 +269,20 @@ class _Poll:
         self._step_ended.set()
 
 
-class AsyncWatch(AsyncIterator[Change], AbstractAsyncContextManager["AsyncWatch"]):
-    """The changes under a prefix. Without `after`, they start at `async with`, or else at the first iteration."""
+class AsyncWatch[T = Change](AsyncIterator[T], AbstractAsyncContextManager["AsyncWatch[T]"]):
+    """The changes from `watch`, or the states from `follow`. They start at `async with`, or at the first iteration."""
 
-    def __init__(self, scope: Scope, engine: Callable[[], AsyncEngine], timeout_s: float, cursor: WatchCursor) -> None:
+    def __init__(self, scope: Scope, engine: Callable[[], AsyncEngine], timeout_s: float, cursor: Cursor[T]) -> None:
         self._scope = scope
         self._engine = engine
         self._timeout_s = timeout_s
         self._cursor = cursor
-        self._changes: deque[Change] = deque()
+        self._changes: deque[T] = deque()
         self._poll: _Poll | None = None
         self._closed = False
 
     async def __aenter__(self) -> Self:
-        while self._cursor.revision is None and not self._closed:
+        while not self._cursor.has_started and not self._closed:
             self._scope.check_open()
             await self._current_poll().advance()
         return self
@@ -241,7 +290,7 @@ class AsyncWatch(AsyncIterator[Change], AbstractAsyncContextManager["AsyncWatch"
     async def __aexit__(self, *_: object) -> None:
         await self.close()
 
-    async def __anext__(self) -> Change:
+    async def __anext__(self) -> T:
         while not self._closed:
             self._scope.check_open()
             if self._changes:
@@ -249,13 +298,17 @@ class AsyncWatch(AsyncIterator[Change], AbstractAsyncContextManager["AsyncWatch"
             await self._current_poll().advance()
         raise StopAsyncIteration
 
-    async def next(self, timeout_s: float | None = None) -> Change:
+    async def next(self, timeout_s: float | None = None) -> T:
         """Return the next change. After a TimeoutError or a cancellation, the watch continues where it was."""
         try:
             async with asyncio.timeout(None if timeout_s is None else check_seconds("timeout_s", timeout_s)):
                 return await anext(self)
         except TimeoutError:
             raise TimeoutError(NO_CHANGE.format(timeout_s)) from None
+
+    def transactions(self: AsyncWatch[Change]) -> AsyncIterator[list[Change]]:
+        """Iterate over the changes of one revision at a time, so that each transaction arrives whole."""
+        return _Transactions(self, self._changes)
 
     async def close(self) -> None:
         """End the iteration, including in a task that is waiting for a change."""
@@ -272,7 +325,18 @@ class AsyncWatch(AsyncIterator[Change], AbstractAsyncContextManager["AsyncWatch"
         return self._poll
 
     def _fetch(self, store: Store) -> Steps[None]:
-        if self._cursor.revision is None:
+        if not self._cursor.has_started:
             yield from self._cursor.start(store, self._timeout_s)
         else:
             self._changes += yield from self._cursor.next_changes(store, self._timeout_s)
+
+
+class _Transactions(AsyncIterator[list[Change]]):
+    """The changes of a watch, by revision. Unlike a generator, it continues after a cancellation."""
+
+    def __init__(self, watch: AsyncWatch[Change], received: deque[Change]) -> None:
+        self._watch = watch
+        self._received = received
+
+    async def __anext__(self) -> list[Change]:
+        return take_transaction(await anext(self._watch), self._received)

@@ -1,4 +1,4 @@
-"""The locks and watches of the blocking client. tasks.py is the counterpart for asyncio.
+"""The locks, registrations and watches of the blocking client. tasks.py is the counterpart for asyncio.
 
 Their requests run in background threads, and the caller only waits. A timeout, Ctrl-C or a signal handler that closes
 the client therefore never interrupts a request halfway.
@@ -21,9 +21,10 @@ from raft_zmq.client.blocks import OpenBlocks
 from raft_zmq.client.checks import check_seconds
 from raft_zmq.client.lock import Lock
 from raft_zmq.client.outages import RETRY_S
+from raft_zmq.client.registration import Registrar, Registration
 from raft_zmq.client.steps import CLOSED, run, run_until
 from raft_zmq.client.store import Store
-from raft_zmq.client.watch import NO_CHANGE, WatchCursor
+from raft_zmq.client.watch import NO_CHANGE, Cursor, take_transaction
 from raft_zmq.errors import LockLostError, NotDoneError
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire.commands import Change
@@ -93,8 +94,64 @@ class _Job:
         raise NotImplementedError
 
 
-class LockKeeper(_Job):
-    """Acquires, renews and releases a lock over one connection, so that no renewal can overtake the release."""
+class _Claimant(_Job):
+    """A job that claims a lock and releases it over one connection, so that no renewal can overtake the release."""
+
+    @contextmanager
+    def _running(self) -> Iterator[None]:
+        """Run the job for the duration of a block, which starts once the job is ready."""
+        try:
+            self.start()
+            self.ready.wait()
+            self.scope.check_open()
+            if self.error is not None:
+                raise self.error
+            yield
+        finally:
+            try:
+                self._leave()
+            except BaseException:  # such as Ctrl-C, after which the thread would renew the lock forever
+                self._leave()
+                raise
+            if self in _jobs and not self.scope.closed:  # otherwise, `close` waits
+                self.join()
+
+    def _leave(self) -> None:
+        self.stop()
+
+    def _release(self, lock: Lock, store: Store) -> None:
+        must_repeat = run(store.engine, locking.release(lock, store, self._timeout_s))
+        if must_repeat and len(self.scope.unreleased) < locking.UNRELEASED_MAX:
+            self.scope.unreleased.append(lock)
+            with suppress(NotDoneError, RuntimeError):  # the client is closed, or the interpreter is exiting
+                _Releases(self.scope, self._borrow, self._timeout_s).start()
+
+
+class RegistrationKeeper(_Claimant):
+    """Keeps a registration."""
+
+    def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, registrar: Registrar) -> None:
+        super().__init__(scope, borrow, timeout_s)
+        self._registrar = registrar
+
+    @contextmanager
+    def keep(self) -> Iterator[Registration]:
+        with self._running():
+            yield self._registrar.registration
+
+    def _work(self, store: Store) -> None:
+        try:
+            run_until(self.stopped, store.engine, self._registrar.start(store))
+            self.ready.set()
+            with suppress(NotDoneError):
+                run_until(self.stopped, store.engine, self._registrar.keep(store))
+        finally:
+            self._registrar.give_up()
+            self._release(self._registrar.claim, store)
+
+
+class LockKeeper(_Claimant):
+    """Acquires, renews and releases a lock."""
 
     def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, lock: Lock, wait_s: float) -> None:
         super().__init__(scope, borrow, timeout_s)
@@ -104,23 +161,10 @@ class LockKeeper(_Job):
 
     @contextmanager
     def hold(self) -> Iterator[Lock]:
-        try:
-            self.start()
-            self.ready.wait()
-            self.scope.check_open()
-            if self.error is not None:
-                raise self.error
+        with self._running():
             yield self._lock
             if not (self._lock.held or self.is_inherited):
                 raise LockLostError(self._lock.name) from self.error
-        finally:
-            try:
-                self._leave()
-            except BaseException:  # such as Ctrl-C, after which the thread would renew the lock forever
-                self._leave()
-                raise
-            if self in _jobs and not self.scope.closed:  # otherwise, `close` waits
-                self.join()
 
     def _leave(self) -> None:
         self.stop()
@@ -143,11 +187,7 @@ class LockKeeper(_Job):
             self.stopped.wait()
             self._left.wait(locking.LEAVE_S)
         finally:
-            must_repeat = run(engine, locking.release(lock, store, self._timeout_s))
-            if must_repeat and len(self.scope.unreleased) < locking.UNRELEASED_MAX:
-                self.scope.unreleased.append(lock)
-                with suppress(NotDoneError, RuntimeError):  # the client is closed, or the interpreter is exiting
-                    _Releases(self.scope, self._borrow, self._timeout_s).start()
+            self._release(lock, store)
 
 
 class _Releases(_Job):
@@ -210,35 +250,35 @@ class LockBlock(AbstractContextManager[Lock]):
         return locked
 
 
-class _Poll(_Job):
+class _Poll[T](_Job):
     """One request for changes. It advances a copy of the cursor, so that a forked child can repeat it."""
 
-    def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, cursor: WatchCursor) -> None:
+    def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, cursor: Cursor[T]) -> None:
         super().__init__(scope, borrow, timeout_s)
         self.cursor = copy.copy(cursor)
-        self.changes: deque[Change] = deque()
+        self.changes: deque[T] = deque()
 
     def _work(self, store: Store) -> None:
         steps = self.cursor.next_changes(store, self._timeout_s)
         self.changes += run_until(self.stopped, store.engine, steps)
 
 
-class Watch(Iterator[Change], AbstractContextManager["Watch"]):
-    """The changes under a prefix. One thread at a time may read them, and any thread may close the watch."""
+class Watch[T = Change](Iterator[T], AbstractContextManager["Watch[T]"]):
+    """The changes from `watch`, or the states from `follow`. One thread at a time may read them; any may close it."""
 
-    def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, cursor: WatchCursor) -> None:
+    def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, cursor: Cursor[T]) -> None:
         self._scope, self._borrow, self._timeout_s, self._cursor = scope, borrow, timeout_s, cursor
-        self._changes: deque[Change] = deque()
-        self._poll: _Poll | None = None
+        self._changes: deque[T] = deque()
+        self._poll: _Poll[T] | None = None
         self._closed = False
 
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def __next__(self) -> Change:
+    def __next__(self) -> T:
         return self.next()
 
-    def next(self, timeout_s: float | None = None) -> Change:
+    def next(self, timeout_s: float | None = None) -> T:
         """Return the next change. After a TimeoutError, the watch continues where it was."""
         now_s = self._scope.host.now_s
         deadline_s = inf if timeout_s is None else now_s() + check_seconds("timeout_s", timeout_s)
@@ -256,13 +296,17 @@ class Watch(Iterator[Change], AbstractContextManager["Watch"]):
                 raise poll.error
         raise StopIteration
 
+    def transactions(self: Watch[Change]) -> Iterator[list[Change]]:
+        """Iterate over the changes of one revision at a time, so that each transaction arrives whole."""
+        return map(lambda first: take_transaction(first, self._changes), self)  # noqa: C417  # it outlasts an error
+
     def close(self) -> None:
         """End the iteration, including in a thread that is waiting for a change."""
         self._closed = True
         if poll := self._poll:
             poll.stop()
 
-    def _pending_poll(self) -> _Poll:
+    def _pending_poll(self) -> _Poll[T]:
         if self._poll is None or self._poll.is_inherited:
             poll = _Poll(self._scope, self._borrow, self._timeout_s, self._cursor)
             poll.start()
@@ -297,7 +341,7 @@ def _release_locks() -> None:
     """
     report = threading.excepthook
     threading.excepthook = lambda ended: None if ended.exc_type in (LockLostError, NotDoneError) else report(ended)
-    _close({job.scope for job in _jobs.copy() if isinstance(job, LockKeeper) and job.scope.host is REAL_HOST})
+    _close({job.scope for job in _jobs.copy() if isinstance(job, _Claimant) and job.scope.host is REAL_HOST})
 
 
 _jobs: dict[_Job, None] = {}  # running in this process, in order

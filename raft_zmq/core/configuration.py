@@ -233,6 +233,7 @@ def raise_protocol_version(state: State, protocol_version: int) -> None:
     """Use a newer protocol version, unless another change is in progress. The caller retries the input."""
     if state.role is Role.LEADER and not _must_wait(state):
         append(state, msgspec.structs.replace(state.membership, protocol_version=protocol_version))
+        rules.append_first_command(state)
 
 
 def add_joining_server(state: State, member: Member) -> None:

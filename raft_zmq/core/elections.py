@@ -192,7 +192,7 @@ def _become_leader(state: State) -> None:
     state.quorum_due_s = state.now_s + state.config.election_timeout_s_max
     if state.bootstrap is not None:
         _write_first_configuration(state, state.bootstrap)
-    state.term_start_index = rules.append(state, EntryKind.NOOP, [b""])
+    state.term_start_index = rules.append_first_command(state) or rules.append(state, EntryKind.NOOP, [b""])
     state.caught_up_index = state.commit_index_at_heartbeat = state.term_start_index
     state.heartbeat_due_s = state.now_s + state.config.heartbeat_interval_s
 

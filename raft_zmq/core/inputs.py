@@ -149,6 +149,16 @@ class MemoryChanged(Input, frozen=True):
     window_bytes: int = 0
 
 
+class SetFirstCommand(Input, frozen=True):
+    """If the server becomes leader, start the term with this command instead of a no-op (§8).
+
+    That applies only if the members use at least this protocol version. The command also follows the switch to it.
+    """
+
+    command: bytes
+    protocol_version: int
+
+
 class BacklogChanged(Input, frozen=True):
     """The caller is still applying committed entries, and has reached `applied_index`; 0 if it has none left.
 
@@ -173,6 +183,7 @@ CoreInput = (
     | Read
     | Bootstrap
     | RaiseProtocolVersion
+    | SetFirstCommand
     | ChangeMembership
     | TransferLeadership
     | SnapshotWritten

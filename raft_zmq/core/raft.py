@@ -82,6 +82,8 @@ class Raft:
                 configuration.request(state, item)
             case inputs.RaiseProtocolVersion(protocol_version):
                 configuration.raise_protocol_version(state, protocol_version)
+            case inputs.SetFirstCommand():
+                state.first_command = item
             case inputs.TransferLeadership():
                 transfer.request(state, item)
             case inputs.SnapshotWritten():

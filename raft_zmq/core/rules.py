@@ -81,6 +81,14 @@ def _leave_leadership(state: State, reason: str) -> None:
     state.leader_id = ""
 
 
+def append_first_command(state: State) -> int:
+    """Append the node's first command for a term and return its index, or 0 if the members could not apply it."""
+    first = state.first_command
+    if first is None or state.membership.protocol_version < first.protocol_version:
+        return 0
+    return append(state, EntryKind.COMMAND, [first.command])
+
+
 def append(state: State, kind: EntryKind, datas: list[bytes]) -> int:
     """Append entries to the leader's log (§5.3). Returns the index of the first one."""
     first_index, term = state.log.last_index + 1, state.current_term

@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Callable, Iterator
+from datetime import UTC, datetime
 from functools import partial
 
 import msgspec
@@ -17,9 +18,11 @@ from raft_zmq.node.installation import INSTALLING, Installation
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.state_machine.replica import Replica
+from raft_zmq.state_machine.snapshot_format import time_in
 from raft_zmq.storage import backup
 from raft_zmq.storage.errors import RestartError
 from raft_zmq.storage.snapshot_file import SnapshotReader
+from raft_zmq.storage.snapshots import TemporaryFile
 from raft_zmq.storage.storage import Storage
 from raft_zmq.wire.client_messages import RecoverCluster, RestoreCluster
 
@@ -55,7 +58,8 @@ class Backups(msgspec.Struct, eq=False):
         self._copying.append(pending)
         if len(self._copying) == 1:
             try:
-                chunks = replica.snapshot(log.entries(replica.last_applied + 1, log.last_index))
+                later = log.entries(replica.last_applied + 1, log.last_index)
+                chunks = replica.snapshot(later, unix_time_s=self.host.unix_time_s())
             except Exception as error:  # noqa: BLE001  # of a custom state machine
                 self._copy_failed(explain_failure(error))
                 return
@@ -93,8 +97,9 @@ class Backups(msgspec.Struct, eq=False):
         if rejection := self._reason_to_reject():
             self.responses.reject(pending, *rejection)
             return
+        accept = partial(_accept, max(self.host.unix_time_s(), request.unix_time_s))
         try:
-            self.storage.backup_receiver.add(request.offset, request.data, backup.accept if request.last else None)
+            self.storage.backup_receiver.add(request.offset, request.data, accept if request.last else None)
         except PeerError:
             self.responses.reject(pending, "not_ready", "another restore has started, or a chunk is missing")
         except StorageError as error:
@@ -156,3 +161,22 @@ class Backups(msgspec.Struct, eq=False):
         if now_s >= self._restart_at_s:
             data = "its own data" if self._recovers else "the backup"
             raise RestartError(f"Restarting the node from {data}.", recover=self._recovers)
+
+
+def _accept(unix_time_s: float, received: TemporaryFile) -> None:
+    """Check a received backup, and restore it at the next start, unless the clock is wrong. Raises StorageError."""
+    backup.check_received(received)
+    with SnapshotReader(received.path, received.disk) as reader:
+        taken_s = time_in(reader.chunks())
+    if unix_time_s < taken_s:
+        taken = _iso_time(math.ceil(taken_s))
+        raise backup.InvalidBackupError(
+            f"The backup is from {taken}, but the clocks of this node and of raftctl show at most "
+            f"{_iso_time(unix_time_s)}, so fencing tokens could repeat. Correct the clocks. If they are right, add "
+            f"--time with a time at least a day after {taken}, and after that of any earlier restore of this backup."
+        )
+    backup.use_at_next_start(received, unix_time_s)
+
+
+def _iso_time(unix_time_s: float) -> str:
+    return f"{datetime.fromtimestamp(unix_time_s, UTC):%Y-%m-%dT%H:%M:%SZ}"

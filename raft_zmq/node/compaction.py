@@ -157,7 +157,7 @@ class Compaction(msgspec.Struct, eq=False):
             return
         changes_bytes = min(self.replica.history.bytes_max, self.snapshot_log_bytes) // CHANGES_RATIO
         try:
-            chunks = self.replica.snapshot(changes_bytes=changes_bytes)
+            chunks = self.replica.snapshot(changes_bytes=changes_bytes, unix_time_s=self.host.unix_time_s())
         except Exception as error:  # noqa: BLE001  # of a custom state machine
             self._failed(error)
             return

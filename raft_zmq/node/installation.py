@@ -50,7 +50,8 @@ class Installation(msgspec.Struct, eq=False):
         """Store a chunk. The last one starts the installation."""
         if chunk.done:
             self.running = True
-            self.replica.history.restart(self.replica.last_applied)  # the loop may still be using watch feeds
+            history = self.replica.history
+            history.restart(history.revision)  # the loop may still be using watch feeds
             self.host.start_thread("install", partial(self._install, self.storage.receiver.hand_over(), chunk))
             return
         try:

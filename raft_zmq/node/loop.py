@@ -112,6 +112,7 @@ class Node:
         """Do the work that is due before the first turn. Raises StorageError."""
         self._announcements.report_start()
         self._maintenance.check_memory(self.parts.now_s())  # so that the first reply to the leader contains the window
+        self._maintenance.read_wall_clock()
         self.parts.digests.log_position()
         self._run_rounds()
 

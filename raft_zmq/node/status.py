@@ -11,7 +11,7 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.node.parts import Parts
 from raft_zmq.node.readiness import behind
 from raft_zmq.wire.client_messages import LogEntry, NodeStatus, RevokedClients
-from raft_zmq.wire.commands import describe
+from raft_zmq.wire.descriptions import describe
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
 VERSION = version.build()

@@ -12,7 +12,8 @@ import msgspec
 from raft_zmq import events
 from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.observability.log import EventLog
-from raft_zmq.wire.commands import SessionCommand, decode_client_command, describe
+from raft_zmq.wire.commands import SessionCommand, decode_client_command
+from raft_zmq.wire.descriptions import describe
 
 SAMPLE_WRITES = 10
 PAUSE_S = 0.5

@@ -2,7 +2,7 @@
 
 from typing import Final, NamedTuple
 
-from raft_zmq.wire.commands import Append, DeletePrefix, Operation, Transact, TransactOnPrefixes
+from raft_zmq.wire.commands import Append, DeletePrefix, ExtendedTransact, Operation, Transact, TransactOnPrefixes
 
 KEY_US: Final = 50  # an operation of the built-in store on one key
 UNKNOWN_US: Final = 1000  # so that the window holds 100 of them, which is the bound that the manual promises
@@ -33,6 +33,9 @@ def cost_of(operation: Operation) -> Cost:
         return Cost(min(UNKNOWN_US, KEY_US * max(1, keys)))
     if type(operation) is TransactOnPrefixes:
         return Cost(min(UNKNOWN_US, KEY_US * len(operation.prefixes) + cost_of(operation.transaction).fixed_us))
+    if type(operation) is ExtendedTransact:
+        keys = len(operation.prefixes) + len(operation.matches)
+        return Cost(min(UNKNOWN_US, KEY_US * keys + cost_of(operation.transaction).fixed_us))
     if type(operation) is DeletePrefix:
         return UNKNOWN
     if type(operation) is Append:

@@ -9,7 +9,7 @@ from raft_zmq.wire import client_messages as wire
 RETRY_AFTER_S = 0.05  # when the core is temporarily not accepting proposals, or is transferring leadership
 OVERLOADED_RETRY_S = 0.2  # when too many requests are pending; an early retry would only add load
 _BUSY_REASONS = ("busy", "transferring")
-_READS = (wire.Read, wire.Watch, wire.AwaitLock, wire.GetHolder, wire.ReadSnapshot)
+_READS = (wire.Read, wire.Watch, wire.AwaitLock, wire.GetHolder, wire.ListLocks, wire.ReadSnapshot)
 _encode = msgspec.msgpack.Encoder().encode
 
 

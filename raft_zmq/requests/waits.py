@@ -12,15 +12,20 @@ from typing import Final
 import msgspec
 
 from raft_zmq.requests.responses import Pending, Responses
-from raft_zmq.state_machine.history import change_bytes
+from raft_zmq.state_machine.history import ExactKey, Topic, change_bytes
+from raft_zmq.state_machine.locks import Claim
 from raft_zmq.state_machine.replica import Replica
-from raft_zmq.wire.client_messages import AwaitLock, Changes, Holder, Watch
-from raft_zmq.wire.commands import OWNER_SECRET_BYTES, Change
+from raft_zmq.wire.client_messages import LOCKS_MAX, AwaitLock, Changes, Holder, LockStatus, Watch
+from raft_zmq.wire.commands import OWNER_SECRET_BYTES, StampedChange
+from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 
 RESPONSES_PER_S: Final = 1000  # to all watchers of a busy leader; also the burst size
 RESPONSE_UNIT_BYTES: Final = 64 << 10  # a larger response counts as several
 RESPONSES_IN_TURN: Final = 64
 CHANGES_BYTES_MAX: Final = 1 << 20  # in one response, unless one revision is larger
+_REVISION_BYTES_MAX: Final = (
+    COMMAND_BYTES_MAX  # a transaction exceeds a frame only if each key repeats a long lock name
+)
 FEED_IDLE_S: Final = 10.0  # a prefix's feed is kept at least this long after its last request
 
 _encode: Final = msgspec.msgpack.Encoder().encode
@@ -75,6 +80,9 @@ class LockWaits:
         claim = self._replica.locks.holder(name)
         self._responses.done(pending, claim and Holder(claim.token, claim.owner[OWNER_SECRET_BYTES:]))
 
+    def report_locks(self, pending: Pending, after: bytes) -> None:
+        self._responses.done(pending, [_status_of(*first) for first in self._replica.locks.firsts(after, LOCKS_MAX)])
+
     def applied(self) -> None:
         """Wake the waiters whose turn has come, or whose claim is gone."""
         if changed := self._replica.locks.changed:
@@ -104,9 +112,9 @@ class Watches:
         self._clock = clock
         self._is_busy = is_busy
         self._bootstrap_id = bootstrap_id
-        self._held: _Held[bytes, Watch] = _Held()  # by prefix, until it changes
+        self._held: _Held[Topic, Watch] = _Held()  # by topic, until it changes
         self._ready: OrderedDict[bytes, deque[tuple[Pending, Watch]]] = OrderedDict()  # by connection, in turn
-        self._requested: set[bytes] = set()  # the prefixes since `_swept_s`
+        self._requested: set[Topic] = set()  # the topics since `_swept_s`
         self._tokens = float(RESPONSES_PER_S)
         self._refilled_s = self._swept_s = clock()
         self._progress_at_bytes = replica.history.bytes_max // 2
@@ -116,7 +124,7 @@ class Watches:
         return bool(self._ready) and self._tokens > 0
 
     def is_applied(self, revision: int | None) -> bool:
-        return revision is not None and revision <= self._history.revision
+        return revision is not None and self._history.has_reached(revision)
 
     def add(self, pending: Pending, request: Watch) -> int:
         """Accept a watch, and return the size of the changes that were sent at once.
@@ -127,16 +135,17 @@ class Watches:
             self._respond(pending, [], self._history.revision, compacted=request.after is not None)
             return 0
 
-        self._requested.add(request.prefix)
+        topic = _topic_of(request)
+        self._requested.add(topic)
         if not request.wait_s:  # a read, as between the pages of `get_prefix`, which has had its turn among the reads
             return self._send_changes(pending, request)
 
-        feed = self._history.feed(request.prefix, request.after)
+        feed = self._history.feed(topic, request.after)
         has_changes = feed.since > request.after or (feed.changes and feed.changes[-1].revision > request.after)
         if has_changes:
             self._line_up(pending, request)
         else:
-            self._held.add(request.prefix, pending, request)
+            self._held.add(topic, pending, request)
         return 0
 
     def _line_up(self, pending: Pending, request: Watch) -> None:
@@ -150,8 +159,8 @@ class Watches:
             self._progress_at_bytes = history.recorded_bytes + history.bytes_max // 2
             history.changed.update(self._held.polls)
         if history.changed:
-            for prefix in sorted(history.changed):
-                for pending, request in self._held.take(prefix):
+            for topic in sorted(history.changed, key=repr):  # in the same order in each simulated run
+                for pending, request in self._held.take(topic):
                     self._line_up(pending, request)
             history.changed.clear()
         if self._ready:
@@ -201,20 +210,32 @@ class Watches:
         """Respond with whole revisions. Returns their size in bytes."""
         assert request.after is not None
         revision = self._history.revision
-        feed = self._history.feed(request.prefix, request.after)
-        if feed.since > request.after:
+        feed = self._history.feed(_topic_of(request), request.after)
+        changes = feed.after(request.after) if feed.since <= request.after else []
+        count, size_bytes = _whole_revisions(changes)
+        if feed.since > request.after or size_bytes > _REVISION_BYTES_MAX:
             self._respond(pending, [], revision, compacted=True)
             return 0
-        changes = feed.after(request.after)
-        count, size_bytes = _whole_revisions(changes)
         self._respond(pending, changes[:count], changes[count - 1].revision if count < len(changes) else revision)
         return size_bytes
 
-    def _respond(self, pending: Pending, changes: list[Change], revision: int, *, compacted: bool = False) -> None:
+    def _respond(
+        self, pending: Pending, changes: list[StampedChange], revision: int, *, compacted: bool = False
+    ) -> None:
         self._responses.done_encoded(pending, _encode(Changes(revision, changes, compacted, self._bootstrap_id())))
 
 
-def _whole_revisions(changes: list[Change]) -> tuple[int, int]:
+def _topic_of(request: Watch) -> Topic:
+    return ExactKey(request.prefix) if request.is_exact else request.prefix
+
+
+def _status_of(claim: Claim, waiters: int) -> LockStatus:
+    identity = claim.owner[OWNER_SECRET_BYTES:]
+    ttl_s = claim.ttl_ms / 1000
+    return LockStatus(claim.name, claim.token, identity, claim.client, ttl_s, len(claim.keys), waiters, claim.is_broken)
+
+
+def _whole_revisions(changes: list[StampedChange]) -> tuple[int, int]:
     """Return the count and size of the leading changes that fit in one response, which is at least one revision."""
     count = whole_bytes = size_bytes = revision = 0
     for number, change in enumerate(changes):

@@ -4,7 +4,7 @@ import time
 from collections import deque
 from collections.abc import Callable
 from operator import attrgetter
-from typing import NamedTuple
+from typing import NamedTuple, get_args
 
 import msgspec
 
@@ -14,14 +14,15 @@ from raft_zmq.requests.turns import Turns
 from raft_zmq.requests.window import Window
 from raft_zmq.state_machine.kv import KeyValueStore, failed
 from raft_zmq.state_machine.sessions import SESSIONS_MAX
-from raft_zmq.wire.client_messages import Write
+from raft_zmq.wire.client_messages import BreakLock, Write
 from raft_zmq.wire.commands import (
     SINCE_VERSION,
     UNREADABLE,
+    BreakClaim,
     ClaimLock,
     CountedClaim,
+    LockCommand,
     OpenSession,
-    ReleaseLock,
     SessionCommand,
     decode_client_command,
     decode_operation,
@@ -29,6 +30,7 @@ from raft_zmq.wire.commands import (
 )
 from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 
+_LOCK_COMMANDS = frozenset(get_args(LockCommand))
 _OPENING_BYTES = 128  # fits any valid OpenSession; urgent commands have no limit in bytes
 
 command_of: Callable[[Pending], bytes] = attrgetter("request.command")  # of a write that `WriteQueue.add` has accepted
@@ -107,7 +109,7 @@ class WriteQueue:
             self._responses.reject(pending, "invalid", message)
         elif memory_full and not (memory_full.allows_deletes and frees_memory(decoded)):
             self._responses.reject(pending, "memory_full", memory_full.reason)
-        elif kind is ClaimLock or kind is ReleaseLock or (kind is OpenSession and len(command) <= _OPENING_BYTES):
+        elif kind in _LOCK_COMMANDS or (kind is OpenSession and len(command) <= _OPENING_BYTES):
             self._urgent.append(pending)
         elif self.turns.is_waiting(pending):  # the client has resent it, and one response will do
             self._responses.admission.ended(pending.client)
@@ -116,11 +118,18 @@ class WriteQueue:
             if not self.turns.add(pending, len(command), cost):
                 self._responses.retry_later(pending)
 
+    def add_break(self, pending: Pending) -> None:
+        """Queue a BreakLock. Only an admin may send it, so it is not a client's command."""
+        if SINCE_VERSION[BreakClaim] > self._protocol_version():
+            self._responses.not_upgraded(pending, "BreakLock")
+        else:
+            self._urgent.append(pending)
+
     def take(self, count: int) -> list[Pending]:
         """Remove at most `count` urgent commands, and as many other writes, for the next proposal."""
         urgent = [self._urgent.popleft() for _ in range(min(count, len(self._urgent)))]
         if urgent and self._protocol_version() >= SINCE_VERSION[CountedClaim]:  # all members can count claims
-            urgent = list(map(_with_client, urgent))
+            urgent = list(map(_for_log, urgent))
         if len(self.logged_numbers) > SESSIONS_MAX:
             self.logged_numbers.clear()
         self._taken_s = self._clock()
@@ -187,10 +196,16 @@ class WriteQueue:
         return taken
 
 
-def _with_client(pending: Pending) -> Pending:
-    """Add the client's name to a lock claim."""
+def _for_log(pending: Pending) -> Pending:
+    """Add the client's name to a lock claim, and turn a BreakLock into its command."""
+    if isinstance(pending.request, BreakLock):
+        return _as_write(pending, BreakClaim(pending.request.name, pending.request.token))
     claim = decode_client_command(command_of(pending))
     if type(claim) is not ClaimLock:
         return pending
-    command = msgspec.msgpack.encode(CountedClaim(claim.name, claim.owner, claim.ttl_ms, pending.client))
-    return msgspec.structs.replace(pending, request=Write(pending.request.request_id, command))
+    return _as_write(pending, CountedClaim(claim.name, claim.owner, claim.ttl_ms, pending.client))
+
+
+def _as_write(pending: Pending, command: CountedClaim | BreakClaim) -> Pending:
+    write = Write(pending.request.request_id, msgspec.msgpack.encode(command))
+    return msgspec.structs.replace(pending, request=write)

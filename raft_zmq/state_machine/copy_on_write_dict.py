@@ -27,6 +27,9 @@ class CopyOnWriteDict:
     def __getitem__(self, key: bytes) -> bytes:
         return self._parts[crc32(key) & _MASK][key]
 
+    def __contains__(self, key: object) -> bool:
+        return isinstance(key, bytes) and self.get(key) is not None
+
     def __iter__(self) -> Iterator[bytes]:
         for part in self._parts:
             yield from part
@@ -34,13 +37,10 @@ class CopyOnWriteDict:
     def get(self, key: bytes) -> bytes | None:
         return self._parts[crc32(key) & _MASK].get(key)
 
-    def put(self, key: bytes, value: bytes) -> bool:
-        """Set the key. Returns True if it is new."""
+    def put(self, key: bytes, value: bytes) -> None:
         part = self._own_part(key)
-        is_new = key not in part
+        self._length += key not in part
         part[key] = value
-        self._length += is_new
-        return is_new
 
     def remove(self, key: bytes) -> bool:
         """Remove the key. Returns False if it does not exist."""

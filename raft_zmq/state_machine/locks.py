@@ -4,12 +4,18 @@ The time-to-live of a claim starts at the first clock step after its last renewa
 from before the renewal, so the lock could expire while its holder still relies on it.
 
 Keys can belong to the holder's claim. They have no timer of their own, and end with it.
+
+An admin or a revocation can break a claim. It then fences no write and cannot be renewed, but it keeps the lock from
+the next holder for up to BROKEN_TTL_MS, because a client needs that long to notice and to stop its work.
 """
 
+import heapq
 from collections import Counter, OrderedDict
-from collections.abc import Iterable
+from collections.abc import Callable, Container, Iterable
 
 import msgspec
+
+from raft_zmq.wire.commands import BROKEN_TTL_MS, KEYS_MAX
 
 # Limits on holders plus waiters. They are constants, because all nodes must make the same decision.
 SHARED_CLAIMS = 20_000  # a client may have as many of these as remain free, so half if it is alone
@@ -27,11 +33,19 @@ class Claim(msgspec.Struct, array_like=True):
 
     name: bytes
     owner: bytes
-    token: int  # the index of the entry that queued the claim, so each holder has a higher one than the last
+    token: int  # the revision at which it got the lock, or else was queued, so each holder has a higher one
     ttl_ms: int
     expires_ms: int | None = None  # cluster time; None until the next clock step
     client: str = ""  # the name of its key; "" if it was last renewed before protocol version 4
     keys: dict[bytes, None] = {}  # that belong to it, as an ordered set
+    deleted_keys: dict[bytes, None] = {}  # that belonged to it until a write without the lock deleted them
+    is_broken: bool = False
+
+    def remember_deleted(self, key: bytes) -> None:
+        """Note a deleted key. Only the newest stay, because a holder may use any number of keys, one after another."""
+        self.deleted_keys[key] = None
+        if len(self.deleted_keys) > KEYS_MAX:
+            del self.deleted_keys[next(iter(self.deleted_keys))]
 
 
 class Locks:
@@ -40,7 +54,9 @@ class Locks:
     After a release, `changed` has the name and owner of that claim and of the lock's holder. Its reader clears it.
     """
 
-    def __init__(self, claims: Iterable[Claim] = ()) -> None:
+    def __init__(self, claims: Iterable[Claim] = (), new_token: Callable[[], int] = int) -> None:
+        """`new_token` returns the token for a waiter that gets its lock now, or 0 if it keeps the one that it has."""
+        self._new_token = new_token
         self._queues: dict[bytes, OrderedDict[bytes, Claim]] = {}  # by name and owner, oldest first
         self.claim_by_key: dict[bytes, Claim] = {}
         self._count = 0
@@ -57,30 +73,71 @@ class Locks:
         of_others = self._count - self._count_by_client[client]
         return max(CLIENT_CLAIMS_MIN, (SHARED_CLAIMS - of_others) // 2)
 
-    def claim(self, name: bytes, owner: bytes, ttl_ms: int, index: int, client: str = "") -> int | None:
+    def claim(self, name: bytes, owner: bytes, ttl_ms: int, revision: int, client: str = "") -> int | None:
         """Queue a claim or renew it. Return its token if it holds the lock, 0 if it waits, None if there is no room."""
         claim = self._queue(name).get(owner)
+        if claim is not None and claim.is_broken:
+            return 0
         if claim is not None:
             claim.ttl_ms, claim.expires_ms = ttl_ms, None
             if client and not claim.client:
                 claim.client = client
                 self._count_by_client.update({"": -1, client: 1})
         elif self._has_room_for(client):
-            self._add(claim := Claim(name, owner, index, ttl_ms, client=client))
+            self._add(claim := Claim(name, owner, revision, ttl_ms, client=client))
         else:
             return None
         return claim.token if self.holder(name) is claim else 0
 
+    def renew(self, name: bytes, owner: bytes, token: int) -> bool:
+        """Renew a claim if it holds the lock with this token, and return whether it does."""
+        claim = self.holder(name)
+        if claim is None or (claim.owner, claim.token) != (owner, token):
+            return False
+        claim.expires_ms = None
+        return True
+
+    def reissue_token(self, name: bytes, owner: bytes) -> int:
+        """Give a claim a new token and return that, if it holds the lock. Otherwise, return 0."""
+        claim = self.holder(name)
+        if claim is None or claim.owner != owner:
+            return 0
+        claim.token = self._new_token()
+        return claim.token
+
+    def token_of(self, name: bytes, owner: bytes) -> int | None:
+        claim = self._queue(name).get(owner)
+        return None if claim is None else claim.token
+
+    def break_holder(self, name: bytes, token: int, cluster_time_ms: int) -> bool:
+        """Break a claim if it holds the lock with this token. Returns whether it is broken, also for a retry."""
+        claim = self._first(name)
+        if claim is None or claim.token != token:
+            return False
+        claim.is_broken = True
+        claim.ttl_ms = min(claim.ttl_ms, BROKEN_TTL_MS)
+        if claim.expires_ms is not None and claim.expires_ms > cluster_time_ms + claim.ttl_ms:
+            claim.expires_ms = None
+        return True
+
+    def revoke(self, clients: Container[str], cluster_time_ms: int) -> None:
+        """Remove the waiters of these clients, and break their holders."""
+        for claim in self._claims():
+            if claim.client in clients and not self.break_holder(claim.name, claim.token, cluster_time_ms):
+                self.release(claim.name, claim.owner)
+
     def release(self, name: bytes, owner: bytes) -> list[bytes]:
         """Remove a claim, if it exists. Returns its keys, which the caller must delete."""
-        queue = self._queue(name)
+        queue, first = self._queue(name), self._first(name)
         if (claim := queue.pop(owner, None)) is None:
             return []
         self._count -= 1
         self._count_by_client[claim.client] -= 1
         self.changed.add((name, owner))
-        if queue:
-            self.changed.add((name, next(iter(queue))))
+        if successor := self._first(name):
+            self.changed.add((name, successor.owner))
+            if claim is first:
+                successor.token = self._new_token() or successor.token
         else:
             del self._queues[name]
         for key in claim.keys:
@@ -89,23 +146,31 @@ class Locks:
 
     def add_key(self, claim: Claim, key: bytes) -> None:
         claim.keys[key] = None
+        claim.deleted_keys.pop(key, None)
         self.claim_by_key[key] = claim
 
-    def remove_key(self, key: bytes) -> None:
-        """Forget a deleted key, if it belonged to a claim."""
+    def take_key(self, key: bytes) -> Claim | None:
+        """Take a key from the claim to which it belongs, and return that claim."""
         if claim := self.claim_by_key.pop(key, None):
             del claim.keys[key]
+        return claim
 
     def holder(self, name: bytes) -> Claim | None:
-        return next(iter(self._queue(name).values()), None)
+        first = self._first(name)
+        return None if first is None or first.is_broken else first
+
+    def firsts(self, after: bytes, count: int) -> list[tuple[Claim, int]]:
+        """The first claim and the number of waiters of `count` locks, in the order of their names after one."""
+        names = heapq.nsmallest(count, (name for name in self._queues if name > after))
+        return [(next(iter(queue.values())), len(queue) - 1) for queue in map(self._queue, names)]
 
     def is_held(self, name: bytes, token: int) -> bool:
         holder = self.holder(name)
         return holder is not None and holder.token == token
 
     def is_waiting(self, name: bytes, owner: bytes) -> bool:
-        queue = self._queue(name)
-        return owner in queue and next(iter(queue)) != owner
+        claim = self._queue(name).get(owner)
+        return claim is not None and claim is not self.holder(name)
 
     def advance_clock(self, cluster_time_ms: int) -> list[bytes]:
         """Start the time-to-live of renewed claims, and remove expired ones. Returns their keys, like `release`."""
@@ -121,7 +186,7 @@ class Locks:
 
     def renumber_waiters(self, first_token: int) -> None:
         for token, claim in enumerate(self._claims(), first_token):
-            if claim is not self.holder(claim.name):
+            if claim is not self._first(claim.name):
                 claim.token = token
 
     def shortest_ttl_ms(self) -> int | None:
@@ -129,13 +194,19 @@ class Locks:
 
     def frozen(self) -> list[Claim]:
         """Copies of all claims, in an order that restores the queues."""
-        return [msgspec.structs.replace(claim, keys=claim.keys.copy()) for claim in self._claims()]
+        return [
+            msgspec.structs.replace(claim, keys=claim.keys.copy(), deleted_keys=claim.deleted_keys.copy())
+            for claim in self._claims()
+        ]
 
     def _has_room_for(self, client: str) -> bool:
         return self._count_by_client[client] < self.limit_of(client) if client else self._count < CLAIMS_MAX
 
     def _queue(self, name: bytes) -> dict[bytes, Claim]:
         return self._queues.get(name) or {}
+
+    def _first(self, name: bytes) -> Claim | None:
+        return next(iter(self._queue(name).values()), None)
 
     def _claims(self) -> list[Claim]:
         return [claim for queue in self._queues.values() for claim in queue.values()]

@@ -12,12 +12,13 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from raft_zmq.errors import StorageError
-from raft_zmq.storage.disk import REAL_DISK, Disk, opened, rename_durably, storage_errors
+from raft_zmq.storage.disk import REAL_DISK, Disk, opened, rename_durably, storage_errors, write_durably
 from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.snapshot_file import META, verify
 from raft_zmq.storage.snapshots import TemporaryFile
 
 BACKUP_FILE = "BACKUP"  # in an empty node's directory, makes the next start bootstrap a cluster from it
+TIME_FILE = "TIME"  # beside it: the Unix time of the restore
 
 _HEAD_BYTES = 1 << 20
 _TAR_AT = 257  # offset of the magic string in a tar archive
@@ -35,14 +36,19 @@ _ANOTHER = "Use another backup, or take a new one."
 
 
 class InvalidBackupError(StorageError):
-    """The file is not a complete backup. Nothing was changed."""
+    """The file is not a complete backup, or cannot be restored now. Nothing was changed."""
 
 
-def accept(received: TemporaryFile) -> None:
-    """Check the file that an empty node has received, and use it at the next start. Raises StorageError."""
+def check_received(received: TemporaryFile) -> None:
+    """Check the file that an empty node has received. Raises StorageError."""
     with explained_damage(received.path, "The backup", received.disk):
         verify(received.path, received.disk)
+
+
+def use_at_next_start(received: TemporaryFile, unix_time_s: float) -> None:
+    """Keep the backup, and the time of its restore, which the node's own clock may be behind. Raises StorageError."""
     with storage_errors(received.path):
+        write_durably(received.disk, received.path.with_name(TIME_FILE), b"%f" % unix_time_s)
         rename_durably(received.disk, received.path, received.path.with_name(BACKUP_FILE))
 
 

@@ -16,7 +16,7 @@ from raft_zmq.storage.disk import REAL_DISK, Disk, read_file, write_durably
 from raft_zmq.storage.errors import CorruptionError, DataDirectoryError, NewerFormatError
 from raft_zmq.storage.record import UNREADABLE
 
-FORMAT_VERSION = 4  # applies to all files in the directory; follows the cluster's protocol version
+FORMAT_VERSION = 5  # applies to all files in the directory; follows the cluster's protocol version
 FIRST_FORMAT = 1  # format of a new directory until its cluster uses a newer one
 IDENTITY_FILE = "identity.json"
 LOCK_FILE = "LOCK"

@@ -11,9 +11,10 @@ import msgspec
 
 from raft_zmq.core.interface import Follower
 from raft_zmq.core.membership import Member
-from raft_zmq.wire.commands import Change, Key, Owner, Prefix
+from raft_zmq.wire.commands import Key, Owner, Prefix
 
 NODES_MAX = 100  # maximum number of nodes in one request; decoding the millions that fit in a frame would take seconds
+LOCKS_MAX = 1000  # in one response
 _Members = Annotated[tuple[Member, ...], msgspec.Meta(max_length=NODES_MAX)]
 _Names = Annotated[tuple[str, ...], msgspec.Meta(max_length=NODES_MAX)]
 RequestId = Annotated[int, msgspec.Meta(ge=0, le=2**63 - 1)]
@@ -52,6 +53,7 @@ class Watch(_Request, frozen=True, gc=False):
     prefix: Prefix
     after: Annotated[int, msgspec.Meta(ge=0)] | None
     wait_s: _WaitSeconds
+    is_exact: bool = False  # only the key that equals the prefix; a node of 0.13.0 ignores this
 
 
 class AwaitLock(_Request, frozen=True, gc=False):
@@ -66,6 +68,19 @@ class GetHolder(_Request, frozen=True, gc=False):
     """Linearizable read of a lock's holder. Response: Done with an encoded Holder, or nil if the lock is free."""
 
     name: Key
+
+
+class ListLocks(_Request, frozen=True, gc=False):
+    """Linearizable read of the first LOCKS_MAX locks whose names follow `after`. Response: Done with LockStatuses."""
+
+    after: Prefix = b""
+
+
+class BreakLock(_Request, frozen=True, gc=False):
+    """Break the claim that holds a lock with this `token`. Response: Done with an Outcome that says whether it did."""
+
+    name: Key
+    token: int
 
 
 class Status(_Request, frozen=True, gc=False):
@@ -141,12 +156,14 @@ class RestoreCluster(_Request, frozen=True, gc=False):
     """Send the next part of a backup to the connected node, whose disk is empty.
 
     After the `last` part, the node restarts as the only voter of a new cluster with this data. The other initial
-    members join it. Response: Done with nil. Rejected with `already_formed` if the node already has cluster data.
+    members join it. Response: Done with nil. Rejected with `already_formed` if the node already has cluster data, and
+    with `invalid` if both its clock and the client's `unix_time_s` are behind the backup.
     """
 
     offset: Annotated[int, msgspec.Meta(ge=0)]
     data: bytes
     last: bool = False
+    unix_time_s: Annotated[float, msgspec.Meta(ge=0, le=2**53 / 1e6)] = 0.0
 
 
 class RecoverCluster(_Request, frozen=True, gc=False):
@@ -185,6 +202,8 @@ DirectRequest = (
     | Watch
     | AwaitLock
     | GetHolder
+    | ListLocks
+    | BreakLock
     | Status
     | LogRange
     | BootstrapCluster
@@ -252,6 +271,7 @@ class Rejected(_Response, frozen=True, gc=False):
     message: str
 
 
+NO_WATCHES = "watches require the key-value store, not a custom state machine"
 NAME_IS_REVOKED = "That name has been revoked and cannot be used again. Add a client with a new name."
 
 
@@ -277,14 +297,14 @@ Failure = Redirect | Busy | Rejected | Unknown
 Response = Done | Failure
 
 
-class Changes(msgspec.Struct, frozen=True, array_like=True, gc=False):
+class Changes[C](msgspec.Struct, frozen=True, array_like=True, gc=False):
     """All changes under a prefix after the requested revision and up to `revision`, oldest first.
 
     `compacted`: the node no longer has them. Revisions are comparable as long as `bootstrap_id` stays the same.
     """
 
     revision: int
-    changes: list[Change]
+    changes: list[C]
     compacted: bool
     bootstrap_id: str
 
@@ -294,6 +314,19 @@ class Holder(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     token: int
     identity: bytes
+
+
+class LockStatus(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """A lock, and the claim that holds it."""
+
+    name: bytes
+    token: int
+    identity: bytes
+    client: str  # the name of the holder's key
+    ttl_s: float
+    keys: int  # the number that belong to it
+    waiters: int
+    is_broken: bool  # the holder has lost it, and it will pass on within 10 s
 
 
 class SnapshotPart(msgspec.Struct, frozen=True, array_like=True, gc=False):

@@ -7,6 +7,7 @@ Unlike messages, operations and commands must not have unknown fields. If only s
 would diverge.
 """
 
+import struct
 from typing import Annotated, final
 
 import msgspec
@@ -16,6 +17,9 @@ KEY_BYTES_MAX = 4096
 VALUE_BYTES_MAX = 16 << 20  # never lower it: nodes replay committed entries after a restart
 KEYS_MAX = 1000  # per list in a transaction or query, per DeletePrefix, and per lock
 LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX = 1000, 3_600_000
+BROKEN_TTL_MS = 10_000  # the longest time for which a broken claim keeps the lock from the next holder
+REVISIONS_VERSION = 5  # the protocol version from which keys and writes have revisions
+STAMP = struct.Struct(">QQQ")  # a key's revisions of creation and of its last change, and its flags
 OWNER_SECRET_BYTES = 16  # the random start of a claim's owner; the rest is its public identity
 EXCEPTION_MARK = b"\xc1exception: "  # prefix of the outcome when a custom state machine raises
 
@@ -94,12 +98,38 @@ class TransactOnPrefixes(_Operation, frozen=True, gc=False):
     transaction: Transact
 
 
+class Match(msgspec.Struct, frozen=True, array_like=True, gc=False, forbid_unknown_fields=True):
+    """A condition on a key, for `transact(expect={key: Match(…)})`. It compares the fields that are not None.
+
+    They are those of `KeyInfo`. A key that does not exist has the revisions 0, so `Match(modified=0)` requires that.
+    """
+
+    created: int | None = None
+    modified: int | None = None
+    flags: int | None = None
+    lock: bytes | None = None
+
+
+@final
+class ExtendedTransact(_Operation, frozen=True, gc=False):
+    """Like TransactOnPrefixes, but the keys must also meet the `matches`.
+
+    Keys that the transaction puts can get new `flags`, and new `owners`: the name of one of its locks, or None.
+    """
+
+    prefixes: Annotated[tuple[Prefix, ...], _Few]
+    transaction: Transact
+    matches: Annotated[tuple[tuple[Key, Match], ...], _Few] = ()
+    flags: Annotated[tuple[tuple[Key, Annotated[int, msgspec.Meta(ge=0)]], ...], _Few] = ()
+    owners: Annotated[tuple[tuple[Key, Key | None], ...], _Few] = ()
+
+
 @final
 class PutWhileHeld(_Operation, frozen=True, gc=False):
     """Set the key, which then belongs to the lock and is deleted when this holder's claim ends.
 
-    Until then, it can only be deleted, or changed by an operation that requires the lock. Output: nil, or the name of
-    the lock if it is not held.
+    Until then, it can only be deleted, or changed by an operation that requires the lock. From protocol version 5 on, a
+    persistent key is refused. Output: nil, or the name of the lock if it is not held.
     """
 
     key: Key
@@ -149,22 +179,23 @@ class GetPrefix(_Operation, frozen=True, gc=False):
     after: bytes = b""
 
 
-Operation = (
-    Put | Delete | CompareAndSwap | Append | Increment | Transact | TransactOnPrefixes | PutWhileHeld | DeletePrefix
-)
+Transaction = Transact | TransactOnPrefixes | ExtendedTransact
+Operation = Put | Delete | CompareAndSwap | Append | Increment | Transaction | PutWhileHeld | DeletePrefix
 Query = Get | Scan | GetMany | GetPrefix
 
 
 class Page(msgspec.Struct, frozen=True, gc=False):
-    """Pairs at one revision, which is the index of an entry. `more`: further pairs follow.
+    """Pairs at one revision. `more`: further pairs follow.
 
-    `locks` has the keys of a GetPrefix that belong to a lock, each with the lock's name.
+    `locks` has the keys that belong to a lock, each with the lock's name. `stamps` has the STAMP of each pair, or is
+    empty before REVISIONS_VERSION.
     """
 
     revision: int
     pairs: list[tuple[bytes, bytes]]
     more: bool = False
     locks: list[tuple[bytes, bytes]] = []
+    stamps: list[bytes] = []
 
 
 class Change(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -175,11 +206,25 @@ class Change(msgspec.Struct, frozen=True, array_like=True, gc=False):
     value: bytes | None
 
 
+class StampedChange(Change, frozen=True, gc=False):
+    """A change as nodes store and send it, with what a Page tells about its key. `created` is 0 without a stamp."""
+
+    created: int = 0
+    flags: int = 0
+    lock: bytes = b""
+
+
 class Outcome(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """The result of an operation or a query: its output, or an error message."""
 
     output: bytes | bool | int | list[tuple[bytes, bytes]] | Page | None = None
     error: str | None = None
+
+
+class Written(Outcome, frozen=True, gc=False):
+    """The outcome of an operation, with the revision at which it took effect. Before REVISIONS_VERSION, it has none."""
+
+    revision: int | None = None
 
 
 @final
@@ -251,36 +296,55 @@ class CountedClaim(msgspec.Struct, frozen=True, array_like=True, tag=8, gc=False
     client: str
 
 
-ClientCommand = SessionCommand | OpenSession | CloseSession | ClaimLock | ReleaseLock
-Command = ClientCommand | AdvanceClock | Revoke | CountedClaim
+class RenewClaim(msgspec.Struct, frozen=True, array_like=True, tag=9, gc=False, forbid_unknown_fields=True):
+    """Renew the claim of this `owner` if it holds the lock with this `token`. Output: whether it does."""
+
+    name: Key
+    owner: Owner
+    token: int
+
+
+class BreakClaim(msgspec.Struct, frozen=True, array_like=True, tag=10, gc=False, forbid_unknown_fields=True):
+    """Break the claim that holds the lock with this `token`. The leader proposes it for an admin's BreakLock."""
+
+    name: bytes
+    token: int
+
+
+class SkipRevisions(msgspec.Struct, frozen=True, array_like=True, tag=11, gc=False, forbid_unknown_fields=True):
+    """Issue no revision or fencing token below `floor` from now on. It is the first entry of each leader's term."""
+
+    floor: int
+
+
+class ReleaseClaim(msgspec.Struct, frozen=True, array_like=True, tag=12, gc=False, forbid_unknown_fields=True):
+    """Remove the claim of this `owner` if it has this `token`. Output: nil."""
+
+    name: Key
+    owner: Owner
+    token: int
+
+
+class ReissueToken(msgspec.Struct, frozen=True, array_like=True, tag=13, gc=False, forbid_unknown_fields=True):
+    """Give the claim of this `owner` a new token if it holds the lock. Output: that token, or 0."""
+
+    name: Key
+    owner: Owner
+
+
+LockCommand = ClaimLock | ReleaseLock | RenewClaim | ReleaseClaim | ReissueToken
+ClientCommand = SessionCommand | OpenSession | CloseSession | LockCommand
+Command = ClientCommand | AdvanceClock | Revoke | CountedClaim | BreakClaim | SkipRevisions
 
 # The protocol version that introduced each entry type. A new type needs an unreleased version.
 SINCE_VERSION: dict[type, int] = {
     **dict.fromkeys((SessionCommand, OpenSession, AdvanceClock, Put, Delete, CompareAndSwap, Append, Increment), 1),
     **dict.fromkeys((CloseSession, ClaimLock, ReleaseLock, Transact), 3),
     **dict.fromkeys((Revoke, CountedClaim, TransactOnPrefixes, PutWhileHeld, DeletePrefix), 4),
+    **dict.fromkeys((ExtendedTransact, RenewClaim, BreakClaim, SkipRevisions, ReleaseClaim, ReissueToken), 5),
 }
 
-_TEXTS = {
-    Put: "put {key}={value}",
-    Delete: "delete {key}",
-    CompareAndSwap: "cas {key}={value} if it is {expected}",
-    Append: "append {key}+={value}",
-    Increment: "incr {key} by {amount}",
-    Transact: "transact {writes}",
-    PutWhileHeld: "put {key}={value} while {lock} is held",
-    DeletePrefix: "delete prefix {prefix}",
-    OpenSession: "open session",
-    CloseSession: "close session",
-    ClaimLock: "claim lock {name}",
-    CountedClaim: "claim lock {name}",
-    ReleaseLock: "release lock {name}",
-    AdvanceClock: "advance clock",
-    Revoke: "revoke {names}",
-}
-_TEXT_BYTES_MAX = 60  # per key or value
-
-_decode_command = msgspec.msgpack.Decoder(Command).decode
+decode_command = msgspec.msgpack.Decoder(Command).decode  # raises one of UNREADABLE
 decode_operation = msgspec.msgpack.Decoder(Operation).decode  # raises one of UNREADABLE
 _decode_client_command = msgspec.msgpack.Decoder(ClientCommand).decode
 
@@ -302,9 +366,9 @@ def store_operation(command: ClientCommand | None) -> Operation | None:
         return None
 
 
-def without_prefixes(operation: Operation) -> Operation:
-    """The transaction in a TransactOnPrefixes, and any other operation as it is."""
-    return operation.transaction if type(operation) is TransactOnPrefixes else operation
+def effect_of(operation: Operation) -> Operation:
+    """The Transact inside another transaction, and any other operation as it is."""
+    return operation.transaction if isinstance(operation, TransactOnPrefixes | ExtendedTransact) else operation
 
 
 def frees_memory(command: ClientCommand) -> bool:
@@ -312,32 +376,6 @@ def frees_memory(command: ClientCommand) -> bool:
     if not isinstance(command, SessionCommand):
         return True
     operation = store_operation(command)
-    if operation and isinstance(effect := without_prefixes(operation), Transact):
+    if operation and isinstance(effect := effect_of(operation), Transact):
         return all(value is None for _, value in effect.writes)
     return isinstance(operation, Delete | DeletePrefix)
-
-
-def describe(command: bytes) -> str:
-    """Describe a command for `raftctl log`, omitting the secret session ID. Returns "" for other state machines."""
-    try:
-        found: Command | Operation = _decode_command(command)
-        if isinstance(found, SessionCommand):
-            found = without_prefixes(decode_operation(found.operation))
-    except UNREADABLE:
-        return ""
-    text = _TEXTS.get(type(found), f"{type(found).__name__.lower()} {{key}}")
-    return text.format_map({name: _text(value) for name, value in msgspec.structs.asdict(found).items()})
-
-
-def _text(value: bytes | int | tuple[tuple[bytes, object] | str, ...] | None) -> str:
-    if isinstance(value, tuple):
-        return _text(b", ".join(item.encode() if isinstance(item, str) else item[0] for item in value))
-    if not isinstance(value, bytes):
-        return "missing" if value is None else str(value)
-    return describe_bytes(value)
-
-
-def describe_bytes(value: bytes) -> str:
-    """A key or value as it appears in a description: escaped, and shortened if it is long."""
-    text = repr(value[:_TEXT_BYTES_MAX].decode(errors="replace"))[1:-1]
-    return text if len(value) <= _TEXT_BYTES_MAX else f"{text}…"

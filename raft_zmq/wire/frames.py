@@ -13,12 +13,13 @@ from raft_zmq.core.messages import BootstrapId, Incarnation, NodeId, ProtocolVer
 
 # Increase a version if the meaning of a message or a command changes. A new field at the end does not change it.
 PROTOCOL_VERSION = 1  # between clients and nodes
-NODE_PROTOCOL_VERSION = 4  # between nodes. 2: values above 1.5 MiB (version_1.py); later: commands.SINCE_VERSION
+NODE_PROTOCOL_VERSION = 5  # between nodes. 2: values above 1.5 MiB (version_1.py); later: commands.SINCE_VERSION
 FIRST_RELEASES = {
     1: "0.1.0",
     2: "0.2.0",
     3: "0.3.0",
     4: "0.13.0",
+    5: "0.14.0",
 }  # by node protocol version, which is also the data format
 
 PEER_MESSAGES_MAX = 256  # frames after a PeerHeader

@@ -22,7 +22,7 @@ def test_rendering_twice_gives_the_same_manifests(helm, offline):
 
 
 def test_nodes_wait_for_the_generated_secret(offline):
-    (volume,) = pod_spec(offline()["StatefulSet", "raft"])["volumes"]
+    (volume,) = (each for each in pod_spec(offline()["StatefulSet", "raft"])["volumes"] if "projected" in each)
     assert volume["projected"]["sources"][1]["secret"]["items"] == [{"key": "cluster.secret", "path": "cluster.secret"}]
 
 

@@ -4,7 +4,7 @@ from typing import get_args
 
 import pytest
 
-from raft_zmq.wire import commands
+from raft_zmq.wire import commands, descriptions
 from raft_zmq.wire.invocations import OperationName
 from raftlab.clusters.workload import clients
 from raftlab.simulation.core import clients as simulated
@@ -12,6 +12,7 @@ from raftlab.verdict.explaining import client_words
 from raftlab.verdict.linearizability import history
 
 STORED = get_args(commands.Operation)
+WRAPPERS = {commands.SessionCommand, commands.TransactOnPrefixes, commands.ExtendedTransact}
 NAMES = get_args(OperationName)
 
 
@@ -19,9 +20,9 @@ NAMES = get_args(OperationName)
     ("place", "known", "expected"),
     [
         (
-            "wire/commands.py: _TEXTS",
-            commands._TEXTS,
-            {*STORED, *get_args(commands.Command)} - {commands.SessionCommand, commands.TransactOnPrefixes},  # wrappers
+            "wire/descriptions.py: _TEXTS",
+            descriptions._TEXTS,
+            {*STORED, *get_args(commands.Command)} - WRAPPERS,
         ),
         ("workload/clients.py", {*clients.TEXT_WEIGHTS, *clients.NUMBER_WEIGHTS}, NAMES),
         ("simulation/core/clients.py", simulated.OPERATIONS, NAMES),

@@ -24,7 +24,7 @@ from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.marks import marks_of, total
 from raftlab.learning.runtime.load import load
 from tests.raftlab.servers.running import raftlab
-from tests.released import CLUSTERS, becomes_leader, different_keys, extract, from_commit, unpack
+from tests.released import CLUSTERS, becomes_leader, check_revisions, different_keys, extract, from_commit, unpack
 from tests.support.sampling import nightly, slow, sweep
 from tests.support.waiting import wait_until
 
@@ -58,6 +58,14 @@ def test_released_data_opens_whole(folder):
         for leader in client.status().voters:
             wait_until(lambda name=leader: becomes_leader(client, name), f"{leader} leads")
             check_whole(client, folder)
+
+        assert CliRunner().invoke(raftctl, [f"--config={folder / 'client.yaml'}", "finalize"]).exit_code == 0
+        revision = client.put(b"later", b"")
+        infos = check_revisions(client)
+
+        assert infos.pop(b"later")[:2] == (revision, revision)
+        assert {info[:3] for info in infos.values()} == {(1, 1, 0)}, "whichever snapshot a node has started from"
+        check_whole(client, folder)
 
 
 @pytest.mark.parametrize("folder", sweep(WITH_CHANGES, WITH_CHANGES[0], LAST_RELEASE[0]), indirect=True)
@@ -120,8 +128,23 @@ def test_released_backup_is_restored(tmp_path, archive, contents):
         assert done.exit_code == 0, done
         with RaftClient(config.load(folder / "client.yaml"), timeout_s=30) as client:
             check_whole(client, files)
+            assert {info[:3] for info in check_revisions(client).values()} == {(1, 1, 0)}
     finally:
         local.down(folder)
+
+
+@pytest.mark.parametrize("folder", [nightly("0.3.0-2-cluster/restored"), nightly(LAST_RELEASE[1])], indirect=True)
+def test_backup_of_a_restored_cluster_is_restored(folder, tmp_path):
+    """Its indexes come from the clock, so a restore compares them with the current time."""
+    backup, again = tmp_path / "backup", tmp_path / "again"
+    assert CliRunner().invoke(raftctl, [f"--config={folder / 'client.yaml'}", "backup", str(backup)]).exit_code == 0
+    try:
+        done = CliRunner().invoke(raftctl, ["local", "up", "--nodes=1", f"--dir={again}", f"--restore={backup}"])
+        assert done.exit_code == 0, done.output
+        with RaftClient(config.load(again / "client.yaml"), timeout_s=30) as client:
+            check_whole(client, folder)
+    finally:
+        local.down(again)
 
 
 @pytest.mark.parametrize("folder", ["0.1.0-1-large-values"], indirect=True)

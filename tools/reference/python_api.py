@@ -17,6 +17,7 @@ _IN_INTRODUCTION: Final = {  # the page's table of types describes them
     "ClientKeys",
     "ConfigSource",
     "Endpoint",
+    "LockStatus",
     "LogEntry",
     "Member",
     "NodeSettings",
@@ -90,13 +91,15 @@ def _signature(definition: ast.FunctionDef | ast.AsyncFunctionDef, name: str) ->
     if "property" in decorators:
         return f"{name}: {result}"
 
-    parameters = re.sub(r"^(self|cls)\b(, )?", "", ast.unparse(definition.args)).replace(_HOST_PARAMETER, "")
+    parameters = re.sub(r"^(self|cls)\b(: [\w\[\]]+)?(, )?", "", ast.unparse(definition.args)).replace(
+        _HOST_PARAMETER, ""
+    )
     call = f"{name}({parameters.replace('=', ' = ')})"
     if definition.name == "__init__":
         return call
-    if "asynccontextmanager" in decorators or result == "AsyncLockBlock":
+    if "asynccontextmanager" in decorators or result in ("AsyncLockBlock", "AbstractAsyncContextManager[Registration]"):
         return f"async with {call}"
-    if result == "LockBlock":
+    if result in ("LockBlock", "AbstractContextManager[Registration]"):
         return f"with {call}"
     if isinstance(definition, ast.AsyncFunctionDef):
         return f"async {call} -> {result}"

@@ -20,7 +20,8 @@ from raft_zmq.core.messages import Entry as LogEntry
 from raft_zmq.core.raft import Raft
 from raft_zmq.errors import InvariantError, SettingsError
 from raft_zmq.wire.client_messages import Done, Response
-from raft_zmq.wire.commands import Get, describe
+from raft_zmq.wire.commands import Get
+from raft_zmq.wire.descriptions import describe
 from raftlab.base.texts import Text, said
 from raftlab.browser.playground import own_raft
 from raftlab.browser.playground.happened import done

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from raft_zmq import events as logged
 from raft_zmq.errors import SettingsError
-from raft_zmq.wire.commands import describe_bytes
+from raft_zmq.wire.descriptions import describe_bytes
 from raftlab.clusters.log_command.sources import Event
 from raftlab.verdict.explaining.situations import NEVER, Chapter
 from raftlab.verdict.times import DAY_S, to_unix_s
@@ -30,7 +30,7 @@ ELECTION_EVENTS = frozenset(
     )
 )
 _ELECTION_WORDS = re.compile(r"\b(?:elect|leader|candidate|follower|vot[ei]|primary|promot)", re.IGNORECASE)
-_COMMANDS = (  # as raft_zmq.wire.commands.describe writes them, such as "put color=blue"
+_COMMANDS = (  # as raft_zmq.wire.descriptions.describe writes them, such as "put color=blue"
     r"(?:put|cas) {key}=.*",
     r"append {key}\+=.*",
     r"incr {key} by -?\d+",

@@ -314,6 +314,8 @@ class Adapter:
                 self._snapshot_received(item)
             case inputs.SnapshotWritten():
                 self._snapshot_written(item)
+            case inputs.SetFirstCommand():
+                pass  # a class starts its term as it likes
             case inputs.RaiseProtocolVersion() | inputs.SnapshotStored() | inputs.ReportUnreachable():
                 pass  # Figure 2 has no equivalent
             case inputs.LogKept() | inputs.EntriesRead() | inputs.DiskReadsPaused():

@@ -75,7 +75,7 @@ NODE_PLANS: dict[str, dict[str, Any]] = {  # by scenario: the fields that differ
     # For reads at a new leader. Many transfers are needed, because a follower with a long backlog gets none.
     "NodesWithSlowApply": {"faults": ("transfer",), "fault_interval_s": 0.05, "slow_followers": True},
 }
-NODE_SEEDS = (1, 2)  # one seed in five has no read that would show a new leader's backlog
+NODE_SEEDS = (1, 5)  # one seed in five has no read that would show a new leader's backlog
 BARE_MAJORITY_SEEDS = range(4, 10)  # each variant with three servers, twice, and with five
 
 

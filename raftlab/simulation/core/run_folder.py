@@ -14,7 +14,7 @@ import msgspec
 
 from raft_zmq.core.messages import EntryKind
 from raft_zmq.events import EVENTS
-from raft_zmq.wire.commands import describe
+from raft_zmq.wire.descriptions import describe
 from raftlab.simulation.core.server import Server
 from raftlab.simulation.core.trace import BEGIN_S, Line, own_fields, show, utc
 from raftlab.simulation.core.world import World

@@ -201,7 +201,7 @@ class CheckedRaft(Raft):
 
         model = self._checker.model
         for entry in ready.committed:
-            if entry.index == model.revision + 1:
+            if entry.index == model.index + 1:
                 model.apply(entry, self._checker.proposed_s.get((entry.index, entry.term), 0.0))
             if self._awaited_command(entry.index) not in (None, entry.data):
                 self._replaced.add(entry.index)

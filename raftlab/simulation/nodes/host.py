@@ -44,6 +44,7 @@ class SimulatedHost(NodeHost):
         self.sockets = zeromq.Context(network, machine, self.process)
         self.rng = rng
         self._scheduler = network.scheduler
+        self._machine = machine
         self._clock_offset_s = clock_offset_s
         self._clock_rate = clock_rate
 
@@ -56,7 +57,7 @@ class SimulatedHost(NodeHost):
         return self._clock_offset_s + self._clock_rate * self._scheduler.now_s
 
     def unix_time_s(self) -> float:
-        return BEGIN_S + self._scheduler.now_s
+        return BEGIN_S + self._machine.wall_clock_offset_s + self._scheduler.now_s
 
     def sleep(self, seconds: float) -> None:
         self.process.sleep(seconds)

@@ -1,10 +1,12 @@
 """The replicated state after each committed entry, computed without the code in raft_zmq/state_machine."""
 
+from collections.abc import Iterator
 from typing import NamedTuple
 
 import msgspec
 from xxhash import xxh3_64_intdigest
 
+from raft_zmq.client.values import KeyInfo, Values
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, EntryKind
@@ -12,14 +14,18 @@ from raft_zmq.errors import InvariantError
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.state_machine.sessions import id_of
 from raft_zmq.wire import commands
-from raft_zmq.wire.commands import Change
+from raft_zmq.wire.commands import STAMP, Change, ExtendedTransact, StampedChange
 from raftlab.base import rules
 from raftlab.simulation.core.violated import violated
 
 CLOCK_DRIFT_MAX = 0.02  # keeps the drift between any two clocks within what leases tolerate
 
 _decode_command = msgspec.msgpack.Decoder(commands.Command).decode
-_decode_chunk = msgspec.msgpack.Decoder(list[bytes]).decode
+_decode_chunk = msgspec.msgpack.Decoder(list[bytes] | dict[str, list[bytes]]).decode
+_OLD_STAMP = STAMP.pack(1, 1, 0)  # of every key that was written before protocol version 5
+
+
+type ClaimId = tuple[bytes, bytes]  # the lock's name and the claim's owner
 
 
 class ModelSession(NamedTuple):
@@ -38,16 +44,19 @@ class ModelClaim(NamedTuple):
     ttl_ms: int
     expires_ms: int | None = None
     keys: frozenset[bytes] = frozenset()  # that end with it
+    deleted_keys: frozenset[bytes] = frozenset()  # by others, so its holder recreates them as its own
+    is_broken: bool = False
 
 
 class ModelState(NamedTuple):
     """The state after one entry."""
 
     membership: Membership
-    values_hash: int
+    revision: int
+    values_hash: int  # includes each key's revisions and flags
     cluster_time_ms: int
     sessions: dict[int, ModelSession]
-    locks: dict[tuple[bytes, bytes], ModelClaim]  # by name and owner, oldest first
+    locks: dict[ClaimId, ModelClaim]  # oldest first
 
 
 class Model:
@@ -57,33 +66,74 @@ class Model:
     """
 
     def __init__(self) -> None:
-        self.states = [ModelState(Membership(), 0, 0, {}, {})]
-        self.changes: list[Change] = []
+        self.states = [ModelState(Membership(), 0, 0, 0, {}, {})]
+        self.changes: list[StampedChange] = []
         self.renewed_s: dict[bytes, float] = {}  # when a leader accepted the last claim, by owner
+        self.revision = 0
+        self.values: dict[bytes, bytes] = {}
         self._membership = Membership()
-        self._values: dict[bytes, bytes] = {}
+        self._stamps: dict[bytes, bytes] = {}
         self._values_hash = 0
         self._time_ms = 0
         self._sessions: dict[int, ModelSession] = {}
-        self._locks: dict[tuple[bytes, bytes], ModelClaim] = {}
+        self._locks: dict[ClaimId, ModelClaim] = {}
+        self._queued_since: dict[bytes, int] = {}  # the index since which a lock has had claims without a gap
 
     @property
-    def revision(self) -> int:
+    def index(self) -> int:
         return len(self.states) - 1
 
-    def values_at(self, revision: int, prefix: bytes) -> dict[bytes, bytes]:
+    @property
+    def has_revisions(self) -> bool:
+        return self._membership.protocol_version >= commands.REVISIONS_VERSION
+
+    def keys_at(self, revision: int, prefix: bytes) -> dict[bytes, StampedChange]:
+        """The last change of each key that exists at this revision."""
         changes = (change for change in self.changes if change.revision <= revision and change.key.startswith(prefix))
-        newest = {change.key: change.value for change in changes}
-        return {key: value for key, value in newest.items() if value is not None}
+        newest = {change.key: change for change in changes}
+        return {key: change for key, change in newest.items() if change.value is not None}
+
+    def values_at(self, revision: int, prefix: bytes) -> dict[bytes, bytes]:
+        return {key: change.value or b"" for key, change in self.keys_at(revision, prefix).items()}
+
+    def changes_after(self, revision: int, prefix: bytes) -> list[Change]:
+        """What a watch returns."""
+        changes = (change for change in self.changes if change.revision > revision and change.key.startswith(prefix))
+        return [Change(change.revision, change.key, change.value) for change in changes]
+
+    def is_held(self, name: bytes, token: int) -> bool:
+        return self._holder(name, token) is not None
+
+    def written(self, revision: int, key: bytes, value: bytes | None) -> StampedChange:
+        """Return the change of an acknowledged write. Raises InvariantError if it has another revision."""
+        for change in reversed(self.changes):
+            if (change.revision, change.key, change.value) == (revision, key, value):
+                return change
+        raise InvariantError(f"a write of {key!r} returned revision {revision}, at which it did not take effect")
+
+    def check_read(self, values: Values, prefix: bytes, first: int) -> None:
+        """Check that a read of a prefix, which started at revision `first`, has all its keys at one revision."""
+        keys = self.keys_at(values.revision, prefix)
+        if values.revision < first or values != {key: change.value for key, change in keys.items()}:
+            raise violated(
+                rules.READ_IS_FRESH, f"a read after revision {first} has stale or wrong values at {values.revision}"
+            )
+
+        for key, change in keys.items() if self.has_revisions else ():
+            expected = KeyInfo(change.created or 1, change.revision if change.created else 1, change.flags, change.lock)
+            if values.info(key) != expected:
+                raise InvariantError(f"a read of {key!r} returned {values.info(key)} instead of {expected}")
 
     def apply(self, entry: Entry, proposed_s: float) -> None:
         """Apply the next entry, which its leader accepted at `proposed_s`."""
+        self.revision += 1
         if entry.kind == EntryKind.CONFIGURATION:
             self._membership = memberships.decode(entry.data)
         elif entry.kind == EntryKind.COMMAND:
             self._command(_decode_command(entry.data), entry.index, proposed_s)
+        sessions, locks = self._sessions.copy(), self._locks.copy()
         self.states.append(
-            ModelState(self._membership, self._values_hash, self._time_ms, {**self._sessions}, {**self._locks})
+            ModelState(self._membership, self.revision, self._values_hash, self._time_ms, sessions, locks)
         )
 
     def compare(self, name: str, replica: Replica, *, with_values: bool) -> None:
@@ -94,11 +144,19 @@ class Model:
             for each in replica._sessions.frozen()  # noqa: SLF001
         }
         locks = {
-            (each.name, each.owner): ModelClaim(each.token, each.ttl_ms, each.expires_ms, frozenset(each.keys))
+            (each.name, each.owner): ModelClaim(
+                each.token,
+                each.ttl_ms,
+                each.expires_ms,
+                frozenset(each.keys),
+                frozenset(each.deleted_keys),
+                each.is_broken,
+            )
             for each in replica.locks.frozen()
         }
         values_hash = _hash_values(replica) if with_values else expected.values_hash
-        found = ModelState(expected.membership, values_hash, replica.cluster_time_ms, sessions, locks)
+        revision = replica.history.revision
+        found = ModelState(expected.membership, revision, values_hash, replica.cluster_time_ms, sessions, locks)
 
         for part, right, own in zip(ModelState._fields, expected, found, strict=True):
             if own != right:
@@ -120,9 +178,23 @@ class Model:
             case commands.CloseSession(session_id):
                 sessions.pop(session_id, None)
             case commands.ClaimLock(name, owner, ttl_ms) | commands.CountedClaim(name, owner, ttl_ms):
-                claim = locks.get((name, owner), ModelClaim(index, ttl_ms))
-                locks[name, owner] = claim._replace(ttl_ms=ttl_ms, expires_ms=None)
-                self.renewed_s[owner] = proposed_s
+                if self._first(name) is None:
+                    self._queued_since[name] = index
+                locks.setdefault((name, owner), ModelClaim(self.revision, ttl_ms))
+                self._renew(name, owner, ttl_ms, proposed_s)
+            case commands.RenewClaim(name, owner, token):
+                if self._holder(name, token) == (name, owner):
+                    self._renew(name, owner, locks[name, owner].ttl_ms, proposed_s)
+            case commands.BreakClaim(name, token):
+                self._break(name, token)
+            case commands.SkipRevisions(floor):
+                self.revision = max(self.revision, floor)
+            case commands.ReissueToken(name, owner):
+                if self._first(name) == (name, owner) and not locks[name, owner].is_broken:
+                    locks[name, owner] = locks[name, owner]._replace(token=self.revision)
+            case commands.ReleaseClaim(name, owner, token):
+                if (name, owner) in locks and locks[name, owner].token == token:
+                    self._end_claim(name, owner)
             case commands.ReleaseLock(name, owner):
                 self._end_claim(name, owner)
             case commands.AdvanceClock(cluster_time_ms, session_ttl_ms):
@@ -135,8 +207,38 @@ class Model:
             case commands.Revoke():
                 raise AssertionError("simulated clients have no keys to revoke")
 
+    def _claims(self) -> list[tuple[ClaimId, ModelClaim]]:
+        """All claims, one queue after another."""
+        return sorted(self._locks.items(), key=lambda item: self._queued_since[item[0][0]])
+
+    def _first(self, name: bytes) -> ClaimId | None:
+        return next((each for each in self._locks if each[0] == name), None)
+
+    def _holder(self, name: bytes, token: int) -> ClaimId | None:
+        """The claim that holds the lock with this token."""
+        first = self._first(name)
+        return first if first and self._locks[first].token == token and not self._locks[first].is_broken else None
+
+    def _owner(self, key: bytes) -> ClaimId | None:
+        return next((each for each, claim in self._locks.items() if key in claim.keys), None)
+
+    def _renew(self, name: bytes, owner: bytes, ttl_ms: int, now_s: float) -> None:
+        claim = self._locks[name, owner]
+        if not claim.is_broken:
+            self._locks[name, owner] = claim._replace(ttl_ms=ttl_ms, expires_ms=None)
+            self.renewed_s[owner] = now_s
+
+    def _break(self, name: bytes, token: int) -> None:
+        first = self._first(name)
+        if first is None or (claim := self._locks[first]).token != token:
+            return
+        ttl_ms = min(claim.ttl_ms, commands.BROKEN_TTL_MS)
+        expires_ms = claim.expires_ms if (claim.expires_ms or 0) <= self._time_ms + ttl_ms else None
+        self._locks[first] = claim._replace(ttl_ms=ttl_ms, expires_ms=expires_ms, is_broken=True)
+
     def _expire_locks(self, now_s: float) -> None:
-        for (name, owner), claim in list(self._locks.items()):
+        for (name, owner), _ in self._claims():
+            claim = self._locks[name, owner]  # it has a new token if the claim before it has just expired
             if claim.expires_ms is None:
                 self._locks[name, owner] = claim._replace(expires_ms=self._time_ms + claim.ttl_ms)
             elif claim.expires_ms <= self._time_ms:
@@ -146,9 +248,12 @@ class Model:
                     raise InvariantError(f"a claim for {claim.ttl_ms} ms expired {age_s:.3f} s after its renewal")
 
     def _end_claim(self, name: bytes, owner: bytes) -> None:
+        was_first = self._first(name) == (name, owner)
         if claim := self._locks.pop((name, owner), None):
             for key in sorted(claim.keys):
                 self._set(key, None)
+        if was_first and self.has_revisions and (successor := self._first(name)):
+            self._locks[successor] = self._locks[successor]._replace(token=self.revision)
 
     def _session_command(self, command: commands.SessionCommand) -> None:
         session = self._sessions[command.session_id]
@@ -160,7 +265,7 @@ class Model:
 
     def _execute(self, operation: commands.Operation) -> None:
         """Apply a key-value operation to the model. Of the workloads' operations, only those with locks can fail."""
-        values = self._values
+        values = self.values
         match operation:
             case commands.Put(key, value):
                 self._set(key, value)
@@ -174,53 +279,111 @@ class Model:
             case commands.Increment(key, amount):
                 self._set(key, b"%d" % (int(values.get(key, 0)) + amount))
             case commands.Transact():
-                self._transact(operation)
+                self._transact(ExtendedTransact((), operation))
             case commands.TransactOnPrefixes(prefixes, transaction):
-                if {key for key in values if key.startswith(prefixes)} <= dict(transaction.expected).keys():
-                    self._transact(transaction)
+                self._transact(ExtendedTransact(prefixes, transaction))
+            case ExtendedTransact():
+                self._transact(operation)
             case commands.PutWhileHeld(key, value, name, token):
-                if self._transact(commands.Transact(((name, token),), (), ((key, value),))):
-                    holder = next(each for each in self._locks if each[0] == name)
-                    self._locks[holder] = self._locks[holder]._replace(keys=self._locks[holder].keys | {key})
+                is_persistent = key in values and self._owner(key) is None
+                if not (is_persistent and self.has_revisions):
+                    transaction = commands.Transact(((name, token),), (), ((key, value),))
+                    self._transact(ExtendedTransact((), transaction, owners=((key, name),)))
             case commands.DeletePrefix(prefix):
                 for key in sorted(key for key in values if key.startswith(prefix))[: commands.KEYS_MAX]:
                     self._set(key, None)
 
-    def _transact(self, transaction: commands.Transact) -> bool:
-        holders = {name: claim for (name, _), claim in reversed(self._locks.items())}
-        required = dict(transaction.locks)
-        keys_of_others = {key for name, claim in holders.items() if name not in required for key in claim.keys}
+    def _transact(self, operation: ExtendedTransact) -> None:
+        transaction = operation.transaction
+        required = {name: self._holder(name, token) for name, token in transaction.locks}
+        owners = {self._owner(key) for key, value in transaction.writes if value is not None}
+        may_write = owners <= {None, *required.values()}
+        if not (all(required.values()) and may_write and self._is_expected(operation)):
+            return
 
-        holds_locks = all(name in holders and holders[name].token == token for name, token in transaction.locks)
-        matches = all(self._values.get(key) == value for key, value in transaction.expected)
-        may_write = all(value is None or key not in keys_of_others for key, value in transaction.writes)
-        if not (holds_locks and matches and may_write):
-            return False
-        for write in transaction.writes:
-            self._set(*write)
-        return True
+        flags, asked = dict(operation.flags), dict(operation.owners)
+        for key, value in transaction.writes:
+            owner = self._owner(key)
+            if owner and owner[0] in required:
+                self._locks[owner] = self._locks[owner]._replace(keys=self._locks[owner].keys - {key})
+            if key in asked:
+                owner = required.get(asked[key] or b"")
+            elif key not in self.values:
+                former = (each for each in required.values() if each and key in self._locks[each].deleted_keys)
+                owner = next(former, None)
 
-    def _set(self, key: bytes, value: bytes | None) -> None:
-        if (old := self._values.pop(key, None)) is not None:
-            self._values_hash ^= _hash_pair(key, old)
+            for each in filter(None, required.values()) if value is None or key in asked else ():
+                self._locks[each] = self._locks[each]._replace(deleted_keys=self._locks[each].deleted_keys - {key})
+            if owner and value is not None:
+                claim = self._locks[owner]
+                self._locks[owner] = claim._replace(keys=claim.keys | {key}, deleted_keys=claim.deleted_keys - {key})
+            self._set(key, value, flags.get(key))
+
+    def _is_expected(self, operation: ExtendedTransact) -> bool:
+        expected = operation.transaction.expected
+        named = {key for key, _ in (*expected, *operation.matches)}
+        return (
+            all(self.values.get(key) == value for key, value in expected)
+            and all(self._matches(key, match) for key, match in operation.matches)
+            and not (
+                operation.prefixes and any(key.startswith(operation.prefixes) for key in self.values.keys() - named)
+            )
+        )
+
+    def _matches(self, key: bytes, match: commands.Match) -> bool:
+        created, modified, flags = STAMP.unpack(self._stamps[key]) if key in self._stamps else (0, 0, 0)
+        return (
+            match.created in (None, created)
+            and match.modified in (None, modified)
+            and match.flags in (None, flags)
+            and match.lock in (None, self._lock_name(key))
+        )
+
+    def _lock_name(self, key: bytes) -> bytes:
+        owner = self._owner(key)
+        return owner[0] if owner else b""
+
+    def _set(self, key: bytes, value: bytes | None, flags: int | None = None) -> None:
+        """Put or delete a key. Without `flags`, it keeps its own."""
+        revision = self.revision if self.has_revisions else 1
+        created, old_flags = revision, 0
+        if (old := self.values.pop(key, None)) is not None:
+            stamp = self._stamps.pop(key)
+            created, _, old_flags = STAMP.unpack(stamp)
+            self._values_hash ^= _hash_key(key, stamp, old)
+
         if value is not None:
-            self._values[key] = value
-            self._values_hash ^= _hash_pair(key, value)
-        else:
-            owning = [(each, claim) for each, claim in self._locks.items() if key in claim.keys]
-            self._locks.update((each, claim._replace(keys=claim.keys - {key})) for each, claim in owning)
-        if old is not None or value is not None:
-            self.changes.append(Change(self.revision + 1, key, value))
+            flags = old_flags if flags is None else flags
+            self.values[key], self._stamps[key] = value, STAMP.pack(created, revision, flags)
+            self._values_hash ^= _hash_key(key, self._stamps[key], value)
+            shown_created = created if self.has_revisions else 0
+            self.changes.append(StampedChange(self.revision, key, value, shown_created, flags, self._lock_name(key)))
+        elif old is not None:
+            self._take_from_owner(key)
+            self.changes.append(StampedChange(self.revision, key, None))
+
+    def _take_from_owner(self, key: bytes) -> None:
+        if owner := self._owner(key):
+            claim = self._locks[owner]
+            deleted_keys = claim.deleted_keys | {key} if self.has_revisions else claim.deleted_keys
+            self._locks[owner] = claim._replace(keys=claim.keys - {key}, deleted_keys=deleted_keys)
 
 
-def _hash_pair(key: bytes, value: bytes) -> int:
-    return xxh3_64_intdigest(value, seed=xxh3_64_intdigest(key))
+def _hash_key(key: bytes, stamp: bytes, value: bytes | memoryview) -> int:
+    return xxh3_64_intdigest(value, seed=xxh3_64_intdigest(key + stamp))
 
 
 def _hash_values(replica: Replica) -> int:
-    chunks = type(replica.machine).snapshot(replica.machine)  # a fault may have replaced the instance's method
     total = 0
-    for flat in map(_decode_chunk, chunks):
-        for key, value in zip(flat[::2], flat[1::2], strict=True):
-            total ^= _hash_pair(key, value)
+    for chunk in type(replica.machine).snapshot(replica.machine):  # a fault may have replaced the instance's method
+        for key, stamp, value in _keys_in(chunk):
+            total ^= _hash_key(key, stamp, value)
     return total
+
+
+def _keys_in(chunk: bytes) -> Iterator[tuple[bytes, bytes, memoryview]]:
+    """Decode each key of a snapshot's chunk, with its stamp and its value."""
+    found = _decode_chunk(chunk)
+    flat, value_at = (found, 0) if isinstance(found, list) else (found["records"], STAMP.size)
+    for key, record in zip(flat[::2], flat[1::2], strict=True):
+        yield key, record[:value_at] or _OLD_STAMP, memoryview(record)[value_at:]

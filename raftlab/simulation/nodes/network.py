@@ -23,6 +23,7 @@ class Machine:
     def __init__(self, name: str) -> None:
         self.name = name
         self.powered = True
+        self.wall_clock_offset_s = 0.0
         self.preempted_share = 0.0  # of the times that a process finds several messages in a listening socket
         self.listeners: dict[int, Callable[[Stream], None]] = {}
 

@@ -4,7 +4,7 @@ from random import Random
 
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.steps import run
-from raft_zmq.client.store import Store, Values
+from raft_zmq.client.store import Store
 from raft_zmq.client.watch import CompactedError, WatchCursor
 from raft_zmq.errors import InvariantError
 from raftlab.base import rules
@@ -37,18 +37,18 @@ class Observer(SimulatedWorkload):
             client.host.sleep(rng.uniform(0, 2))
         elif rng.random() < _NEW_WATCH_SHARE:  # it starts in the past
             self._watched = rng.choice((self._prefix, SMALL, SMALL + b"t0", SMALL + b"n"))
-            self._cursor = WatchCursor(self._watched, rng.randint(0, self._model.revision))
+            self._cursor = WatchCursor(self._watched, rng.choice(self._model.states).revision)
         self._follow(client)
 
         first = self._model.revision
         if rng.random() < _PREFIX_READ_SHARE:
-            self._check_values(client.get_prefix(SMALL), SMALL, first)
+            self._model.check_read(client.get_prefix(SMALL), SMALL, first)
         else:
             self._scan(client, rng, first)
 
     def check(self, client: RaftClient) -> None:
         """Watch from far behind once more, now that the history is long."""
-        for revision in (0, self._model.revision // 2):
+        for revision in (0, self._model.states[self._model.index // 2].revision):
             self._watched = self._prefix
             self._cursor = WatchCursor(self._prefix, revision)
             self._follow(client)
@@ -59,7 +59,7 @@ class Observer(SimulatedWorkload):
         limit = rng.randint(1, 4)
         pairs = client.scan(SMALL, limit=limit, after=after)
 
-        for revision in range(first, self._model.revision + 1):
+        for revision in (state.revision for state in self._model.states if state.revision >= first):
             values = self._model.values_at(revision, SMALL)
             expected = sorted((key, value) for key, value in values.items() if key > after)
             if pairs == expected[:limit]:
@@ -74,23 +74,15 @@ class Observer(SimulatedWorkload):
         try:
             changes = run(client.engine, self._cursor.next_changes(Store(client.engine), self.timeout_s))
         except CompactedError as error:
-            self._check_values(error.values, self._watched, first)
+            self._model.check_read(error.values, self._watched, first)
             self._cursor = WatchCursor(self._watched, error.values.revision)
             return
 
         until = self._cursor.revision or 0
-        later = [
-            change for change in self._model.changes if change.revision > after and change.key.startswith(self._watched)
-        ]
+        later = self._model.changes_after(after, self._watched)
         if until < after or changes != [change for change in later if change.revision <= until]:
             revisions = sorted({change.revision for change in changes})
             raise InvariantError(f"a watch from revision {after} to {until} has wrong changes, at {revisions}")
 
         backlog_bytes = sum(len(change.value or b"") for change in later if change.revision <= first)
         self.reached[situations.WATCH_BEHIND] += bool(changes) and backlog_bytes > FAR_BYTES
-
-    def _check_values(self, values: Values, prefix: bytes, first: int) -> None:
-        if values.revision < first or values != self._model.values_at(values.revision, prefix):
-            raise violated(
-                rules.READ_IS_FRESH, f"a read after revision {first} has stale or wrong values at {values.revision}"
-            )

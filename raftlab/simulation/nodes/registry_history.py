@@ -13,7 +13,7 @@ from raftlab.simulation.core.simulation import UndecidedError
 from raftlab.simulation.core.violated import violated
 
 ORDERS_MAX = 500_000
-REFUSED = "the key belongs to another lock"
+REFUSED = "the key belongs to another lock, or is persistent"
 LOST = "the lock has ended"
 
 Pairs = frozenset[tuple[bytes, bytes]]
@@ -76,7 +76,7 @@ def _put(state: RegistryState, new: RegistryValue) -> tuple[RegistryState, objec
     old = {each for each in state.stored if each.key == new.key}
     if new.token in state.ended:
         return state, LOST
-    if any(each.token not in (0, new.token) for each in old):
+    if any(each.token != new.token for each in old):
         return state, REFUSED
     return RegistryState(state.stored - old | {new}, state.ended), True
 

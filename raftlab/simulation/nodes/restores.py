@@ -20,6 +20,7 @@ from raftlab.simulation.nodes.registry import EXPIRY_S_MAX, HELD
 from raftlab.simulation.nodes.workloads import SimulatedWorkload
 
 START_DELAYS_S = (0.0, 0.3)  # clients wake just before a fault, but backups must also start during one
+CLOCK_SKEW_S_MAX = 2.0  # between wall clocks; revisions stay unique only if going back in time takes longer
 _RECOVERY_SHARE = 0.3  # of the rebuilds; the others restore a backup
 
 
@@ -38,7 +39,7 @@ class Restores(SimulatedWorkload):
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
         client.host.sleep(rng.choice(START_DELAYS_S))
-        acknowledged = self._model.revision
+        acknowledged = self._model.index
         self._backups.append(b"".join(part.data for part in download(client)))
         index = meta_in(self._backups[-1]).index
         if index < acknowledged:
@@ -57,9 +58,11 @@ class Restores(SimulatedWorkload):
 
         with cluster.client(*cluster.nodes) as client:  # a Service does not lead to empty nodes
             for _ in range(2):
-                token = _new_token(client)
+                token = new_token(client)
                 before = client.get_prefix(b"")
                 cluster.wait_until_equal()
+                for node in cluster:
+                    node.machine.wall_clock_offset_s += CLOCK_SKEW_S_MAX
 
                 recovers = rng.random() < _RECOVERY_SHARE
                 values = self._recover(rng, before) if recovers else self._restore(rng, client)
@@ -84,10 +87,10 @@ class Restores(SimulatedWorkload):
         self._cluster.start(*self._cluster.nodes)
         send_backup(client, BytesIO(backup), client.timeout_s)
         self.reached[situations.RESTORED] += 1
-        return self._model.values_at(meta_in(backup).index, b"")
+        return self._model.values_at(self._model.states[meta_in(backup).index].revision, b"")
 
 
-def _new_token(client: RaftClient) -> int:
+def new_token(client: RaftClient) -> int:
     name = client.host.random_bytes(8)
     return expect(client.send_command(msgspec.msgpack.encode(ClaimLock(name, name, 1000))), int)
 
@@ -101,7 +104,7 @@ def _check_rebuilt(client: RaftClient, values: dict[bytes, bytes], issued: int) 
     if lasting != values:
         client.host.sleep(EXPIRY_S_MAX)
     found = client.get_prefix(b"")
-    token = _new_token(client)
+    token = new_token(client)
     if found != lasting:
         raise InvariantError("a restored or recovered cluster has wrong values")
     if min(found.revision, token) <= issued:

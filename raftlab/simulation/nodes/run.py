@@ -15,6 +15,7 @@ from raft_zmq.errors import InvariantError
 from raftlab.simulation.core.simulation import TooSlowError
 from raftlab.simulation.core.trace import Line
 from raftlab.simulation.nodes.checker import Checker
+from raftlab.simulation.nodes.claim_workloads import Handles, Registrations
 from raftlab.simulation.nodes.cluster import SimulatedCluster
 from raftlab.simulation.nodes.corruption import check_damage_is_detected
 from raftlab.simulation.nodes.faults import KINDS, MachineFaults
@@ -28,7 +29,8 @@ from raftlab.simulation.nodes.promises.order import check_writes_keep_their_orde
 from raftlab.simulation.nodes.promises.ready import check_ready_is_true
 from raftlab.simulation.nodes.promises.retries import check_retries_are_bounded
 from raftlab.simulation.nodes.registry import Registry
-from raftlab.simulation.nodes.restores import Restores
+from raftlab.simulation.nodes.restores import CLOCK_SKEW_S_MAX, Restores
+from raftlab.simulation.nodes.revision_workloads import StateChanges, Subscribers
 from raftlab.simulation.nodes.situations import Situations
 from raftlab.simulation.nodes.store_workloads import LockHolders, Transfers, Watchers
 from raftlab.simulation.nodes.volume_snapshots import NodeVolumeSnapshots
@@ -43,7 +45,7 @@ PREEMPTED_SHARE = 0.1
 SERVICE_SHARE = 0.5  # of the seeds
 DAMAGES = 4  # per seed with small files
 BURST_S = 0.005  # about the duration of a write: all clients start a step within this time before a fault
-_LOAD_WEIGHTS = Counter(light=10, large=5, store=4, minority=3, heavy=1, filling=1)
+_LOAD_WEIGHTS = Counter(light=10, large=5, store=4, minority=3, heavy=1, filling=1, revisions=3)
 LOADS = tuple(_LOAD_WEIGHTS.elements())
 _SEGMENT_BYTES_MIN = {  # by load
     "light": 4 * KIB,
@@ -51,6 +53,7 @@ _SEGMENT_BYTES_MIN = {  # by load
     "heavy": 256 * KIB,
     "filling": MIB,
     "store": 4 * KIB,
+    "revisions": 4 * KIB,
     "minority": 512 * KIB,
 }
 _CLUSTER_SIZES = (1, 3, 3, 3, 3, 3, 3, 5)  # repeated by weight
@@ -91,6 +94,7 @@ class NodesPlan(msgspec.Struct, frozen=True):
     - heavy: also writes that saturate the network;
     - filling: also more data than the memory limit allows;
     - store: locks, transactions and watches instead, with backups that are then restored (restores.py);
+    - revisions: the revisions of keys, all kinds of watches, registrations and the handles of locks instead;
     - minority: light, with few faults, and then liveness mode (minority.py).
     """
 
@@ -175,8 +179,8 @@ def run_plan(plan: NodesPlan) -> tuple[NodesResult, list[Line]]:
         backups = NodeVolumeSnapshots(cluster, FAULTS_S)
         try:
             watch_loop_files(cluster)
-            _run(plan, cluster)
-            _restore_all_disks(plan, cluster, backups)
+            model = _run(plan, cluster)
+            _restore_all_disks(plan, cluster, backups, model)
             _check_promises(plan, cluster)
         except InvariantError as error:
             result.failure = f"InvariantError: {error}"
@@ -205,11 +209,12 @@ def _new_cluster(plan: NodesPlan) -> SimulatedCluster:
     return SimulatedCluster(plan.seed, plan.nodes, start=False, **options)
 
 
-def _run(plan: NodesPlan, cluster: SimulatedCluster) -> None:
+def _run(plan: NodesPlan, cluster: SimulatedCluster) -> Model:
     checker = Checker(cluster)
     faults = MachineFaults(cluster)
     for node in cluster:
         node.clock_rate = 1 + faults.rng.uniform(-CLOCK_DRIFT_MAX, CLOCK_DRIFT_MAX)
+        node.machine.wall_clock_offset_s = cluster.random(f"{node.name}'s wall clock").uniform(0, CLOCK_SKEW_S_MAX)
         node.machine.preempted_share = PREEMPTED_SHARE
     cluster.form()
     if plan.has_service:
@@ -246,13 +251,14 @@ def _run(plan: NodesPlan, cluster: SimulatedCluster) -> None:
             check_damage_is_detected(faults.rng.choice(list(cluster)), faults.rng)
     if restores:
         restores.run()
+    return checker.model
 
 
-def _restore_all_disks(plan: NodesPlan, finished: SimulatedCluster, backups: NodeVolumeSnapshots) -> None:
+def _restore_all_disks(plan: NodesPlan, finished: SimulatedCluster, backups: NodeVolumeSnapshots, model: Model) -> None:
     # With the same seed, an empty disk would get the incarnation of the original.
     with _new_cluster(msgspec.structs.replace(plan, seed=plan.seed + 1)) as cluster:
         try:
-            backups.restore(cluster)
+            backups.restore(cluster, model)
         finally:
             finished.scheduler.trace += cluster.scheduler.trace
 
@@ -285,7 +291,10 @@ def _workloads(plan: NodesPlan, model: Model) -> list[SimulatedWorkload]:
     """Create the plan's workloads. Watchers come first, so that they stop while others still write."""
     workloads = [new() for new in WORKLOADS]
     if plan.load == "store":
-        workloads = [Watchers(), Transfers(), LockHolders(model), Registry()]
+        workloads = [Watchers(), Transfers(model), LockHolders(model), Registry()]
+    elif plan.load == "revisions":
+        handles = Handles(model, breaks_long_lock=plan.seed % 2 == 0)
+        workloads = [Subscribers(model), StateChanges(model), handles, Registrations(model)]
     elif plan.load in WATCHED:
         workloads.insert(0, Observer(model, WATCHED[plan.load]))
     if plan.has_service:

@@ -149,7 +149,8 @@ class Transfers(SimulatedWorkload):
 
     pause_s = PAUSE_S
 
-    def __init__(self) -> None:
+    def __init__(self, model: Model) -> None:
+        self._model = model
         self._acknowledged = {-1}  # numbers of transfers; 0 opens the accounts
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
@@ -172,13 +173,15 @@ class Transfers(SimulatedWorkload):
             raise InvariantError("no transaction has succeeded")
 
     def _read(self, client: RaftClient, *, whole: bool) -> Values:
-        newest = max(self._acknowledged)
+        newest, first = max(self._acknowledged), self._model.revision
         values = client.get_prefix(BANK) if whole else client.get_many([*ACCOUNTS, SEQUENCE])
         if int(values.get(SEQUENCE, -1)) < newest:
             raise InvariantError(f"a read at revision {values.revision} is missing acknowledged transfer {newest}")
         if SEQUENCE in values:
             check = _check_bank if whole else _check_total
             check(values, "a read")
+        if whole:
+            self._model.check_read(values, BANK, first)
         return values
 
     def _transact(

@@ -6,15 +6,21 @@ from functools import partial
 from pathlib import Path
 
 from raft_zmq import events
+from raft_zmq.client.steps import run
+from raft_zmq.client.store import Store
+from raft_zmq.client.watch import CompactedError, WatchCursor
 from raft_zmq.errors import InvariantError
 from raft_zmq.storage.storage import Storage
+from raft_zmq.wire.commands import Change
 from raftlab.simulation.core import copies
 from raftlab.simulation.core.copies import ABSENCE_S, BACKUPS, LEADER_LIVES_S, DiskCopy, Expected
 from raftlab.simulation.nodes import situations
 from raftlab.simulation.nodes.cluster import SimulatedCluster
 from raftlab.simulation.nodes.disk import File, offline
 from raftlab.simulation.nodes.minority import CATCH_UP_S
+from raftlab.simulation.nodes.model import Model
 from raftlab.simulation.nodes.node import SimulatedNode
+from raftlab.simulation.nodes.restores import CLOCK_SKEW_S_MAX, new_token
 
 Files = dict[Path, File]
 Backup = dict[str, Files]  # by node
@@ -25,6 +31,7 @@ class NodeVolumeSnapshots:
 
     def __init__(self, cluster: SimulatedCluster, within_s: float) -> None:
         self.reached: Counter[str] = Counter()
+        self._original = cluster
         self._rng = cluster.random("volume snapshots")
         self._backups: list[Backup] = [{} for _ in range(BACKUPS)]
         for backup in self._backups:
@@ -38,7 +45,7 @@ class NodeVolumeSnapshots:
             for file in files.values():
                 file.lose_power(self._rng)
 
-    def restore(self, cluster: SimulatedCluster) -> None:
+    def restore(self, cluster: SimulatedCluster, model: Model) -> None:
         """Start this new cluster from a backup that promises something, and check that. The newest copy starts last."""
         choices = [(backup, expected) for backup in self._backups if (expected := _expect(cluster, backup))]
         if not choices:
@@ -51,6 +58,8 @@ class NodeVolumeSnapshots:
             cluster[name].disk.has_directory = True
             cluster[name].disk.replace_files(files)
         for node in cluster:
+            offset_s = self._original[node.name].machine.wall_clock_offset_s
+            node.machine.wall_clock_offset_s = offset_s + self._original.now_s + CLOCK_SKEW_S_MAX
             node.observers.append(partial(_check_event, expected))
 
         members, newest = expected.newest.membership.node_ids(), expected.newest.node_id
@@ -65,6 +74,23 @@ class NodeVolumeSnapshots:
         cluster[leader].cut_power()
         _start_late(cluster, leader)
         _wait_for_voters(cluster)
+        self._check_nothing_repeats(cluster, model, kept_index=expected.newest.last_entry[1])
+
+    def _check_nothing_repeats(self, cluster: SimulatedCluster, model: Model, kept_index: int) -> None:
+        """Check that tokens continue above the model's history, and that no watch continues from its lost part."""
+        with cluster.client(cluster.leader()) as client:
+            if (token := new_token(client)) <= model.revision:
+                raise InvariantError(f"token {token} was issued after revision {model.revision}")
+            if kept_index >= model.index:
+                return
+
+            lost = model.states[kept_index + 1].revision
+            try:
+                run(client.engine, WatchCursor(b"none", lost).poll(Change, Store(client.engine), client.timeout_s))
+            except CompactedError:
+                self.reached[situations.LOST_REVISION] += 1
+            else:
+                raise InvariantError(f"a watch continued after revision {lost}, which the copies lack")
 
 
 def _expect(cluster: SimulatedCluster, backup: Backup) -> Expected | None:

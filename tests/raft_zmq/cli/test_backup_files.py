@@ -23,7 +23,7 @@ from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.errors import NotDoneError, PeerError, RejectedError, SettingsError, StorageError
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
-from raft_zmq.storage.backup import InvalidBackupError, accept
+from raft_zmq.storage.backup import InvalidBackupError, check_received
 from raft_zmq.storage.disk import Disk
 from raft_zmq.storage.snapshot_stream import StreamCopy
 from raft_zmq.storage.storage import Storage
@@ -123,7 +123,7 @@ def test_node_chooses_no_name_for_the_user(harm: Change, backup: Path) -> None:
     """It does not see the folder in which the user runs the command."""
     backup.write_bytes(harm(backup.read_bytes()))
     with pytest.raises(InvalidBackupError, match="FILE > NEW_FILE`"):
-        accept(Mock(path=backup, disk=Disk()))
+        check_received(Mock(path=backup, disk=Disk()))
 
 
 @pytest.mark.parametrize(

@@ -16,7 +16,7 @@ from raft_zmq.cli.escapes import one_line
 from raft_zmq.cli.saved_pairs import SavedPairs
 from raft_zmq.client.engine import Engine
 from raft_zmq.wire.client_messages import Rejected, Write
-from raft_zmq.wire.commands import VALUE_BYTES_MAX, ClaimLock, Put, PutWhileHeld
+from raft_zmq.wire.commands import VALUE_BYTES_MAX, ClaimLock, Get, Put, PutWhileHeld
 from tests.raft_zmq.client.fake_nodes import Leader
 from tests.raft_zmq.state_machine.applied_log import AppliedLog
 
@@ -53,11 +53,12 @@ def numbered(count):
     return json.dumps([{"key": f"{number:06}", "value": "v" * 100} for number in range(count)])
 
 
-def test_delete_takes_a_prefix_or_everything(run):
+def test_delete_takes_a_prefix_or_everything(run, log):
     for key in ("a/1", "a/2", "b", "c"):
         run("put", key, "")
     assert run("delete", "--prefix", "a/") == (0, "deleted 2\n", "")
-    assert run("delete", "b", "--prefix", "--json") == (0, '{"deleted":1}\n', "")
+    printed = json.loads(run("delete", "b", "--prefix", "--json")[1])
+    assert printed == {"deleted": 1, "revision": log.replica.last_applied - 1}  # the last entry closes the session
     assert run("delete", "--all") == (0, "deleted 1\n", "")
 
 
@@ -77,7 +78,8 @@ def test_import_restores_a_scan_exactly(run, load, log):
     assert run("--json", "scan")[1] == "[]\n"
 
     assert load(saved) == (0, "imported 1005\n", "")
-    assert dict(log.replica.store._values.frozen()) == pairs
+    assert {key: log.query(Get(key)) for key in pairs} == pairs
+    assert len(log.replica.store) == len(pairs)
 
 
 def test_a_key_does_not_escape_its_lock_through_an_import(run, load, log):

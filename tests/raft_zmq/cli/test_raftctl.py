@@ -104,7 +104,7 @@ def test_cas_reads_its_new_value_from_standard_input(run, monkeypatch):
 
 def test_json_distinguishes_a_byte_from_its_escape(run, leader):
     for pair in (b"\\xff", b"\xff"):
-        leader.replica.machine._put(Put(pair, pair))
+        leader.replica.machine.execute(Put(pair, pair))
     text = {"key": "\\xff", "value": "\\xff"}
     binary = text | {"key_base64": "/w==", "value_base64": "/w=="}
     assert json.loads(run("scan", "--json")[1]) == [text, binary]
@@ -114,7 +114,7 @@ def test_json_distinguishes_a_byte_from_its_escape(run, leader):
 def test_terminal_shows_values_as_lines(run, monkeypatch, leader):
     machine = leader.replica.machine
     for key, value in ((b"text", b"a\tb\nc\n"), (b"binary", b"\xff\x00\x1b[2J"), (b"word", "ñ".encode())):
-        machine._put(Put(key, value))
+        machine.execute(Put(key, value))
     monkeypatch.setattr("sys.stdout.isatty", lambda: True)
     assert [run("get", key)[1] for key in ("text", "binary", "word")] == ["a\tb\nc\n", "\\xff\\x00\\x1b[2J\n", "ñ\n"]
 
@@ -122,7 +122,7 @@ def test_terminal_shows_values_as_lines(run, monkeypatch, leader):
 def test_scan_prints_every_pair_on_its_own_line(run, leader):
     machine = leader.replica.machine
     for number in range(1200):
-        machine._put(Put(b"key-%04d" % number, b"two\nlines"))
+        machine.execute(Put(b"key-%04d" % number, b"two\nlines"))
     code, out, _ = run("scan", "key-")
     assert (code, out.count("\n")) == (0, 1200)
     assert out.startswith("key-0000\ttwo\\nlines\n")
@@ -142,11 +142,11 @@ def test_json(run):
         assert code in (0, 1)
         return json.loads(out)
 
-    assert as_json("put", "k", "v", "--json") == {"key": "k", "ok": True}
+    assert as_json("put", "k", "v", "--json") == {"key": "k", "ok": True, "revision": None}  # before format 5
     assert as_json("--json", "get", "k") == {"key": "k", "value": "v"}
     assert as_json("get", "none", "--json") == {"key": "none", "value": None}
-    assert as_json("cas", "k", "x", "y", "--json") == {"key": "k", "swapped": False}
-    assert as_json("incr", "n", "--json") == {"key": "n", "number": 1}
+    assert as_json("cas", "k", "x", "y", "--json") == {"key": "k", "swapped": False, "revision": None}
+    assert as_json("incr", "n", "--json") == {"key": "n", "number": 1, "revision": None}
     assert as_json("scan", "k", "--json") == [{"key": "k", "value": "v"}]
     assert as_json("status", "--json")[0]["status"]["role"] == "leader"
     assert as_json("members", "--json")[0]["kind"] == "voter"

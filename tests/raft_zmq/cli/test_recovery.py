@@ -221,6 +221,7 @@ def test_last_node_saves_all_its_data(simulate, file):
     assert cluster.raftctl("backup", file).failed(3, "use `raftctl backup --node NODE FILE`")
     assert f"all data from {last} up to entry" in cluster.succeed("backup", f"--node={last}", file)
     other = simulate(1, start=False)
+    other.run_for(cluster.now_s)  # each simulation has its own clock
     other.start("n1")
     other.succeed("restore", file)
     assert other.get(b"k") == b"newest"

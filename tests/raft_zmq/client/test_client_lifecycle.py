@@ -12,7 +12,7 @@ import pytest
 
 from examples.on_change import on_change
 from raft_zmq import AsyncClient, Holder, LockLostError, NotDoneError, RejectedError, Values
-from raft_zmq.client.lock import LEAVE_S, VALID_SHARE
+from raft_zmq.client.lock import CHECK_S, LEAVE_S, VALID_SHARE
 from raft_zmq.client.store import Store
 from raft_zmq.state_machine import kv
 from raft_zmq.wire.commands import Put
@@ -255,7 +255,7 @@ def test_idle_async_locks_share_one_timer(cluster):
 
     for number in range(20):
         program.start(hold, b"%d" % number)
-    cluster.run_for(2)
+    cluster.run_for(CHECK_S / 2)
     assert claims(cluster) == 20
 
     program.loop.call_at = Mock(wraps=program.loop.call_at)

@@ -23,7 +23,7 @@ def fill(client, count):
 def test_key_lives_as_long_as_the_block(program):
     client, observer = program.client, program.cluster.client()
     claim = program.claim(ttl_s=1)
-    assert program.call(client.put, b"worker", b"address", while_held=claim.lock) is None
+    assert program.call(client.put, b"worker", b"address", while_held=claim.lock) > claim.lock.token
     program.cluster.run_for(3)
     assert observer.get(b"worker") == b"address"
 

@@ -13,9 +13,9 @@ def client(node, connect):
     """A client of a node that stores more keys than one read returns, and two values that need a read each."""
     machine = Leader(node).replica.machine
     for number in range(2 * SCAN_PAIRS + 200):
-        machine._put(Put(b"key-%04d" % number, b"x"))
+        machine.execute(Put(b"key-%04d" % number, b"x"))
     for name in (b"large-1", b"large-2"):
-        machine._put(Put(name, bytes(VALUE_BYTES_MAX)))
+        machine.execute(Put(name, bytes(VALUE_BYTES_MAX)))
     return connect(node)
 
 

@@ -161,6 +161,25 @@ def test_raftctl_lock_kills_the_command_of_a_lost_lock(shared_node, client):
             assert holder.returncode == 1
 
 
+def test_raftctl_register_forwards_a_signal_and_deletes_its_key(shared_node, client):
+    script = "trap 'exit 7' TERM; echo; while sleep 0.1; do :; done"
+    with raftctl(shared_node, "register", "services/a", "ñ", "--", "sh", "-c", script) as service:
+        service.stdout.readline()
+        assert client.get(b"services/a") == "ñ".encode()
+        service.terminate()
+        assert service.wait(TIMEOUT_S) == 7
+    assert client.get(b"services/a") is None
+
+
+def test_raftctl_watch_resumes_within_a_transaction_and_selects_a_key(shared_node, client):
+    client.transact(put={b"resumed/a": b"", b"resumed/ab": b"", b"resumed/": b""})
+    revision = client.get_many([b"resumed/"]).info(b"resumed/").modified
+    for option, key in (((), "resumed/ab"), (("--key",), "resumed/")):
+        after = (f"--after={revision}", "--after-key=resumed/a")
+        with raftctl(shared_node, "watch", "resumed/", *after, *option) as watch:
+            assert watch.stdout.readline().split() == [str(revision), "put", key]
+
+
 def test_raftctl_watch(shared_node, client):
     revision = client.get_many([]).revision
     client.put(b"cli/a", b"\xff")
@@ -186,7 +205,7 @@ def test_example_one_job(shared_node):
 def test_example_on_change(shared_node, client):
     with started(EXAMPLES / "on_change.py", shared_node.config_file) as process:
         os.set_blocking(process.stdout.fileno(), False)
-        wait_until(lambda: client.put(b"config/start", b"") or process.stdout.readline(), "the watch has started")
+        wait_until(lambda: client.put(b"config/start", b"") and process.stdout.readline(), "the watch has started")
         os.set_blocking(process.stdout.fileno(), True)
         for number in range(100):
             client.put(b"config/n", b"%d" % number)
@@ -266,3 +285,11 @@ def test_nodes_run_a_custom_state_machine(start_cluster):
         assert client.read() == b'{"total":5}'
         with client.lock(b"any state machine", ttl_s=3600), pytest.raises(RejectedError, match="key-value store"):
             client.watch()
+
+
+@pytest.mark.slow
+def test_example_web_service(tmp_path):
+    command = [sys.executable, "-m", "pytest", f"--basetemp={tmp_path}", EXAMPLES / "test_web_service.py"]
+    environment = os.environ | {"PATH": f"{os.path.dirname(sys.executable)}:{os.environ['PATH']}"}  # noqa: PTH120
+    done = subprocess.run(command, env=environment, timeout=2 * TIMEOUT_S, capture_output=True, text=True)
+    assert "1 passed" in done.stdout, done.stdout

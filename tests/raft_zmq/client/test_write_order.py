@@ -103,15 +103,15 @@ def test_lock_survives_bulk_writes_of_its_own_client(simulate):
     program = Async(cluster, timeout_s=30)
     holder = program.claim(ttl_s=1)
     waiter = program.claim(ttl_s=1)
-    queued_index = cluster["n1"].status.last_applied
+    tokens = [claim.token for claim in cluster["n1"].replica.locks.frozen()]
     cluster.network.set_bandwidth(CLIENTS, "n1", 100_000)
 
     program.start(program.client.put, b"large", bytes(300_000)).wait(30)
 
     assert holder.lock.held
+    assert [claim.token for claim in cluster["n1"].replica.locks.frozen()] == tokens, "the waiter has kept its place"
     holder.leave = True
     cluster.run_until(lambda: waiter.lock, "the waiter to get the lock", 0.5)
-    assert waiter.lock.token <= queued_index, "the waiter has kept its place"
 
 
 def test_release_follows_the_writes_that_were_started_under_the_lock(simulate):

@@ -305,6 +305,8 @@ def unusual_requests(snapshot_index):
         wire.Watch: [(b"", LARGEST, 0.0), (b"", 0, 0.0)],
         wire.AwaitLock: [(b"unknown", bytes(16), 0.0)],
         wire.GetHolder: [(b"unknown",)],
+        wire.ListLocks: [(), (b"\xff",)],
+        wire.BreakLock: [(b"unknown", -1), (b"unknown", LARGEST)],
         wire.Status: [()],
         wire.LogRange: [(1, 10_000), (LARGEST, 10_000)],
         wire.BootstrapCluster: [()],

@@ -11,7 +11,8 @@ from raft_zmq.node.revocations import RETRY_S, Revocations
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.wire import client_messages as wire
-from raft_zmq.wire.commands import Get, Put, Revoke, describe
+from raft_zmq.wire.commands import Get, Put, Revoke
+from raft_zmq.wire.descriptions import describe
 from raft_zmq.wire.node_messages import RevokeRequest
 from tests.raft_zmq.core.raft_server import append
 from tests.raft_zmq.requests.serving_node import Node, encode, leading_node

@@ -5,6 +5,7 @@ import json
 import pytest
 
 from raft_zmq import events
+from raft_zmq.core.messages import InstallSnapshot
 from raft_zmq.state_machine.kv import KeyValueStore
 from raftlab.simulation.nodes.workloads import Writes
 
@@ -139,3 +140,17 @@ def test_compaction_limits_the_disk_during_many_writes(simulate):
     assert wiped.logged(events.SnapshotInstalled)
     cluster.check()
     assert not cluster.client_errors
+
+
+def test_rejected_snapshot_leaves_the_revision_as_it_was(simulate):
+    cluster = simulate()
+    cluster.put(b"before", b"")
+    follower = cluster[cluster.followers()[0]]
+    last = InstallSnapshot(term=1, last_index=100, last_term=1, membership=b"", offset=0, data=b"corrupt", done=True)
+    follower.node.parts.installation.receive(last)
+    cluster.run_for(0.1)
+
+    revision = cluster.client().put(b"after", b"")
+
+    cluster.run_until(lambda: len(follower.replica.store) == 2)
+    assert follower.replica.history.revision >= revision

@@ -2,10 +2,12 @@
 
 import pytest
 
-from raft_zmq import RejectedError
+from raft_zmq import KeyInfo, RejectedError
 from raft_zmq.requests import administration
+from raft_zmq.state_machine.revisions import floor_at
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 from raftlab.simulation.nodes.workloads import RandomOperations
+from tests.released.new_calls import check_refused, new_calls
 
 
 @pytest.fixture
@@ -41,8 +43,18 @@ def test_format_stays_until_the_operator_asks(upgraded, version, tmp_path):
     for _ in range(2):
         cluster.succeed("finalize", knows=(cluster.followers()[0],))
     assert formats(cluster) == {NODE_PROTOCOL_VERSION}
-    assert cluster.succeed("status").endswith("Data format 4, which requires version 0.13.0 or later.")
+    assert cluster.succeed("status").endswith("Data format 5, which requires version 0.14.0 or later.")
     cluster.check()
+
+
+def test_finalize_skips_to_the_current_time(upgraded):
+    """The disks may be copies from before an earlier finalize."""
+    cluster = upgraded(4)
+    floor = floor_at(cluster.client_host().unix_time_s() - 10)  # the nodes' clocks differ
+
+    cluster.succeed("finalize")
+
+    assert cluster.client().put(b"key", b"") > floor
 
 
 @pytest.mark.parametrize("version", [1, 2])
@@ -114,4 +126,47 @@ def test_operations_of_format_4_are_refused_until_the_upgrade_is_final(upgraded)
 
         cluster.succeed("finalize")
 
-        assert [call() for call in calls] == [None, True, 1]
+        revision, *outputs = (call() for call in calls)
+        assert (revision > lock.token, outputs) == (True, [True, 1])
+
+
+@pytest.mark.parametrize("version", [3, 4])
+def test_calls_of_format_5_are_refused_until_the_upgrade_is_final(upgraded, version):
+    cluster = upgraded(version)
+    with cluster.client() as client, client.lock(b"job") as lock:
+        check_refused(client, lock)
+
+        cluster.succeed("finalize")
+
+        for call in new_calls(client, lock).values():
+            call()
+    cluster.check()
+
+
+def test_keys_have_revision_1_until_they_are_written_in_format_5(upgraded):
+    cluster = upgraded(4)
+    with cluster.client() as client:
+        client.transact(put={b"kept": b"1", b"written": b"1"})
+        cluster.succeed("snapshot", "n1")
+        client.put(b"kept", b"2")
+        cluster.succeed("snapshot", "n2")
+        read = client.get_prefix(b"")
+        cluster.succeed("finalize")
+
+        assert client.transact(expect=read), "a read from before still compares values"
+        revision = client.put(b"written", b"2")
+        for name in cluster.nodes:
+            cluster.kill(name)
+            cluster.start(name)
+            cluster.wait_for_voters()
+            cluster.transfer(name)
+
+            values = client.get_prefix(b"")
+            assert [values.info(key) for key in values] == [KeyInfo(1, 1, 0, b""), KeyInfo(1, revision, 0, b"")]
+
+
+def test_finalize_fails_if_an_older_leader_confirms_its_own_format(upgraded, monkeypatch):
+    cluster = upgraded(4)
+    monkeypatch.setattr("raft_zmq.requests.upgrade.NODE_PROTOCOL_VERSION", 4)
+
+    assert cluster.raftctl("finalize").failed(1, "uses data format 4, not 5")

@@ -19,7 +19,7 @@ def node():
 
 
 def changes(done):
-    return msgspec.msgpack.decode(done.body, type=Changes)
+    return msgspec.msgpack.decode(done.body, type=Changes[Change])
 
 
 def claim(node, owner):

@@ -7,6 +7,7 @@ from raft_zmq.requests.writes import MemoryShortage
 from raft_zmq.state_machine.version_1 import VALUE_BYTES_MAX
 from raft_zmq.wire.client_messages import (
     AwaitLock,
+    BreakLock,
     Busy,
     Done,
     FinalizeUpgrade,
@@ -17,10 +18,22 @@ from raft_zmq.wire.client_messages import (
     Write,
     not_upgraded,
 )
-from raft_zmq.wire.commands import ClaimLock, CloseSession, CompareAndSwap, Put, ReleaseLock, Transact
+from raft_zmq.wire.commands import (
+    ClaimLock,
+    CloseSession,
+    CompareAndSwap,
+    ExtendedTransact,
+    GetPrefix,
+    Put,
+    PutWhileHeld,
+    ReleaseLock,
+    RenewClaim,
+    Transact,
+)
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 from tests.raft_zmq.core.raft_server import ELECTION_TIMEOUT_S
 from tests.raft_zmq.requests.serving_node import Echo, Node, encode, leading_node
+from tests.raft_zmq.state_machine.applied_log import AppliedLog
 from tests.raft_zmq.state_machine.extended_stores import Subclass
 
 TRANSACTION = Transact((), (), ((b"key", b"value"),))
@@ -29,6 +42,11 @@ NEW_FEATURES = {
     "FinalizeUpgrade": lambda node: FinalizeUpgrade(1),
     "ClaimLock": lambda node: CLAIM,
     "Transact": lambda node: node.write(TRANSACTION),
+}
+FORMAT_5 = {
+    "ExtendedTransact": lambda node: node.write(ExtendedTransact((), TRANSACTION)),
+    "RenewClaim": lambda node: Write(1, encode(RenewClaim(b"job", b"owner", 1))),
+    "BreakLock": lambda node: BreakLock(1, b"job", 1),
 }
 
 
@@ -62,6 +80,17 @@ def test_a_new_feature_is_rejected_while_a_member_runs_the_old_version(feature):
     assert node.call(NEW_FEATURES[feature](node)) == [Rejected(1, "not_upgraded", not_upgraded(feature))]
     node.turn()
     assert version(node) == 2
+
+
+@pytest.mark.parametrize("feature", FORMAT_5)
+def test_format_4_admits_no_entry_of_format_5(feature):
+    """The client checks the format for some of these, but a client in another language need not."""
+    node = leading_node(version=4)
+    request = FORMAT_5[feature](node)
+    last_index = node.raft.log.last_index
+
+    assert node.call(request) == [Rejected(1, "not_upgraded", not_upgraded(feature))]
+    assert node.raft.log.last_index == last_index
 
 
 def test_a_silent_member_prevents_the_upgrade():
@@ -133,6 +162,36 @@ def test_what_clients_send_on_their_own_finalizes_nothing(command):
     node.turn()
 
     assert (response.kind, version(node)) == ("not_upgraded", 2)
+
+
+@pytest.mark.parametrize(("in_use", "owner"), [(4, b""), (5, b""), (5, b"job")])
+def test_a_key_that_its_holder_deletes_and_puts_at_once_is_persistent_unless_attached(in_use, owner):
+    log, token = holding(in_use, b"a")
+    before = log.replica.history.revision
+    transaction = Transact(((b"job", token),), (), ((b"a", None), (b"a", b"2")))
+
+    log.write(ExtendedTransact((), transaction, owners=((b"a", owner),)) if owner else transaction)
+
+    assert dict(log.query(GetPrefix(b"")).locks).get(b"a", b"") == owner
+    assert log.replica.history.feed(b"", before).changes[-1].lock == owner
+
+
+def test_a_locks_keys_are_deleted_in_the_order_of_the_last_release():
+    """A watch resumes within a revision by position, possibly at a node of the other version."""
+    log, _ = holding(4, b"a", b"b", b"a")
+    before = log.replica.history.revision
+    log.add(ReleaseLock(b"job", b"owner"))
+
+    assert [change.key for change in log.replica.history.feed(b"", before).changes] == [b"a", b"b"]
+
+
+def holding(in_use, *keys):
+    """Return a log in which a lock has put these keys, and the lock's token."""
+    log = AppliedLog(in_use)
+    token = log.add(ClaimLock(b"job", b"owner", 1000)).output
+    for key in keys:
+        log.write(PutWhileHeld(key, b"1", b"job", token))
+    return log, token
 
 
 def test_a_custom_operation_that_looks_like_a_transaction_needs_no_upgrade():

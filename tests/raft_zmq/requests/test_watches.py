@@ -13,7 +13,7 @@ from raft_zmq.requests.responses import OVERLOADED_RETRY_S, Admission, Pending, 
 from raft_zmq.requests.waits import LockWaits, Watches
 from raft_zmq.state_machine import history
 from raft_zmq.wire.client_messages import AwaitLock, Busy, Changes, Watch
-from raft_zmq.wire.commands import ClaimLock, Delete, Put, ReleaseLock, Transact
+from raft_zmq.wire.commands import Change, ClaimLock, Delete, Put, ReleaseLock, Transact
 from tests.raft_zmq.state_machine.applied_log import AppliedLog
 
 
@@ -38,7 +38,7 @@ class Server:
         self.watches.run()
         while self.watches:
             self.watches.run()
-        return [msgspec.msgpack.decode(done.body, type=Changes) for done in self.responses.take().get(b"", [])]
+        return [msgspec.msgpack.decode(done.body, type=Changes[Change]) for done in self.responses.take().get(b"", [])]
 
 
 @pytest.fixture

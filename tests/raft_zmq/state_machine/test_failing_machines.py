@@ -22,6 +22,7 @@ OPERATIONS = (
     commands.Increment(b"a", 1),
     commands.Transact((), (), ((b"a", b"1"),)),
     commands.TransactOnPrefixes((b"a",), commands.Transact((), (), ())),
+    commands.ExtendedTransact((), commands.Transact((), (), ())),
     commands.PutWhileHeld(b"a", b"1", b"job", 1),
     commands.DeletePrefix(b"other"),
 )

@@ -10,7 +10,7 @@ from raft_zmq.state_machine import history as history_module
 from raft_zmq.state_machine.history import CHANGE_BYTES, HISTORY_BYTES, LIMIT_RATIO, History, RecentChanges
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
-from raft_zmq.wire.commands import Change, Delete, Put
+from raft_zmq.wire.commands import Delete, Put, StampedChange
 from tests.raft_zmq.state_machine.applied_log import AppliedLog
 
 SIZE_BYTES = CHANGE_BYTES + len(b"a1") + len(b"v")
@@ -20,7 +20,7 @@ def record(history, *keys):
     """One revision that sets these keys."""
     history.revision += 1
     for key in keys:
-        history.record(key, b"v")
+        history.record(StampedChange(history.revision, key, b"v"))
 
 
 def watched(history, prefix, after):
@@ -105,7 +105,7 @@ def test_only_the_kept_feeds_follow_new_changes(history):
 def test_the_recorded_bytes_include_dropped_changes(history):
     for _ in range(5):
         record(history, b"a1")
-    history.record(b"a1", None)
+    history.record(StampedChange(history.revision, b"a1", None))
 
     assert history.recorded_bytes == 6 * SIZE_BYTES - len(b"v")
 
@@ -132,7 +132,7 @@ def test_a_snapshot_gets_the_newest_whole_revisions(history, bytes_max, since, k
 
 
 def test_restored_changes_count_toward_the_limit(history):
-    history.restart(9, RecentChanges(5, [Change(revision, b"a1", b"v") for revision in (6, 7, 8)]))
+    history.restart(9, RecentChanges(5, [StampedChange(revision, b"a1", b"v") for revision in (6, 7, 8)]))
     record(history, b"a2")
 
     assert watched(history, b"a", 5) is None
@@ -156,7 +156,7 @@ def test_a_watch_resumes_after_a_snapshot_that_has_its_changes(changes_bytes):
     restored = Replica(KeyValueStore())
     restored.restore(log.replica.snapshot(changes_bytes=changes_bytes))
 
-    changes = [Change(3, b"a", b"1"), Change(4, b"a", None)]
+    changes = [StampedChange(3, b"a", b"1", created=3), StampedChange(4, b"a", None)]
     assert restored.history.feed(b"", 2).after(2) == (changes if changes_bytes else [])
 
 
@@ -236,7 +236,7 @@ class TracedValue(bytearray):
 
 def test_the_index_lets_go_of_dropped_changes(history):
     history.revision, value = 1, TracedValue(b"v")
-    history.record(b"a1", value)
+    history.record(StampedChange(history.revision, b"a1", value))
     value = weakref.ref(value)
     for number in range(10):
         history.feed(b"%d" % number, 0)

@@ -19,8 +19,8 @@ from raft_zmq.wire.commands import (
     PutWhileHeld,
     ReleaseLock,
     Transact,
-    describe,
 )
+from raft_zmq.wire.descriptions import describe
 from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 from tests.raft_zmq.state_machine.applied_log import AppliedLog
 from tests.raft_zmq.state_machine.extended_stores import Subclass, Wrapper

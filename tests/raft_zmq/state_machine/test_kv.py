@@ -11,6 +11,7 @@ from raft_zmq.errors import StorageError
 from raft_zmq.state_machine import kv
 from raft_zmq.state_machine.copy_on_write_dict import CopyOnWriteDict
 from raft_zmq.state_machine.kv import KeyValueStore
+from raft_zmq.state_machine.records import CHUNK_BYTES
 from raft_zmq.wire.commands import (
     VALUE_BYTES_MAX,
     Append,
@@ -181,7 +182,7 @@ def test_a_scan_of_too_many_bytes_says_so(monkeypatch):
 def test_snapshot_has_chunks_of_64_kib():
     store = _copy_of([(b"%05d" % number, bytes(1000)) for number in range(500)])
     sizes = [len(chunk) for chunk in store.snapshot()]
-    assert all(kv.CHUNK_BYTES <= size < kv.CHUNK_BYTES + 4096 for size in sizes[:-1])
+    assert all(CHUNK_BYTES <= size < CHUNK_BYTES + 4096 for size in sizes[:-1])
     assert sum(sizes) > 500_000
 
 

@@ -7,7 +7,8 @@ import pytest
 from raft_zmq.state_machine import locks
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
-from raft_zmq.wire.commands import AdvanceClock, ClaimLock, CountedClaim, ReleaseLock, describe
+from raft_zmq.wire.commands import AdvanceClock, ClaimLock, CountedClaim, ReleaseLock
+from raft_zmq.wire.descriptions import describe
 from tests.raft_zmq.state_machine.applied_log import AppliedLog
 
 TTL_MS = 1000

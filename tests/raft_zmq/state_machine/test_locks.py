@@ -7,7 +7,8 @@ from hypothesis import strategies as st
 from raft_zmq.state_machine import locks, sessions
 from raft_zmq.state_machine.clock import ClusterClock
 from raft_zmq.state_machine.kv import KeyValueStore
-from raft_zmq.state_machine.replica import CHUNK_BYTES, SESSION_EXPIRED, Replica
+from raft_zmq.state_machine.replica import SESSION_EXPIRED, Replica
+from raft_zmq.state_machine.snapshot_format import CHUNK_BYTES
 from raft_zmq.wire.commands import (
     AdvanceClock,
     ClaimLock,
@@ -18,8 +19,8 @@ from raft_zmq.wire.commands import (
     Put,
     ReleaseLock,
     Transact,
-    describe,
 )
+from raft_zmq.wire.descriptions import describe
 from tests.raft_zmq.state_machine.applied_log import AppliedLog, encode
 
 TTL_MS = 1000

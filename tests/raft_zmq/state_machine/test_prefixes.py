@@ -9,9 +9,9 @@ from raft_zmq.wire.commands import (
     GetPrefix,
     Transact,
     TransactOnPrefixes,
-    describe,
     frees_memory,
 )
+from raft_zmq.wire.descriptions import describe
 from tests.raft_zmq.state_machine.applied_log import AppliedLog
 
 prefixes = st.lists(st.sampled_from(b"\x00a\xff"), max_size=3).map(bytes)

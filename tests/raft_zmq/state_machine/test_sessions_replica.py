@@ -9,8 +9,9 @@ from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.errors import StorageError
 from raft_zmq.state_machine import sessions
 from raft_zmq.state_machine.kv import KeyValueStore
-from raft_zmq.state_machine.replica import CHUNK_BYTES, SESSION_EXPIRED, SNAPSHOT_FORMAT, Replica, chain
+from raft_zmq.state_machine.replica import SESSION_EXPIRED, Replica, chain
 from raft_zmq.state_machine.sessions import id_of
+from raft_zmq.state_machine.snapshot_format import CHUNK_BYTES, SNAPSHOT_FORMAT
 from raft_zmq.wire.commands import AdvanceClock, Append, Command, Get, Increment, OpenSession, Outcome, SessionCommand
 
 encode = msgspec.msgpack.encode

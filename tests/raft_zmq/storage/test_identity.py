@@ -64,7 +64,7 @@ def test_two_nodes_on_one_directory(tmp_path):
 @pytest.mark.parametrize(
     ("content", "message"),
     [
-        ('{"format": 5, "node_id": {}}', "expected format 4 or older, found 5"),
+        ('{"format": 6, "node_id": {}}', "expected format 5 or older, found 6"),
         ('{"format": ' + "[" * 100_000, "cannot decode the identity"),
     ],
     ids=["newer format", "nested deeply"],

@@ -45,7 +45,7 @@ def newer_metadata(directory: Path) -> None:
 
 
 def newer_identity(directory: Path) -> None:
-    (directory / "identity.json").write_text('{"format": 5, "node_id": {"name": "n1"}}')
+    (directory / "identity.json").write_text('{"format": 6, "node_id": {"name": "n1"}}')
 
 
 @pytest.mark.parametrize(

@@ -16,10 +16,12 @@ from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import ConnectionChange
 from raft_zmq.wire import codec
 from raft_zmq.wire.client_messages import (
+    BreakLock,
     ChangeMembers,
     Done,
     Forward,
     InjectFault,
+    ListLocks,
     LogRange,
     Read,
     ReadSnapshot,
@@ -209,6 +211,8 @@ ADMINISTRATION = [
     ReadSnapshot(11, 1, 0),
     RestoreCluster(12, 0, b""),
     RecoverCluster(13),
+    ListLocks(14),
+    BreakLock(15, b"job", 1),
 ]
 
 

@@ -1,4 +1,4 @@
-"""Nodes and clients of version 0.12.0 and of this version read each other's messages.
+"""Nodes and clients of the last release and of this version read each other's messages.
 
 If this fails after a change: put new fields last, with a default. A changed meaning needs a new protocol version
 (raft_zmq/wire/frames.py).
@@ -20,7 +20,7 @@ from raft_zmq.wire.client_messages import (
 from raft_zmq.wire.commands import Command, Operation, Outcome, Query
 from raft_zmq.wire.frames import ClientHeader, PeerHeader
 from raft_zmq.wire.node_messages import NodeMessage
-from tests.released import HERE
+from tests.released import HERE, from_commit
 
 TYPES = {
     "raft_zmq.wire.node_messages:NodeMessage": NodeMessage,
@@ -72,7 +72,7 @@ def sample(kind: inspect.Type) -> Any:
 
 
 def test_messages_are_read_in_both_directions() -> None:
-    for line in (HERE / "messages-0.12.0.txt").read_text().splitlines():
+    for line in (HERE / f"messages-{from_commit.VERSION}.txt").read_text().splitlines():
         place, old = line.split()[0], bytes.fromhex(line.split()[1])
         kind = type(msgspec.msgpack.decode(old, type=TYPES[place]))
         new = msgspec.msgpack.encode(sample(inspect.type_info(kind)))

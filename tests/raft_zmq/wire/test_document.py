@@ -43,8 +43,10 @@ UNTAGGED = [
     client.SnapshotPart,
     client.Changes,
     client.Holder,
-    commands.Change,
-    commands.Outcome,
+    client.LockStatus,
+    commands.Match,
+    commands.StampedChange,
+    commands.Written,
     membership.Member,
     Entry,
 ]

@@ -21,6 +21,7 @@ from raft_zmq.client.watch import WAIT_S
 from raft_zmq.transport import sockets
 from raft_zmq.wire import codec
 from raft_zmq.wire.client_messages import Changes, Done, Watch
+from raft_zmq.wire.commands import Change
 from raft_zmq.wire.frames import PROTOCOL_VERSION, ClientHeader
 from tests.support.waiting import wait_until
 from tools.benchmark.cluster import Cluster
@@ -35,7 +36,7 @@ PREFIXES = {
     "busy": [b"bench/%d" % (100 + number % (WRITERS - 100)) for number in range(WATCHERS)],  # no prefix of another key
 }
 
-_decode_changes = msgspec.msgpack.Decoder(Changes).decode
+_decode_changes = msgspec.msgpack.Decoder(Changes[Change]).decode
 
 
 def measure(plan: Plan) -> Measured:

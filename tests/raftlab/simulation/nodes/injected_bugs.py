@@ -14,12 +14,14 @@ from unittest.mock import patch
 
 import msgspec
 
+from raft_zmq.client import lock as locking
 from raft_zmq.core import quorum
 from raft_zmq.core.messages import HardState
-from raft_zmq.errors import OutcomeUnknownError, StorageError
+from raft_zmq.errors import LockLostError, OutcomeUnknownError, StorageError
 from raft_zmq.requests.costs import UNKNOWN
+from raft_zmq.state_machine.history import RecentChanges
 from raft_zmq.wire.client_messages import Write
-from raft_zmq.wire.commands import Put, SessionCommand, decode_client_command
+from raft_zmq.wire.commands import STAMP, ExtendedTransact, Put, SessionCommand, decode_client_command
 from raftlab.simulation.nodes.promises.fairness import FairnessCell
 from raftlab.simulation.nodes.run import NodesPlan, draw, run_plan
 
@@ -359,7 +361,7 @@ def key_outlives_its_lock(original: Any, locks: Any, cluster_time_ms: int) -> An
     return original(locks, cluster_time_ms)[:0]
 
 
-@_bug("state_machine.locks.Locks.remove_key", "kill", load="store")
+@_bug("state_machine.locks.Locks.take_key", "kill", load="store")
 def key_vanishes_with_a_former_lock(*_: Any) -> None:
     """A key that was deleted and put again still ends with its old lock."""
 
@@ -391,29 +393,30 @@ def fencing_token_is_ignored(*_: Any) -> bool:
 
 
 @_bug("state_machine.kv.KeyValueStore._transact", "kill", load="store")
-def failed_transaction_writes_a_key(original: Any, store: Any, transaction: Any) -> Any:
+def failed_transaction_writes_a_key(original: Any, store: Any, operation: Any) -> Any:
     """A transaction performs its first write even if a comparison fails."""
-    outcome = original(store, transaction)
-    original(store, msgspec.structs.replace(transaction, expected=(), writes=transaction.writes[:1]))
+    outcome = original(store, operation)
+    first_write = msgspec.structs.replace(operation.transaction, expected=(), writes=operation.transaction.writes[:1])
+    original(store, ExtendedTransact((), first_write))
     return outcome
 
 
-@_bug("state_machine.kv.KeyValueStore._transact", "kill", load="store")
-def transaction_is_lost(original: Any, store: Any, transaction: Any) -> Any:
+@_bug("state_machine.kv.KeyValueStore._write", "kill", load="store")
+def transaction_is_lost(original: Any, store: Any, operation: Any) -> None:
     """A transaction with several comparisons is acknowledged, but writes nothing."""
-    writes = () if len(transaction.expected) > 1 else transaction.writes
-    return original(store, msgspec.structs.replace(transaction, writes=writes))
+    if len(operation.transaction.expected) <= 1:
+        original(store, operation)
 
 
-@_bug("client.store._update", "kill", load="store")
+@_bug("client.values.ValuesBuilder.apply", "kill", load="store")
 def pages_of_different_revisions(*_: Any) -> None:
     """A prefix read ignores changes made between its pages."""
 
 
 @_bug("state_machine.history.History.restart", "blackout", load="store")
-def watch_skips_a_snapshot(original: Any, history: Any, *_: Any) -> None:
+def watch_skips_a_snapshot(original: Any, history: Any, revision: int, recent: Any = None) -> None:
     """After a restart, a node claims to have the changes that precede its snapshot."""
-    original(history, 0)
+    original(history, revision, RecentChanges(0, [], recent.gaps if recent else []))
 
 
 @_bug("state_machine.history.Feed.after", "kill", load="store")
@@ -429,10 +432,10 @@ def watch_reorders_changes(original: Any, feed: Any, revision: int) -> Any:
 
 
 @_bug("state_machine.history.History.record", "kill", load="store")
-def watch_omits_deletes(original: Any, history: Any, key: bytes, value: bytes | None) -> None:
+def watch_omits_deletes(original: Any, history: Any, change: Any) -> None:
     """A watcher is not told about deleted keys."""
-    if value is not None:
-        original(history, key, value)
+    if change.value is not None:
+        original(history, change)
 
 
 @_bug("client.watch.WatchCursor.next_changes", "kill", load="store")
@@ -448,7 +451,159 @@ def backup_uses_an_older_snapshot(original: Any, call: Any, _acknowledged: int) 
     return original(call, 0)
 
 
-@_bug("cli.data_directory._unused_index", "kill", load="store")
-def second_restore_repeats_tokens(_original: Any, last_index: int, _unix_time_s: float) -> int:
-    """A restore skips a fixed number of indexes, so restoring the backup again repeats them."""
-    return last_index + 1_000_000
+@_bug("state_machine.replica.Replica.skip_past", "kill", load="store")
+def second_restore_repeats_tokens(original: Any, replica: Any, _floor: int) -> None:
+    """A restore skips to a fixed revision, so restoring the backup again repeats its tokens."""
+    original(replica, 1 << 52)
+
+
+# -- revisions ---------------------------------------------------------------------------------------------------------
+
+
+@_bug("state_machine.kv.KeyValueStore._store", "kill", load="revisions")
+def put_clears_the_flags(
+    original: Any, store: Any, key: bytes, value: bytes, flags: Any = 0, lock: bytes = b""
+) -> None:
+    """A write without flags sets them to 0."""
+    original(store, key, value, flags or 0, lock)
+
+
+@_bug("state_machine.kv.records_in", "kill", load="revisions")
+def snapshot_loses_the_revisions(original: Any, chunk: bytes) -> Any:
+    """A node that loads a snapshot gives all keys the first revision."""
+    return ((key, STAMP.pack(1, 1, 0) + record[STAMP.size :]) for key, record in original(chunk))
+
+
+@_bug("client.values.ValuesBuilder.add", "kill", load="revisions")
+def read_mixes_up_revisions(original: Any, builder: Any, page: Any) -> None:
+    """A read returns each key with the revisions and flags of another."""
+    original(builder, msgspec.structs.replace(page, stamps=page.stamps[::-1]))
+
+
+@_bug("client.store._recorded", "kill", load="revisions")
+def write_returns_an_earlier_revision(original: Any, body: bytes) -> Any:
+    """A write returns the revision before it took effect."""
+    written = original(body)
+    return msgspec.structs.replace(written, revision=written.revision - 1)
+
+
+@_bug("client.transaction.read_revisions", "kill", load="revisions")
+def change_back_goes_unnoticed(*_: Any) -> Any:
+    """A transaction compares only the values of a read."""
+    return {}
+
+
+@_bug("client.watch.WatchCursor.__init__", "kill", load="revisions")
+def watch_resumes_after_the_transaction(original: Any, cursor: Any, prefix: bytes, after: Any, key: Any = None) -> None:
+    """A watch that resumes after a change misses the rest of its transaction."""
+    original(cursor, prefix, getattr(after, "revision", after), key)
+
+
+@_bug("client.threads.take_transaction", "kill", load="revisions")
+def transaction_arrives_in_parts(_original: Any, first: Any, _later: Any) -> Any:
+    """`transactions` returns each change on its own."""
+    return [first]
+
+
+@_bug("client.watch.WatchCursor.__init__", "kill", load="revisions")
+def key_is_watched_as_a_prefix(original: Any, cursor: Any, prefix: bytes, after: Any, key: Any = None) -> None:
+    """The watch of one key also returns the changes of longer keys."""
+    original(cursor, key or prefix, after)
+
+
+@_bug("client.values.ValuesBuilder.apply", "kill", load="revisions")
+def follow_keeps_deleted_keys(original: Any, builder: Any, changes: Any) -> None:
+    """The states of `follow` still have the keys that were deleted."""
+    original(builder, (change for change in changes if change.value is not None))
+
+
+@_bug("node.maintenance.Maintenance.read_wall_clock", "kill")
+def copies_repeat_tokens(*_: Any) -> None:
+    """A new leader does not skip to its wall clock, so tokens repeat after all disks have gone back in time."""
+
+
+@_bug("state_machine.history.History.has_reached", "kill")
+def watch_continues_from_a_lost_revision(_original: Any, history: Any, revision: int) -> Any:
+    """A watcher that has seen changes which the disks have lost is not told to start over."""
+    return revision <= history.revision
+
+
+# -- registrations, owners of keys and handles -------------------------------------------------------------------------
+
+
+@_bug("client.registration.Registrar._put", "kill", load="revisions")
+def deleted_registration_stays_away(original: Any, registrar: Any, store: Any, lock: Any) -> Any:
+    """A registration puts its key only when it has acquired the lock."""
+    if registrar.registration.lock is not lock:
+        yield from original(registrar, store, lock)
+    registrar._revision = (yield from store.get_many([lock.name], 1.0)).revision
+
+
+@_bug("client.registration.Registrar.keep", "blackout", load="revisions")
+def registration_ends_with_its_lock(_original: Any, registrar: Any, store: Any) -> Any:
+    """A registration gives up after an outage or an expiry, as a lock's block does."""
+    had_lock = False
+    while registrar.registration.lock or not had_lock:
+        had_lock = bool(registrar.registration.lock)
+        yield from registrar._wait(store)
+        yield from registrar.start(store)
+
+
+@_bug("client.threads.RegistrationKeeper._release", "kill", load="revisions")
+def key_outlives_its_registration(*_: Any) -> None:
+    """A registration does not release its claim at its end."""
+
+
+@_bug("client.registration.Registration.lock", "kill", load="revisions")
+def stalled_registration_keeps_its_lock(_original: Any, registration: Any) -> Any:
+    """`registration.lock` ignores the time-to-live."""
+    lock = registration._lock
+    return None if lock is None or lock._is_given_up else lock
+
+
+@_bug("state_machine.locks.Claim.remember_deleted", "kill", load="revisions")
+def rewritten_key_becomes_persistent(*_: Any) -> None:
+    """A holder that rewrites its deleted key creates one that stays forever."""
+
+
+@_bug("state_machine.kv.KeyValueStore._put_while_held", "kill", load="revisions")
+def lock_takes_a_persistent_key(original: Any, store: Any, operation: Any) -> Any:
+    """`put(while_held=…)` gives an existing key to the lock, whose end then deletes it."""
+    with patch("raft_zmq.state_machine.kv._has_revisions", bool):
+        return original(store, operation)
+
+
+@_bug("client.transaction.Transaction._owners", "kill", load="revisions")
+def detach_is_ignored(original: Any, transaction: Any) -> Any:
+    """A detached key still ends with its lock."""
+    return original(transaction._replace(detach=()))
+
+
+@_bug("client.lock.renew_handle", "kill", load="revisions")
+def handle_revives_a_claim(_original: Any, store: Any, handle: str, timeout_s: float) -> Any:
+    """A handle renews by claiming again, which succeeds if the lock has become free."""
+    lock = locking.lock_of(handle, store.engine.host)
+    if not (yield from locking.send_claim(lock, store, timeout_s)):
+        raise LockLostError(lock.name)
+    return lock
+
+
+@_bug("client.lock.lock_of", "kill", load="revisions")
+def handle_lacks_its_secret(original: Any, handle: str, host: Any) -> Any:
+    """Another process renews and releases as an owner of its own, which has no effect."""
+    lock = original(handle, host)
+    lock.owner = host.random_bytes(len(lock.owner))
+    return lock
+
+
+@_bug("state_machine.locks.Locks.holder", "kill", load="revisions")
+def broken_claim_still_writes(_original: Any, locks: Any, name: bytes) -> Any:
+    """A broken claim fences nothing until it expires."""
+    return locks._first(name)
+
+
+@_bug("client.lock.renew", "kill", load="revisions")
+def holder_misses_a_broken_claim(original: Any, lock: Any, store: Any) -> Any:
+    """A holder with a long time-to-live asks the cluster only when a renewal is due."""
+    yield max(0.0, lock.renewed_s + locking.RENEW_SHARE * lock.ttl_s - store.now_s())
+    yield from original(lock, store)

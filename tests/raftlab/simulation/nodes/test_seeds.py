@@ -39,7 +39,7 @@ TELLING_BUGS = {  # in the storage, the node, transactions, locks and watches
 
 
 @pytest.mark.parametrize(
-    "load", ["light", "store", slow("large"), nightly("heavy"), nightly("filling"), slow("minority")]
+    "load", ["light", "store", slow("revisions"), slow("large"), nightly("heavy"), nightly("filling"), slow("minority")]
 )
 def test_cluster_survives_random_faults(load):
     plan = draw(int(os.environ.get("RAFT_SEED", 3)), load)

@@ -1,0 +1,99 @@
+"""Decide to which lock each key of a write belongs afterward.
+
+No key becomes persistent, or stops being so, unless the write asks for it.
+"""
+
+from collections import Counter
+from collections.abc import Container, Iterable, Mapping
+
+from raft_zmq.errors import OperationError
+from raft_zmq.state_machine.locks import Claim, Locks
+from raft_zmq.wire.commands import KEYS_MAX, ExtendedTransact
+from raft_zmq.wire.descriptions import describe_bytes
+
+
+def hand_over(locks: Locks, operation: ExtendedTransact, existing: Container[bytes]) -> dict[bytes, Claim]:
+    """Take the keys that a transaction removes from their locks. Returns the claims to which it must add its puts.
+
+    Raises OperationError, and then changes nothing.
+    """
+    writes, asked = operation.transaction.writes, dict(operation.owners)
+    if not (operation.transaction.locks or asked or (locks.claim_by_key and _has_key_of(locks, writes))):
+        return {}
+
+    required = {name: claim for name, _ in operation.transaction.locks if (claim := locks.holder(name))}
+    owners = _owners_after(locks, required, (key for key, value in writes if value is not None), existing, asked)
+    _check_room(required, owners)
+
+    with_deleted_keys = [claim for claim in required.values() if claim.deleted_keys]
+    for key, value in writes:
+        if value is None or key in asked:  # the holder says what becomes of it
+            for claim in with_deleted_keys:
+                claim.deleted_keys.pop(key, None)
+
+        owned = locks.claim_by_key.get(key)
+        if owned and owned.name in required and (value is None or owners[key] is not owned):
+            locks.take_key(key)  # its holder gives it up, so it is not remembered as deleted
+            if key not in asked:
+                owners[key] = None  # for a put after the delete
+    last_values = dict(writes)
+    return {key: owner for key, owner in owners.items() if owner and last_values[key] is not None}
+
+
+def _has_key_of(locks: Locks, writes: Iterable[tuple[bytes, object]]) -> bool:
+    return any(key in locks.claim_by_key for key, _ in writes)
+
+
+def _owners_after(
+    locks: Locks,
+    required: Mapping[bytes, Claim],
+    keys: Iterable[bytes],
+    existing: Container[bytes],
+    asked: Mapping[bytes, bytes | None],
+) -> dict[bytes, Claim | None]:
+    """Return the new owner of each key that a transaction puts.
+
+    `required` are its claims by name, and `asked` has the lock that it names for a key. Otherwise, a key stays with its
+    lock, even if somebody has deleted it in between.
+    """
+    with_deleted_keys = [claim for claim in required.values() if claim.deleted_keys]
+    owners: dict[bytes, Claim | None] = {}
+    for key in keys:
+        owner = locks.claim_by_key.get(key)
+        if owner and owner.name not in required:
+            raise belongs_to(owner, key)
+
+        if key in asked:
+            owner = _required(required, asked[key])
+        elif with_deleted_keys and key not in existing:
+            owner = next((claim for claim in with_deleted_keys if key in claim.deleted_keys), None)
+        owners[key] = owner
+    return owners
+
+
+def belongs_to(claim: Claim, key: bytes) -> OperationError:
+    """Refuse a write without the lock. After the lock's end, such a write would bring the key back forever."""
+    shown_key, shown_lock = map(describe_bytes, (key, claim.name))
+    return OperationError(
+        f"The key '{shown_key}' belongs to the lock '{shown_lock}'. Write it with that lock, or delete it first."
+    )
+
+
+def is_persistent(key: bytes) -> OperationError:
+    """Refuse to take over a persistent key, which the lock's end would delete."""
+    return OperationError(
+        f"The key '{describe_bytes(key)}' exists and belongs to no lock. Delete it first, or give it to the lock with "
+        "a transaction's `attach`."
+    )
+
+
+def _required(required: Mapping[bytes, Claim], name: bytes | None) -> Claim | None:
+    if name is not None and name not in required:
+        raise OperationError(f"transact: expected an owner among the required locks, found '{describe_bytes(name)}'")
+    return None if name is None else required[name]
+
+
+def _check_room(required: Mapping[bytes, Claim], owners: Mapping[bytes, Claim | None]) -> None:
+    gained = Counter(owner.name for key, owner in owners.items() if owner and key not in owner.keys)
+    if any(len(required[name].keys) + count > KEYS_MAX for name, count in gained.items()):
+        raise OperationError(f"put: expected at most {KEYS_MAX} keys for one lock; use another lock")

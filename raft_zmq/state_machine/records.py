@@ -1,0 +1,60 @@
+"""How the key-value store keeps a value, in memory and in snapshots.
+
+A record is the key's STAMP, followed by its value. One `bytes` object holds both, because a second table would need
+more than three times the memory.
+"""
+
+from collections.abc import Iterator
+from typing import Final
+
+import msgspec
+
+from raft_zmq.wire.commands import STAMP
+
+CHUNK_BYTES: Final = 64 << 10
+VALUE_AT: Final = STAMP.size
+
+# Snapshots before REVISIONS_VERSION do not say when a key was written, and each node has its own. All nodes agree only
+# if all keys from that time get the same revision.
+FIRST_REVISION: Final = 1
+_FIRST_STAMP: Final = STAMP.pack(FIRST_REVISION, FIRST_REVISION, 0)
+
+
+class _Records(msgspec.Struct):
+    """A chunk with stamps. One without them is a plain array, which older versions can read."""
+
+    records: list[bytes]  # [key, record, key, record, …]
+
+
+_encode: Final = msgspec.msgpack.Encoder().encode
+_decode_chunk: Final = msgspec.msgpack.Decoder(list[bytes] | _Records).decode
+
+
+def chunks_of(records: Iterator[tuple[bytes, bytes]]) -> Iterator[bytes]:
+    """Encode keys and their records for a snapshot."""
+    flat: list[bytes] = []
+    size_bytes = 0
+    for key, record in records:
+        flat += (key, record)
+        size_bytes += len(key) + len(record) - VALUE_AT
+        if size_bytes >= CHUNK_BYTES:
+            yield _chunk(flat)
+            flat, size_bytes = [], 0
+    if flat:
+        yield _chunk(flat)
+
+
+def records_in(chunk: bytes) -> Iterator[tuple[bytes, bytes]]:
+    """Decode a chunk's keys and records. Raises msgspec.DecodeError and ValueError."""
+    found: list[bytes] | _Records = _decode_chunk(chunk)
+    if isinstance(found, _Records):
+        return zip(found.records[::2], found.records[1::2], strict=True)
+    return zip(found[::2], (_FIRST_STAMP + value for value in found[1::2]), strict=True)
+
+
+def _chunk(flat: list[bytes]) -> bytes:
+    records = flat[1::2]
+    if not all(record.startswith(_FIRST_STAMP) for record in records):
+        return _encode(_Records(flat))
+    flat[1::2] = [record[VALUE_AT:] for record in records]
+    return _encode(flat)
