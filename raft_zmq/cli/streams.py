@@ -24,7 +24,9 @@ _BATCH_BYTES = 1 << 20  # of one transaction, unless a single value is larger
 
 @value_command()
 @click.argument("prefix", type=encoded, default="")
-@click.option("--limit", type=click.IntRange(1), show_default="all", help="Maximum number of pairs to print.")
+@click.option(
+    "--limit", type=click.IntRange(1, 2**63 - 1), show_default="all", help="Maximum number of pairs to print."
+)
 @click.option("--after", metavar="KEY", type=encoded, default="", show_default=False, help="Start after this key.")
 @json_option
 @pass_control
@@ -77,8 +79,9 @@ def _print_array(parts: Iterable[list[Mapping[str, object]]]) -> None:
 def import_(control: GlobalOptions, file: BinaryIO) -> None:
     """Put the keys that `raftctl --json scan` has printed.
 
-    Reads FILE, or standard input. Existing keys are overwritten, and others stay. Keys that belonged to a lock are
-    skipped, because they would outlive it. An import is not atomic. After an error or Ctrl-C, it says how far it got.
+    Reads FILE, or standard input. Existing keys are overwritten, and others stay. As with any put, a key keeps its
+    flags unless the file has some. Keys that belonged to a lock are skipped, because they would outlive it. An import
+    is not atomic. After an error or Ctrl-C, it says how far it got.
     """
     check_no_terminal(file, "raftctl import < FILE")
     client = control.client()

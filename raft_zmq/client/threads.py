@@ -120,11 +120,16 @@ class _Claimant(_Job):
         self.stop()
 
     def _release(self, lock: Lock, store: Store) -> None:
-        must_repeat = run(store.engine, locking.release(lock, store, self._timeout_s))
-        if must_repeat and len(self.scope.unreleased) < locking.UNRELEASED_MAX:
-            self.scope.unreleased.append(lock)
-            with suppress(NotDoneError, RuntimeError):  # the client is closed, or the interpreter is exiting
-                _Releases(self.scope, self._borrow, self._timeout_s).start()
+        release_lock(lock, store, self.scope, self._borrow, self._timeout_s)
+
+
+def release_lock(lock: Lock, store: Store, scope: Scope, borrow: Borrow, timeout_s: float) -> None:
+    """Release a lock. In an outage, keep trying in the background."""
+    must_repeat = run(store.engine, locking.release(lock, store, timeout_s))
+    if must_repeat and len(scope.unreleased) < locking.UNRELEASED_MAX:
+        scope.unreleased.append(lock)
+        with suppress(NotDoneError, RuntimeError):  # the client is closed, or the interpreter is exiting
+            _Releases(scope, borrow, timeout_s).start()
 
 
 class RegistrationKeeper(_Claimant):

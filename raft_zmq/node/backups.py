@@ -172,8 +172,8 @@ def _accept(unix_time_s: float, received: TemporaryFile) -> None:
         taken = _iso_time(math.ceil(taken_s))
         raise backup.InvalidBackupError(
             f"The backup is from {taken}, but the clocks of this node and of raftctl show at most "
-            f"{_iso_time(unix_time_s)}, so fencing tokens could repeat. Correct the clocks. If they are right, add "
-            f"--time with a time at least a day after {taken}, and after that of any earlier restore of this backup."
+            f"{_iso_time(unix_time_s)}, so fencing tokens could repeat. Correct the clocks. If they are right, run "
+            f"`raftctl restore` with --time at least a day after {taken}, and after that of any earlier restore."
         )
     backup.use_at_next_start(received, unix_time_s)
 

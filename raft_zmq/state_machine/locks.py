@@ -38,7 +38,7 @@ class Claim(msgspec.Struct, array_like=True):
     expires_ms: int | None = None  # cluster time; None until the next clock step
     client: str = ""  # the name of its key; "" if it was last renewed before protocol version 4
     keys: dict[bytes, None] = {}  # that belong to it, as an ordered set
-    deleted_keys: dict[bytes, None] = {}  # that belonged to it until a write without the lock deleted them
+    deleted_keys: dict[bytes, None] = {}  # that belonged to it until they were deleted
     is_broken: bool = False
 
     def remember_deleted(self, key: bytes) -> None:

@@ -13,7 +13,7 @@ from raft_zmq.wire.descriptions import describe_bytes
 
 
 def hand_over(locks: Locks, operation: ExtendedTransact, existing: Container[bytes]) -> dict[bytes, Claim]:
-    """Take the keys that a transaction removes from their locks. Returns the claims to which it must add its puts.
+    """Take the keys that get another owner from their locks. Returns the claims to which it must add its puts.
 
     Raises OperationError, and then changes nothing.
     """
@@ -25,19 +25,15 @@ def hand_over(locks: Locks, operation: ExtendedTransact, existing: Container[byt
     owners = _owners_after(locks, required, (key for key, value in writes if value is not None), existing, asked)
     _check_room(required, owners)
 
-    with_deleted_keys = [claim for claim in required.values() if claim.deleted_keys]
-    for key, value in writes:
-        if value is None or key in asked:  # the holder says what becomes of it
-            for claim in with_deleted_keys:
-                claim.deleted_keys.pop(key, None)
+    for key in asked:
+        if locks.claim_by_key.get(key) is not owners[key]:
+            locks.take_key(key)
+        for claim in required.values():
+            claim.deleted_keys.pop(key, None)
 
-        owned = locks.claim_by_key.get(key)
-        if owned and owned.name in required and (value is None or owners[key] is not owned):
-            locks.take_key(key)  # its holder gives it up, so it is not remembered as deleted
-            if key not in asked:
-                owners[key] = None  # for a put after the delete
-    last_values = dict(writes)
-    return {key: owner for key, owner in owners.items() if owner and last_values[key] is not None}
+    # A client sends each key once. In other writes, a delete takes the key from its lock, whatever follows.
+    deleted = {key for key, value in writes if value is None}.difference(asked)
+    return {key: owner for key, owner in owners.items() if owner and key not in deleted}
 
 
 def _has_key_of(locks: Locks, writes: Iterable[tuple[bytes, object]]) -> bool:

@@ -1,18 +1,22 @@
-"""Workloads for registrations, and for locks that other processes renew, release and break."""
+"""Workloads for registrations, and for locks that other processes renew, release, break and revoke."""
 
 from contextlib import suppress
 from functools import partial
 from random import Random
 from typing import Any
 
+import msgspec
+
 from raft_zmq import Receipt
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.lock import Lock
 from raft_zmq.client.registration import Registration
+from raft_zmq.core.inputs import Propose
 from raft_zmq.errors import InvariantError, LockBusyError, LockLostError, OperationError
 from raft_zmq.waiting import wait
-from raft_zmq.wire.commands import BROKEN_TTL_MS, Transact
+from raft_zmq.wire.commands import BROKEN_TTL_MS, LOCK_TTL_MS_MAX, CountedClaim, Revoke, Transact
 from raftlab.simulation.nodes import situations
+from raftlab.simulation.nodes.cluster import SimulatedCluster
 from raftlab.simulation.nodes.host import SimulatedHost
 from raftlab.simulation.nodes.model import Model
 from raftlab.simulation.nodes.registry import EXPIRY_S_MAX, HELD
@@ -182,3 +186,27 @@ class Handles(SimulatedWorkload):
         owner = self._model.written(receipt.revision, key, value).lock
         if owner != (LOCK if value == HELD else b""):
             raise InvariantError(f"after a transaction with {owners}, {key!r} belongs to the lock {owner!r}")
+
+
+class Revocations(SimulatedWorkload):
+    """A client holds a lock for an hour, waits for it too, and is revoked. The model says what becomes of its claims.
+
+    Simulated clients have no keys and so no names. This workload therefore hands the entries to the leader's core.
+    """
+
+    clients = 1
+    pause_s = 2.0
+    only_reads = True
+
+    def __init__(self, cluster: SimulatedCluster) -> None:
+        self._cluster = cluster
+
+    def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
+        leaver = rng.randbytes(4).hex()
+        claims = [CountedClaim(leaver.encode(), rng.randbytes(16), LOCK_TTL_MS_MAX, leaver) for _ in range(2)]
+        client.holder(leaver.encode())  # so that there is a leader
+        if (leader := self._cluster.current_leader()) and (node := self._cluster[leader].node):
+            node.parts.step(Propose(0, [*map(msgspec.msgpack.encode, (*claims, Revoke((leaver,))))]))
+
+    def check(self, client: RaftClient) -> None:
+        """The comparison with the model is the check."""

@@ -44,7 +44,7 @@ class ModelClaim(NamedTuple):
     ttl_ms: int
     expires_ms: int | None = None
     keys: frozenset[bytes] = frozenset()  # that end with it
-    deleted_keys: frozenset[bytes] = frozenset()  # by others, so its holder recreates them as its own
+    deleted_keys: frozenset[bytes] = frozenset()  # so that its holder recreates them as its own
     is_broken: bool = False
 
 
@@ -77,6 +77,7 @@ class Model:
         self._time_ms = 0
         self._sessions: dict[int, ModelSession] = {}
         self._locks: dict[ClaimId, ModelClaim] = {}
+        self._clients: dict[bytes, str] = {}  # by owner
         self._queued_since: dict[bytes, int] = {}  # the index since which a lock has had claims without a gap
 
     @property
@@ -180,6 +181,8 @@ class Model:
             case commands.ClaimLock(name, owner, ttl_ms) | commands.CountedClaim(name, owner, ttl_ms):
                 if self._first(name) is None:
                     self._queued_since[name] = index
+                if isinstance(command, commands.CountedClaim):
+                    self._clients[owner] = command.client
                 locks.setdefault((name, owner), ModelClaim(self.revision, ttl_ms))
                 self._renew(name, owner, ttl_ms, proposed_s)
             case commands.RenewClaim(name, owner, token):
@@ -204,8 +207,8 @@ class Model:
                     key: session for key, session in sessions.items() if session.last_used_ms >= oldest_ms
                 }
                 self._expire_locks(proposed_s)
-            case commands.Revoke():
-                raise AssertionError("simulated clients have no keys to revoke")
+            case commands.Revoke(names):
+                self._revoke(names)
 
     def _claims(self) -> list[tuple[ClaimId, ModelClaim]]:
         """All claims, one queue after another."""
@@ -235,6 +238,15 @@ class Model:
         ttl_ms = min(claim.ttl_ms, commands.BROKEN_TTL_MS)
         expires_ms = claim.expires_ms if (claim.expires_ms or 0) <= self._time_ms + ttl_ms else None
         self._locks[first] = claim._replace(ttl_ms=ttl_ms, expires_ms=expires_ms, is_broken=True)
+
+    def _revoke(self, clients: tuple[str, ...]) -> None:
+        for (name, owner), claim in self._claims() if self.has_revisions else ():
+            if self._clients.get(owner) not in clients:
+                continue
+            if self._first(name) == (name, owner):
+                self._break(name, claim.token)
+            else:
+                self._end_claim(name, owner)
 
     def _expire_locks(self, now_s: float) -> None:
         for (name, owner), _ in self._claims():
@@ -304,7 +316,7 @@ class Model:
         flags, asked = dict(operation.flags), dict(operation.owners)
         for key, value in transaction.writes:
             owner = self._owner(key)
-            if owner and owner[0] in required:
+            if owner and value is not None:
                 self._locks[owner] = self._locks[owner]._replace(keys=self._locks[owner].keys - {key})
             if key in asked:
                 owner = required.get(asked[key] or b"")
@@ -312,7 +324,7 @@ class Model:
                 former = (each for each in required.values() if each and key in self._locks[each].deleted_keys)
                 owner = next(former, None)
 
-            for each in filter(None, required.values()) if value is None or key in asked else ():
+            for each in filter(None, required.values()) if key in asked else ():
                 self._locks[each] = self._locks[each]._replace(deleted_keys=self._locks[each].deleted_keys - {key})
             if owner and value is not None:
                 claim = self._locks[owner]

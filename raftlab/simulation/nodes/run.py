@@ -15,7 +15,7 @@ from raft_zmq.errors import InvariantError
 from raftlab.simulation.core.simulation import TooSlowError
 from raftlab.simulation.core.trace import Line
 from raftlab.simulation.nodes.checker import Checker
-from raftlab.simulation.nodes.claim_workloads import Handles, Registrations
+from raftlab.simulation.nodes.claim_workloads import Handles, Registrations, Revocations
 from raftlab.simulation.nodes.cluster import SimulatedCluster
 from raftlab.simulation.nodes.corruption import check_damage_is_detected
 from raftlab.simulation.nodes.faults import KINDS, MachineFaults
@@ -220,7 +220,7 @@ def _run(plan: NodesPlan, cluster: SimulatedCluster) -> Model:
     if plan.has_service:
         cluster.start_service()
 
-    for workload in _workloads(plan, checker.model):
+    for workload in _workloads(plan, checker.model, cluster):
         cluster.start_workload(workload)
     restores = cluster.start_workload(Restores(checker)) if plan.load == "store" else None
 
@@ -287,14 +287,14 @@ def _cluster_after(finished: SimulatedCluster, promise: str, *, is_built_in: boo
             finished.scheduler.trace += cluster.scheduler.trace
 
 
-def _workloads(plan: NodesPlan, model: Model) -> list[SimulatedWorkload]:
+def _workloads(plan: NodesPlan, model: Model, cluster: SimulatedCluster) -> list[SimulatedWorkload]:
     """Create the plan's workloads. Watchers come first, so that they stop while others still write."""
     workloads = [new() for new in WORKLOADS]
     if plan.load == "store":
         workloads = [Watchers(), Transfers(model), LockHolders(model), Registry()]
     elif plan.load == "revisions":
         handles = Handles(model, breaks_long_lock=plan.seed % 2 == 0)
-        workloads = [Subscribers(model), StateChanges(model), handles, Registrations(model)]
+        workloads = [Subscribers(model), StateChanges(model), handles, Registrations(model), Revocations(cluster)]
     elif plan.load in WATCHED:
         workloads.insert(0, Observer(model, WATCHED[plan.load]))
     if plan.has_service:

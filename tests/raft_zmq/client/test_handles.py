@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from raft_zmq import LockBusyError, LockLostError, RejectedError
+from raft_zmq import LockBusyError, LockLostError, RaftLabError, RejectedError
 from raft_zmq.client.lock import CHECK_S
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire.commands import BROKEN_TTL_MS
@@ -60,6 +60,19 @@ def test_claim_that_fails_or_is_cancelled_leaves_the_queue(program, cluster):
     waiting.cancel()
 
     assert isinstance(waiting.wait(), CANCELLED)
+    assert len(cluster["n1"].replica.locks) == 1
+
+
+def test_claim_that_fails_in_an_outage_leaves_the_queue_afterward(program, cluster):
+    cluster.client().claim(b"job", ttl_s=HOUR_S)
+    waiting = program.start(program.client.claim, b"job", ttl_s=HOUR_S, wait_s=1)
+    cluster.run_for(PROMPT_S)
+    cluster.kill("n1")
+    assert isinstance(waiting.wait(HOUR_S), RaftLabError)
+
+    cluster.start("n1")
+    cluster.run_for(5)
+
     assert len(cluster["n1"].replica.locks) == 1
 
 

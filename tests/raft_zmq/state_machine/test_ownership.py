@@ -73,8 +73,9 @@ def test_only_a_required_lock_gives_or_takes_a_key(log):
     assert log.keys_after_release() == []
 
 
-def test_deleted_key_that_its_holder_rewrites_still_belongs_to_the_lock(log):
-    log.write(Delete(b"a"))
+@pytest.mark.parametrize("delete", [lambda log: log.write(Delete(b"a")), lambda log: log.transact({b"a": None})])
+def test_deleted_key_that_its_holder_rewrites_still_belongs_to_the_lock(log, delete):
+    delete(log)
     log.restart()
 
     log.transact({b"a": b"2", b"b": b"2"})
@@ -87,10 +88,9 @@ def test_deleted_key_that_its_holder_rewrites_still_belongs_to_the_lock(log):
     [
         lambda log: (log.write(Delete(b"a")), log.write(Put(b"a", b""))),
         lambda log: (log.write(Delete(b"a")), log.transact({b"a": b""}, {b"a": None})),
-        lambda log: log.transact({b"a": None}),
         lambda log: (log.write(Delete(b"a")), log.transact({b"a": b""}, {b"a": None}), log.transact({b"a": None})),
     ],
-    ids=["put after a delete", "detach after a delete", "delete by the holder", "both"],
+    ids=["put after a delete", "detach after a delete", "and another delete"],
 )
 def test_key_that_was_taken_from_the_lock_stays_persistent(log, make_persistent):
     make_persistent(log)

@@ -123,6 +123,6 @@ def test_restore_refuses_clocks_that_are_behind_the_backup_and_names_a_way_throu
 
     assert refused.exit_code == 2
     assert not cluster["n1"].status.voters
-    taken = datetime.fromisoformat(re.search(r"--time .* a day after (\S+Z)", refused.error)[1])
+    taken = datetime.fromisoformat(re.search(r"--time at least a day after (\S+Z)", refused.error)[1])
     cluster.succeed("restore", str(cluster.folder / "backup"), f"--time={(taken + timedelta(days=1)).isoformat()}")
     assert cluster.client().get(b"key") == b"saved"

@@ -602,6 +602,11 @@ def broken_claim_still_writes(_original: Any, locks: Any, name: bytes) -> Any:
     return locks._first(name)
 
 
+@_bug("state_machine.locks.Locks.revoke", "kill", load="revisions")
+def revoked_client_keeps_its_locks(*_: Any) -> None:
+    """A revoked client's claims last until their time-to-live has passed."""
+
+
 @_bug("client.lock.renew", "kill", load="revisions")
 def holder_misses_a_broken_claim(original: Any, lock: Any, store: Any) -> Any:
     """A holder with a long time-to-live asks the cluster only when a renewal is due."""
