@@ -5,7 +5,7 @@ more than three times the memory.
 """
 
 from collections.abc import Iterator
-from typing import Final
+from typing import Final, cast
 
 import msgspec
 
@@ -13,6 +13,7 @@ from raft_zmq.wire.commands import STAMP
 
 CHUNK_BYTES: Final = 64 << 10
 VALUE_AT: Final = STAMP.size
+SHARED_BYTES_MIN: Final = 1024  # a view of a smaller value saves too little
 
 # Snapshots before REVISIONS_VERSION do not say when a key was written, and each node has its own. All nodes agree only
 # if all keys from that time get the same revision.
@@ -28,6 +29,11 @@ class _Records(msgspec.Struct):
 
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_chunk: Final = msgspec.msgpack.Decoder(list[bytes] | _Records).decode
+
+
+def view_of_value(record: bytes) -> bytes:
+    """A record's value without a copy, for the history of changes, which only measures and encodes it."""
+    return cast("bytes", memoryview(record)[VALUE_AT:])
 
 
 def chunks_of(records: Iterator[tuple[bytes, bytes]]) -> Iterator[bytes]:

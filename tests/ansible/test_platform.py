@@ -88,7 +88,7 @@ def test_check_mode_on_kind_names_the_releases_that_a_run_deletes(play: Run, tmp
     assert done.returncode == 0, done.output
     said = " ".join(done.output.split())
     assert "Would delete the cluster raft-lab and all its data. Helm releases: demo/shop, raft/raft. To keep" in said
-    changes = ["build", "push", "save", "delete", "create", "install", "inject", "copy", "check"]
+    changes = ["build", "build", "push", "save", "delete", "create", "install", "inject", "copy", "check"]
     assert re.findall(r"Would (\w+)", said) == changes
     assert sorted(path.name for path in tmp_path.iterdir()) == ["docker", "helm", "kind", "kubectl"]
 

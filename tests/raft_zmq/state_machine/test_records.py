@@ -1,5 +1,7 @@
 """The revisions of keys in memory and in snapshots, and the revisions that a leader skips."""
 
+import tracemalloc
+
 import msgspec
 import pytest
 
@@ -75,3 +77,14 @@ def test_history_knows_which_revisions_were_skipped():
     skipped = [first + 1, 2 * FLOOR + 2, last - 2, last + 1]
     assert list(filter(log.replica.history.has_reached, real + skipped)) == real
     assert not log.replica.history.has_reached(FLOOR), "the oldest term is forgotten"
+
+
+def test_history_holds_no_second_copy_of_a_large_value():
+    log = AppliedLog()
+    tracemalloc.start()
+    log.write(Put(b"key", bytes(1_000_000)))
+    log.entries[-1] = None
+    used_bytes = tracemalloc.get_traced_memory()[0]
+    tracemalloc.stop()
+
+    assert used_bytes < 1_500_000
