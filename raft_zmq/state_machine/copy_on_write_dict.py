@@ -19,10 +19,6 @@ class CopyOnWriteDict:
     def __init__(self) -> None:
         self._parts: list[dict[bytes, bytes]] = [{}] * PARTS
         self._shared = bytearray(b"\x01" * PARTS)  # 1 if the part is shared; initially all parts are the same dict
-        self._length = 0
-
-    def __len__(self) -> int:
-        return self._length
 
     def __getitem__(self, key: bytes) -> bytes:
         return self._parts[crc32(key) & _MASK][key]
@@ -37,24 +33,13 @@ class CopyOnWriteDict:
     def get(self, key: bytes) -> bytes | None:
         return self._parts[crc32(key) & _MASK].get(key)
 
-    def put(self, key: bytes, value: bytes) -> None:
-        part = self._own_part(key)
-        self._length += key not in part
-        part[key] = value
-
-    def remove(self, key: bytes) -> bool:
-        """Remove the key. Returns False if it does not exist."""
-        existed = self._own_part(key).pop(key, None) is not None
-        self._length -= existed
-        return existed
-
     def frozen(self) -> Iterator[tuple[bytes, bytes]]:
         """Return the current pairs, unaffected by later writes. Another thread may read them."""
         self._shared = bytearray(b"\x01" * PARTS)
         return _pairs(self._parts[::-1])
 
-    def _own_part(self, key: bytes) -> dict[bytes, bytes]:
-        """The key's part. A shared one is first replaced with a copy that can be changed."""
+    def writable_part(self, key: bytes) -> dict[bytes, bytes]:
+        """The dict in which to set or remove the key. A shared one is first replaced with a copy."""
         number = crc32(key) & _MASK
         if self._shared[number]:
             self._parts[number] = self._parts[number].copy()

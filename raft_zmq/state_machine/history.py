@@ -85,6 +85,7 @@ class History:
         self._since = 0
         self._gaps: list[tuple[int, int]] = []  # the revisions on both sides of skipped ones
         self._changes: deque[StampedChange] = deque()
+        self._sizes: deque[int] = deque()  # so that dropping a change need not read its cold memory
         self._size_bytes = 0
         self._feeds: dict[Topic, Feed] = {}
         self._lengths: set[int] = set()  # of the watched prefixes
@@ -108,18 +109,24 @@ class History:
         return revision <= self.revision
 
     def record(self, change: StampedChange) -> None:
-        """Add a change of the current revision."""
-        key = change.key
-        self._changes.append(change)
-        size_bytes = CHANGE_BYTES + len(key) + len(change.value or b"") + len(change.lock)
-        self._size_bytes += size_bytes
+        """Add a change of the current revision, and drop the oldest ones that no longer fit."""
+        changes = self._changes
+        changes.append(change)
+        self._sizes.append(size_bytes := change_bytes(change))
         self.recorded_bytes += size_bytes
         if self._feeds:
-            for topic, feed in self._feeds_of(key):
+            for topic, feed in self._feeds_of(change.key):
                 feed.changes.append(change)
                 self.changed.add(topic)
-        while self._size_bytes > self.bytes_max and self._changes[0].revision < self.revision:
-            self._drop_oldest()
+
+        kept_bytes = self._size_bytes + size_bytes
+        while kept_bytes > self.bytes_max and (revision := changes[0].revision) < change.revision:
+            oldest = changes.popleft()
+            kept_bytes -= self._sizes.popleft()
+            self._since = revision
+            if self._feeds:
+                self._drop_from_feeds(oldest)
+        self._size_bytes = kept_bytes
 
     def feed(self, topic: Topic, after: int) -> Feed:
         """Return the feed of a topic. It has all changes after `after`, unless its `since` is higher."""
@@ -179,7 +186,8 @@ class History:
         self._since = recent.since
         self._gaps = recent.gaps.copy()
         self._changes = deque(recent.changes)
-        self._size_bytes = sum(map(change_bytes, recent.changes))
+        self._sizes = deque(map(change_bytes, recent.changes))
+        self._size_bytes = sum(self._sizes)
 
         self._invalidate_feeds()
 
@@ -188,15 +196,11 @@ class History:
         self.changed.update(self._feeds)
         self.keep_feeds(set())
 
-    def _drop_oldest(self) -> None:
-        change = self._changes.popleft()
-        self._size_bytes -= change_bytes(change)
-        self._since = change.revision
-        if self._feeds:
-            for _, feed in self._feeds_of(change.key):
-                if feed.changes and feed.changes[0] is change:
-                    feed.changes.popleft()
-                    feed.since = change.revision
+    def _drop_from_feeds(self, change: StampedChange) -> None:
+        for _, feed in self._feeds_of(change.key):
+            if feed.changes and feed.changes[0] is change:
+                feed.changes.popleft()
+                feed.since = change.revision
 
     def _feeds_of(self, key: bytes) -> list[tuple[Topic, Feed]]:
         topics: list[Topic] = [key[:length] for length in self._lengths if length <= len(key)]

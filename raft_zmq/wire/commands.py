@@ -180,7 +180,8 @@ class GetPrefix(_Operation, frozen=True, gc=False):
 
 
 Transaction = Transact | TransactOnPrefixes | ExtendedTransact
-Operation = Put | Delete | CompareAndSwap | Append | Increment | Transaction | PutWhileHeld | DeletePrefix
+OtherOperation = Delete | CompareAndSwap | Append | Increment | Transaction | PutWhileHeld | DeletePrefix
+Operation = Put | OtherOperation
 Query = Get | Scan | GetMany | GetPrefix
 
 

@@ -208,18 +208,20 @@ def test_restore_drops_the_old_state_first():
 def test_view_can_be_read_during_writes():
     pairs = CopyOnWriteDict()
     for number in range(20_000):
-        pairs.put(b"%d" % number, b"before")
+        key = b"%d" % number
+        pairs.writable_part(key)[key] = b"before"
     seen: list[tuple[bytes, bytes]] = []
     view = pairs.frozen()
     reader = threading.Thread(target=lambda: seen.extend(view))
     reader.start()
     for number in range(20_000):
-        pairs.put(b"%d" % number, b"after")
-        pairs.remove(b"%d" % (number - 10))
+        key, older = b"%d" % number, b"%d" % (number - 10)
+        pairs.writable_part(key)[key] = b"after"
+        pairs.writable_part(older).pop(older, None)
     reader.join(TIMEOUT_S)
     assert len(seen) == 20_000
     assert {value for _, value in seen} == {b"before"}
-    assert len(pairs) == 10
+    assert len(list(pairs)) == 10
 
 
 @pytest.mark.parametrize(

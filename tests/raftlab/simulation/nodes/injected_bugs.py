@@ -461,9 +461,7 @@ def second_restore_repeats_tokens(original: Any, replica: Any, _floor: int) -> N
 
 
 @_bug("state_machine.kv.KeyValueStore._store", "kill", load="revisions")
-def put_clears_the_flags(
-    original: Any, store: Any, key: bytes, value: bytes, flags: Any = 0, lock: bytes = b""
-) -> None:
+def put_clears_the_flags(original: Any, store: Any, key: bytes, value: bytes, flags: Any = 0, lock: Any = None) -> None:
     """A write without flags sets them to 0."""
     original(store, key, value, flags or 0, lock)
 
