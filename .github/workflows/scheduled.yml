@@ -36,7 +36,9 @@ jobs:
           - name: new seeds for the verdict
             command: .venv/bin/python -m tests.raftlab.verdict.test_true_verdicts "${GITHUB_RUN_NUMBER}00000" 1000
           - name: new generated examples
-            command: RAFT_POWER_CUTS=5000 .venv/bin/pytest -n 4 --hypothesis-profile random -m "fast or (hypothesis and not nightly)"
+            command: >-
+              RAFT_POWER_CUTS=5000 .venv/bin/pytest -n 4 --hypothesis-profile random
+              -m "fast or (hypothesis and not nightly)"
           - name: fuzzing
             command: make fuzz FUZZ_SECONDS=600
           - name: mutants of the core

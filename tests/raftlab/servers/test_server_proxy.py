@@ -95,9 +95,10 @@ def test_connection_to_a_node_that_has_just_ended_is_closed(proxy, link):
     with connected(link):
         pass
     with (
-        contextlib.suppress(ConnectionRefusedError, ConnectionResetError),  # the proxy can notice the end before
+        contextlib.suppress(ConnectionError),  # the proxy can notice the end before
         socket.create_connection(("127.0.0.1", link.port), TIMEOUT_S) as connection,
     ):
+        connection.sendall(b"hello")  # Linux keeps a silent one half-open if the port closes during its handshake
         assert connection.recv(100) == b""
 
 
