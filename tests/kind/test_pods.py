@@ -92,7 +92,7 @@ def test_nothing_can_be_written_outside_the_volume(node, path):
     assert node.run(f"touch {path}/probe").failed
 
 
-def test_only_the_volume_is_mounted_for_writing(node):
+def test_only_the_data_and_the_spool_of_scans_are_writable(node):
     kernels = {"proc", "sysfs", "devpts", "mqueue", "cgroup", "cgroup2"}
     mounts = node.mount_point.get_mountpoints()
     writable = {mount.path for mount in mounts if "rw" in mount.options and mount.filesystem not in kernels}
@@ -100,7 +100,7 @@ def test_only_the_volume_is_mounted_for_writing(node):
     # Termination messages go to the kubelet; hosts, hostname and resolv.conf are the kubelet's and owned by root.
     of_the_kubelet = {"/dev/termination-log", "/etc/hosts", "/etc/hostname", "/etc/resolv.conf"}
     of_the_kernel = {place for place in writable if place.startswith(("/proc/", "/sys/"))}
-    assert writable - in_memory - of_the_kubelet - of_the_kernel == {"/var/lib/raft"}
+    assert writable - in_memory - of_the_kubelet - of_the_kernel == {"/var/lib/raft", "/var/tmp"}
 
 
 def test_node_writes_only_to_its_volume(node):
