@@ -1,8 +1,8 @@
 """Keep a key in the store for as long as a process lives, under a lock that has the key's name.
 
 Unlike a lock's block, a registration does not give up. It keeps claiming as the same owner, so after an outage it finds
-its claim and its key still there, because cluster time has stood still too. Each time that it gets the lock
-back, it has a new token.
+its claim and its key still there, because cluster time does not advance without a leader. Each time that it
+reacquires the lock, it has a new token.
 """
 
 from contextlib import suppress

@@ -2,8 +2,8 @@
 
 Each entry has the revision after that of the last one, and a token is the revision at which its claim got the lock. No
 node can see that all disks were replaced with older copies, but the wall clock has moved on, and no log grows as fast
-as it counts microseconds. So whoever continues a log first skips to the current time: each new leader, a restore and a
-recovery. Nothing else depends on the wall clock.
+as it counts microseconds. So each new leader, each restore and each recovery first skips to the current time.
+Nothing else depends on the wall clock.
 """
 
 from typing import Final
