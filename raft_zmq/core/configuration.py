@@ -8,7 +8,7 @@ from collections.abc import Iterable
 
 import msgspec
 
-from raft_zmq.core import lag, quorum, rules, sending, transfer
+from raft_zmq.core import broadcast, lag, quorum, rules, sending, transfer
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.inputs import ChangeMembership
 from raft_zmq.core.interface import Role
@@ -164,6 +164,7 @@ def _append_change(state: State, voters: Iterable[Member], learners: Iterable[Me
 def append(state: State, membership: Membership) -> int:
     """Append an entry with this configuration, and use it immediately. Returns the index of the entry."""
     index = rules.append(state, EntryKind.CONFIGURATION, [memberships.encode(membership)])
+    broadcast.hurry(state)
     rules.use_membership(state, index, membership)
     track_members(state)
     return index

@@ -8,6 +8,7 @@ import msgspec
 from raft_zmq.core import (
     backpressure,
     bootstrap,
+    broadcast,
     configuration,
     elections,
     following,
@@ -193,7 +194,7 @@ class Raft:
     def wake_at_s(self) -> float:
         state = self.state
         if state.role is Role.LEADER:
-            due_s = state.heartbeat_due_s  # early enough for all deadlines except these two
+            due_s = min(state.heartbeat_due_s, broadcast.wake_at_s(state))  # other deadlines can wait for a heartbeat
             if state.now_s < state.disk_reads_due_s < due_s:
                 due_s = state.disk_reads_due_s
             return min(due_s, state.transfer.deadline_s) if state.transfer is not None else due_s

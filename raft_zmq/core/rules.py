@@ -56,8 +56,11 @@ def follow(state: State, leader_id: str) -> None:
 def reset_election_timer(state: State) -> None:
     """Draw a new random election timeout (§5.2), which is longer after failed elections (rule 32)."""
     config = state.config
+    # With broadcasts, only half of the followers have the newest entries and can win. Each draws for two instead.
+    draws = 2 if config.broadcast_interval_s else 1
+    timeout_s = min(state.uniform(config.election_timeout_s_min, config.election_timeout_s_max) for _ in range(draws))
     growth = 2 ** min(max(state.failed_elections - 1, 0), DOUBLINGS_MAX)  # do not wait longer after a single split vote
-    state.election_timeout_s = growth * state.uniform(config.election_timeout_s_min, config.election_timeout_s_max)
+    state.election_timeout_s = growth * timeout_s
     state.waiting_since_s = state.now_s
 
 

@@ -50,6 +50,8 @@ from raft_zmq.storage.disk import Disk
 from raft_zmq.storage.storage import SENT_CHUNK_BYTES, Storage
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
+BROADCAST_INTERVAL_S = 0.01  # see core/broadcast.py; the longest extra wait of a write whose follower has stalled
+
 
 class Parts:
     """A node's components, which the loop and its jobs share. `closers` closes them, even after a failed `open`."""
@@ -102,7 +104,9 @@ class Parts:
     def _start_core(self, make_raft: RaftFactory, disk: Disk) -> None:
         settings, host = self.settings, self.host
         config = settings.core_config(self.storage.identity.incarnation)
-        self.config = msgspec.structs.replace(config, sent_chunk_bytes=SENT_CHUNK_BYTES)
+        self.config = msgspec.structs.replace(
+            config, sent_chunk_bytes=SENT_CHUNK_BYTES, broadcast_interval_s=BROADCAST_INTERVAL_S
+        )
         self.addresses = SavedAddressBook(self.config, settings.data_dir, disk)
         if self.storage.successor:
             make_raft = partial(OutdatedRaft, self.storage.successor)

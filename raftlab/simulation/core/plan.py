@@ -28,6 +28,7 @@ FOCUSES = (
 
 FAST_SYNCS_S = ((0.0, 0.0), (0.0, 0.002), (0.001, 0.01))
 SLOW_SYNCS_S = ((0.25, 0.25), (1.0, 1.0), (0.05, 0.8))
+BROADCAST_INTERVALS_S = (0.0, 0.01, 0.05)
 
 
 class CorePlan(msgspec.Struct, frozen=True):
@@ -43,7 +44,8 @@ class CorePlan(msgspec.Struct, frozen=True):
 def draw(seed: int) -> CorePlan:
     """Generate the plan for a seed. The result depends only on this file and the list of faults."""
     rng = random.Random(f"{seed}/plan")
-    options = _draw_options(rng)
+    interval_s = random.Random(f"{seed}/broadcasts").choice(BROADCAST_INTERVALS_S)
+    options = msgspec.structs.replace(_draw_options(rng), broadcast_interval_s=interval_s)
     chaos_s = rng.uniform(*CHAOS_S)
     kinds = _draw_kinds(rng, options)
     faults = [_draw_fault(rng, kinds, chaos_s) for _ in range(rng.randint(8, 40))]
