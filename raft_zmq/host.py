@@ -76,6 +76,9 @@ class Host:
         """A poller whose sockets make the event loop call `on_signal`."""
         return LoopPoller(loop, on_signal)
 
+    def socket_pair(self) -> tuple[socket.socket, socket.socket]:
+        return socket.socketpair()
+
     def start_thread(self, name: str, work: Callable[[], object]) -> None:
         """Run `work` in the background. It does not keep the process alive."""
         threading.Thread(target=work, name=name, daemon=True).start()

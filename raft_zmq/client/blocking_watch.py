@@ -4,27 +4,27 @@ import copy
 from collections import deque
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
+from functools import partial
 from math import inf
 
 from raft_zmq.client.checks import check_seconds
-from raft_zmq.client.jobs import Borrow, Job, Scope
-from raft_zmq.client.steps import run_until
+from raft_zmq.client.jobs import Borrow, Scope
+from raft_zmq.client.polls import Poll, start_poll
+from raft_zmq.client.steps import Steps
 from raft_zmq.client.store import Store
 from raft_zmq.client.watch import NO_CHANGE, Cursor, take_transaction
 from raft_zmq.wire.commands import Change
 
+type _Fetched[T] = tuple[Cursor[T], list[T]]
 
-class _Poll[T](Job):
-    """One request for changes. It advances a copy of the cursor, so that a forked child can repeat it."""
 
-    def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, cursor: Cursor[T]) -> None:
-        super().__init__(scope, borrow, timeout_s)
-        self.cursor = copy.copy(cursor)
-        self.changes: deque[T] = deque()
-
-    def _work(self, store: Store) -> None:
-        steps = self.cursor.next_changes(store, self._timeout_s)
-        self.changes += run_until(self.stopped, store.engine, steps)
+def _fetch[T](cursor: Cursor[T], timeout_s: float, store: Store) -> Steps[_Fetched[T]]:
+    """Start the cursor, or request its next changes. This advances a copy, so that a dropped poll can be repeated."""
+    cursor = copy.copy(cursor)
+    if cursor.has_started:
+        return cursor, (yield from cursor.next_changes(store, timeout_s))
+    yield from cursor.start(store, timeout_s)
+    return cursor, []
 
 
 class Watch[T = Change](Iterator[T], AbstractContextManager["Watch[T]"]):
@@ -33,8 +33,11 @@ class Watch[T = Change](Iterator[T], AbstractContextManager["Watch[T]"]):
     def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, cursor: Cursor[T]) -> None:
         self._scope, self._borrow, self._timeout_s, self._cursor = scope, borrow, timeout_s, cursor
         self._changes: deque[T] = deque()
-        self._poll: _Poll[T] | None = None
+        self._poll: Poll[_Fetched[T]] | None = None
         self._closed = False
+        while not self._cursor.has_started:
+            scope.check_open()
+            self._await_poll(inf)
 
     def __exit__(self, *_: object) -> None:
         self.close()
@@ -50,14 +53,8 @@ class Watch[T = Change](Iterator[T], AbstractContextManager["Watch[T]"]):
             self._scope.check_open()
             if self._changes:
                 return self._changes.popleft()
-            poll = self._pending_poll()
-            if not poll.done.wait(deadline_s - now_s()):
+            if not self._await_poll(deadline_s - now_s()):
                 raise TimeoutError(NO_CHANGE.format(timeout_s))
-            if poll.is_inherited:  # a green thread has waited across a fork
-                continue
-            self._poll, self._cursor, self._changes = None, poll.cursor, poll.changes
-            if poll.error is not None and not self._closed:
-                raise poll.error
         raise StopIteration
 
     def transactions(self: Watch[Change]) -> Iterator[list[Change]]:
@@ -68,15 +65,28 @@ class Watch[T = Change](Iterator[T], AbstractContextManager["Watch[T]"]):
         """End the iteration, including in a thread that is waiting for a change."""
         self._closed = True
         if poll := self._poll:
-            poll.stop()
+            poll.drop()
 
-    def _pending_poll(self) -> _Poll[T]:
-        if self._poll is None or self._poll.is_inherited:
-            poll = _Poll(self._scope, self._borrow, self._timeout_s, self._cursor)
-            poll.start()
-            self._poll = poll
+    def _await_poll(self, timeout_s: float) -> bool:
+        """Wait for the pending poll or a new one, and take its outcome. Returns whether it has ended in time."""
+        poll = self._pending_poll()
+        if not poll.done.wait(timeout_s):
+            return False
+        if poll.thread.is_inherited:  # a green thread has waited across a fork
+            return True
+
+        cursor, changes = poll.result or (self._cursor, ())
+        self._poll, self._cursor, self._changes = None, cursor, deque(changes)
+        if poll.error is not None and not self._closed:
+            raise poll.error
+        return True
+
+    def _pending_poll(self) -> Poll[_Fetched[T]]:
+        if self._poll is None or self._poll.thread.is_inherited:
+            fetch = partial(_fetch, self._cursor, self._timeout_s)
+            self._poll = poll = start_poll(self._scope, self._borrow, self._timeout_s, fetch)
             if self._closed:  # by another thread, which did not see this poll yet
-                poll.stop()
+                poll.drop()
         return self._poll
 
 

@@ -44,7 +44,7 @@ class Links:
         self._broken_handshakes: Counter[str] = Counter()  # by address, until a link connects
         self._restore_at = -math.inf
         self._by_socket: dict[Polled, OnDemandConnection] = {}  # each has two sockets
-        self._poller = poller or host.new_poller()
+        self.poller = poller or host.new_poller()
         self._process_id = 0  # of the process that has opened links
 
     @property
@@ -65,9 +65,9 @@ class Links:
             self.missing_since.setdefault(address, now)
             self._links[address] = link  # last, so that `close` never finds a half-registered link
         link.retry(now)
-        self._poller.recheck(link.socket)  # the caller may send on it
+        self.poller.recheck(link.socket)  # the caller may send on it
         if not link.monitor.accepted:  # then the link may have queried its monitor
-            self._poller.recheck(link.monitor.socket)
+            self.poller.recheck(link.monitor.socket)
         return link
 
     def restore(self, addresses: Sequence[str], now: float) -> None:
@@ -139,7 +139,7 @@ class Links:
 
     def wait(self, timeout_s: float) -> tuple[list[Received], list[Changed]]:
         self._check_process()
-        ready = self._poller.poll(None if timeout_s == math.inf else math.ceil(max(0.0, timeout_s) * 1000))
+        ready = self.poller.poll(None if timeout_s == math.inf else math.ceil(max(0.0, timeout_s) * 1000))
         self._check_process()
 
         received: list[Received] = []
@@ -147,9 +147,9 @@ class Links:
         now = self._host.now_s()
         for socket in ready:
             link = self._by_socket.get(socket)
-            if link is None:  # it has just lost a race
+            if link is None:  # it has just lost a race, or only wakes the caller
                 continue
-            self._poller.recheck(link.socket)
+            self.poller.recheck(link.socket)
             if socket is not link.socket or link.awaits_proof:
                 changed += self._read_changes(link, now)
             elif responses := link.receive():
@@ -199,13 +199,13 @@ class Links:
         if race.spare is None:
             return math.inf
         race.spare.retry(now)
-        self._poller.recheck(race.spare.socket)
-        self._poller.recheck(race.spare.monitor.socket)
+        self.poller.recheck(race.spare.socket)
+        self.poller.recheck(race.spare.monitor.socket)
         return race.spare.retry_at
 
     def _read_changes(self, link: OnDemandConnection, now: float) -> list[Changed]:
         """Return the changes of a link. A spare reports only STOPPED, and sends its probe once it is connected."""
-        self._poller.recheck(link.monitor.socket)
+        self.poller.recheck(link.monitor.socket)
         broken_at = link.monitor.broken_at
         changes = link.changes()
         if ConnectionChange.REJECTED in changes or link.monitor.broken_at != broken_at:
@@ -254,7 +254,7 @@ class Links:
         self._process_id = os.getpid()
         for socket in (link.socket, link.monitor.socket):
             self._by_socket[socket] = link
-            self._poller.register(socket)
+            self.poller.register(socket)
         return link
 
     def _replace_at(self, link: OnDemandConnection) -> float:
@@ -263,6 +263,6 @@ class Links:
 
     def _close(self, link: OnDemandConnection) -> None:
         for socket in (link.socket, link.monitor.socket):
-            self._poller.unregister(socket)
+            self.poller.unregister(socket)
             del self._by_socket[socket]
         link.close()

@@ -11,11 +11,11 @@ from raft_zmq.core.config import Config
 from raft_zmq.core.interface import RaftCore
 from raft_zmq.core.membership import Membership
 from raft_zmq.errors import PeerError, StorageError
+from raft_zmq.mailbox import Mailbox
 from raft_zmq.node.compaction import explain_failure
 from raft_zmq.node.downloads import Downloads
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.installation import INSTALLING, Installation
-from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.state_machine.snapshot_format import time_in

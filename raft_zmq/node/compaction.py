@@ -22,12 +22,12 @@ from raft_zmq.core.interface import RaftCore
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, data_bytes
 from raft_zmq.errors import StorageError
+from raft_zmq.mailbox import Mailbox
 from raft_zmq.measures import Counters
 from raft_zmq.node.disk_watch import DiskWatch
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.installation import INSTALLING, Installation
 from raft_zmq.node.kept_log import KeptLog
-from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.observability.log import EventLog
 from raft_zmq.requests.responses import Pending, Responses

@@ -14,7 +14,7 @@ from raft_zmq import events
 from raft_zmq.core.interface import RaftCore
 from raft_zmq.errors import StorageError
 from raft_zmq.host import Host
-from raft_zmq.node.mailbox import Mailbox
+from raft_zmq.mailbox import Mailbox
 from raft_zmq.node.worker import Worker
 from raft_zmq.observability.log import EventLog
 from raft_zmq.storage.damage import damage_in

@@ -2,7 +2,6 @@
 
 import os
 import random
-import socket
 from collections.abc import Callable
 from pathlib import Path
 
@@ -32,9 +31,6 @@ class NodeHost(Host):
     def context(self) -> sockets.Context:
         """Create a private ZeroMQ context, which the node must terminate."""
         return sockets.new_context()
-
-    def socket_pair(self) -> tuple[socket.socket, socket.socket]:
-        return socket.socketpair()
 
     def yield_cpu(self) -> None:
         os.sched_yield()

@@ -14,9 +14,9 @@ from raft_zmq.core import inputs
 from raft_zmq.core.interface import RaftCore
 from raft_zmq.core.messages import InstallSnapshot
 from raft_zmq.errors import PeerError, StorageError
+from raft_zmq.mailbox import Mailbox
 from raft_zmq.node.disk_watch import DiskWatch
 from raft_zmq.node.host import NodeHost
-from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.worker import reraise
 from raft_zmq.observability.log import EventLog
 from raft_zmq.state_machine.replica import Replica

@@ -12,6 +12,7 @@ from raft_zmq.core.interface import RaftCore, RaftFactory, Status
 from raft_zmq.core.outdated import OutdatedRaft
 from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
+from raft_zmq.mailbox import Mailbox
 from raft_zmq.measures import Measures
 from raft_zmq.node.backlog import Backlog
 from raft_zmq.node.backups import Backups
@@ -26,7 +27,6 @@ from raft_zmq.node.installation import Installation
 from raft_zmq.node.kept_log import KeptLog
 from raft_zmq.node.key_watch import KeyWatch
 from raft_zmq.node.lag_watch import LagWatch
-from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.node.network import NodeNetwork
 from raft_zmq.node.new_keys import NewKeys

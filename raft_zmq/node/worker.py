@@ -6,7 +6,7 @@ from functools import partial
 from typing import Any
 
 from raft_zmq.host import Host, Latch
-from raft_zmq.node.mailbox import Mailbox
+from raft_zmq.mailbox import Mailbox
 
 
 def reraise(error: Exception) -> None:

@@ -56,7 +56,7 @@ class Poller:
         if not isinstance(socket, plain.socket):
             self.recheck(socket)
 
-    def unregister(self, socket: Socket) -> None:
+    def unregister(self, socket: Polled) -> None:
         del self._by_descriptor[socket.fileno()]
         self._kernel.unregister(socket.fileno())
         self._unchecked.pop(socket, None)
@@ -91,6 +91,6 @@ class LoopPoller(Poller):
         super().register(socket)
         self._loop.add_reader(socket.fileno(), self._on_signal)
 
-    def unregister(self, socket: Socket) -> None:
+    def unregister(self, socket: Polled) -> None:
         self._loop.remove_reader(socket.fileno())
         super().unregister(socket)

@@ -1,7 +1,6 @@
 """A call that continues in a forked child, as in a green thread, leaves connections and sessions to the parent."""
 
 import os
-from collections import deque
 from contextlib import closing
 from unittest.mock import Mock, patch
 
@@ -47,9 +46,9 @@ def test_child_does_not_reuse_the_sessions_of_an_interrupted_call(node, connect)
 
 
 def test_watch_repeats_the_poll_that_a_fork_has_interrupted():
-    inherited = Mock(is_inherited=True, error=OutcomeUnknownError("fork"))
-    repeated = Mock(is_inherited=False, error=None, changes=deque(["change"]))
+    inherited = Mock(thread=Mock(is_inherited=True), error=OutcomeUnknownError("fork"))
+    repeated = Mock(thread=Mock(is_inherited=False), error=None, result=(Mock(), ["change"]))
     watch = Watch(Scope(REAL_HOST), borrow=Mock(), timeout_s=1, cursor=Mock())
 
-    with patch("raft_zmq.client.blocking_watch._Poll", side_effect=[inherited, repeated]):
+    with patch("raft_zmq.client.blocking_watch.start_poll", side_effect=[inherited, repeated]):
         assert watch.next() == "change"

@@ -141,7 +141,7 @@ def test_revoked_client_is_told_so_without_a_connection(world, role):
 def test_next_call_of_a_revoked_client_waits_for_nothing(world):
     world.change("clients.yaml", "app: {role: none}")
     world.assert_is_told_of_revocation()
-    poller = world.engine._links._poller = Mock(wraps=world.engine._links._poller)
+    poller = world.engine._links.poller = Mock(wraps=world.engine._links.poller)
 
     world.engine._wake_at = math.inf  # as after a pause
     call = world.ask()

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from raft_zmq.node.mailbox import Mailbox
+from raft_zmq.mailbox import Mailbox
 from raftlab.simulation.core.trace import BEGIN_S
 from raftlab.simulation.nodes.host import SimulatedHost
 from raftlab.simulation.nodes.workloads import Writes

@@ -1,10 +1,9 @@
-"""Let other threads run functions in the node's loop, which alone may access the node's state."""
+"""Let other threads run functions in a loop that waits for sockets, and that alone may access its state."""
 
 import contextlib
 import socket
 from collections import deque
 from collections.abc import Callable
-from concurrent.futures import Future
 
 TIMEOUT_S = 1.0
 
@@ -23,6 +22,8 @@ class Mailbox:
 
         Raises TimeoutError if the loop does not run it in time, for example because the node has stopped.
         """
+        from concurrent.futures import Future  # a slow import, which clients do not need
+
         future: Future[T] = Future()
 
         def run() -> None:
@@ -40,7 +41,7 @@ class Mailbox:
         self.wake()
 
     def wake(self) -> None:
-        with contextlib.suppress(OSError):  # either a wakeup is already pending, or the node has stopped
+        with contextlib.suppress(OSError):  # either a wakeup is already pending, or the loop has ended
             self._wake_socket.send(b"\0")
 
     def run_waiting(self) -> None:
