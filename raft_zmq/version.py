@@ -4,7 +4,6 @@ The hash distinguishes builds between releases. It needs no Git and no build ste
 an edited checkout and after `git pull`.
 """
 
-import hashlib
 import re
 from pathlib import Path
 
@@ -23,6 +22,8 @@ def release() -> str:
 
 def build(*packages: str) -> str:
     """Return the release plus a hash of the source of the engine and of the given packages."""
+    import hashlib  # a slow import
+
     digest = hashlib.sha256()
     for package in ("raft_zmq", *packages):
         for path in sorted((ROOT / package).rglob("[!.]*.py")):  # editors leave hidden lock files

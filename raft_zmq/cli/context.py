@@ -15,14 +15,12 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raft_zmq.waiting import wait
 
 if TYPE_CHECKING:  # slow imports: most commands print no table, and --version needs no client
-    from rich.table import Table
-
+    from raft_zmq.cli.columns import Table
     from raft_zmq.client.client import RaftClient
     from raft_zmq.host import Host
     from raft_zmq.wire.client_messages import NodeStatus
 
 POLL_S = 0.2
-_WIDTH_WITHOUT_TERMINAL = 160
 
 
 class GlobalOptions:
@@ -70,12 +68,11 @@ pass_control = click.make_pass_decorator(GlobalOptions)
 
 def show_table(table: Table) -> None:
     """Print a table that fits the terminal. When output is redirected, the table is never split."""
-    from rich.console import Console
+    import shutil  # a slow import
 
-    from raft_zmq.cli.tables import print_table
-
-    width = None if sys.stdout.isatty() or "COLUMNS" in os.environ else _WIDTH_WITHOUT_TERMINAL
-    print_table(Console(width=width, highlight=False), table)
+    width = shutil.get_terminal_size().columns if sys.stdout.isatty() or "COLUMNS" in os.environ else sys.maxsize
+    is_plain = os.environ.get("NO_COLOR") or os.environ.get("TERM") == "dumb"
+    click.echo(table.text(width), color=False if is_plain else None)
 
 
 def wait_for_leader(client: RaftClient, condition: Callable[[NodeStatus], bool], timeout_s: float) -> NodeStatus | None:

@@ -7,6 +7,7 @@ import sys
 import click
 import msgspec
 
+from raft_zmq.cli.columns import Table
 from raft_zmq.cli.context import GlobalOptions, json_option, pass_control
 from raft_zmq.cli.escapes import json_fields, one_line
 from raft_zmq.cli.lock import ttl_option, wait_option
@@ -37,15 +38,11 @@ def show(control: GlobalOptions) -> None:
         control.show([msgspec.structs.asdict(each) | _json_names(each) for each in found], None)
         return
 
-    from rich.text import Text  # slow imports
-
-    from raft_zmq.cli.tables import new_table
-
-    table = new_table("name", ">token", "holder", "client", ">ttl", ">keys", ">waiters")
+    table = Table("name", ">token", "holder", "client", ">ttl", ">keys", ">waiters")
     for each in found:
         holder = one_line(each.identity) + (" (broken)" if each.is_broken else "")
-        cells = (one_line(each.name), each.token, holder, each.client, f"{each.ttl_s:g} s", each.keys, each.waiters)
-        table.add_row(*(Text(str(cell)) for cell in cells))
+        ttl = f"{each.ttl_s:g} s"
+        table.add_row(one_line(each.name), each.token, holder, each.client, ttl, each.keys, each.waiters)
     control.show(None, table if found else "No lock is held.")
 
 

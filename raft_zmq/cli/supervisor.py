@@ -41,6 +41,14 @@ def kill_all(find: Callable[[], set[int]]) -> None:
     wait(lambda: send(find(), signal.SIGKILL), math.inf, CHECK_S / 10, until=not_)
 
 
+def _wakeups_by_signals() -> int:
+    """Return a pipe that each handled signal makes readable."""
+    wakeups, written = os.pipe()
+    os.set_blocking(written, False)
+    signal.set_wakeup_fd(written, warn_on_full_buffer=False)
+    return wakeups
+
+
 class _Supervisor:
     """Runs a command, forwards signals to it, and stops it when the lock is no longer held.
 
@@ -49,6 +57,7 @@ class _Supervisor:
 
     def __init__(self, updates: int, group: int, grace_s: float) -> None:
         self._updates, self._group, self._grace_s = updates, group, grace_s
+        self._wakeups = _wakeups_by_signals()
         self._held_until_s = 0.0
         self._signals: list[int] = []  # not yet forwarded
         self._is_signaled = False
@@ -57,9 +66,10 @@ class _Supervisor:
 
     def run(self, command: list[str]) -> str:
         handle_signals(self._signals.append)
-        signal.signal(signal.SIGCHLD, signal.SIG_DFL)  # if it is ignored, exit codes are lost
+        signal.signal(signal.SIGCHLD, lambda *_: None)  # ends a wait; if it is ignored, exit codes are lost
         adopt_orphans()
-        if not self._is_held(None):
+        select.select([self._updates], [], [])
+        if not self._is_held(0.0):
             return LOST
         try:
             self._process = subprocess.Popen(
@@ -114,8 +124,11 @@ class _Supervisor:
         if not (self._group and number in FROM_KEYBOARD):  # the terminal sends those to the command itself
             send(targets, number)
 
-    def _is_held(self, wait_s: float | None) -> bool:
-        if select.select([self._updates], [], [], wait_s)[0]:
+    def _is_held(self, wait_s: float) -> bool:
+        readable = select.select([self._updates, self._wakeups], [], [], wait_s)[0]
+        if self._wakeups in readable:
+            os.read(self._wakeups, 1 << 20)
+        if self._updates in readable:
             lines = os.read(self._updates, 1 << 20).splitlines()  # more than a pipe holds, so no line is cut
             self._held_until_s = float(lines[-1].split()[0]) if lines else 0.0  # at the end of the pipe, raftctl died
             self._signals.extend(filter(None, (int(line.split()[1]) for line in lines)))

@@ -4,6 +4,7 @@
 
 import copy
 from collections.abc import Iterable, Mapping
+from operator import itemgetter
 from typing import Any, NamedTuple, Self
 
 from raft_zmq.errors import RejectedError
@@ -104,7 +105,7 @@ class ValuesBuilder:
     def add(self, page: Page) -> None:
         dict.update(self._values, page.pairs)
         stamps = page.stamps or [b""] * len(page.pairs)
-        self._stamps.update(zip([key for key, _ in page.pairs], stamps, strict=True))
+        self._stamps.update(zip(map(itemgetter(0), page.pairs), stamps, strict=True))
         self._locks.update(page.locks)
         self._leases.update(page.leases)
 

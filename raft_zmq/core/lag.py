@@ -5,7 +5,7 @@ start. Its duration does not depend on the write rate, as a number of entries or
 """
 
 from raft_zmq.core import rules
-from raft_zmq.core.interface import LAG_S
+from raft_zmq.core.followers import LAG_S
 from raft_zmq.core.messages import MemoryLevel
 from raft_zmq.core.progress import Progress
 from raft_zmq.core.state import State
@@ -26,7 +26,7 @@ def keeps_up(state: State, progress: Progress) -> bool:
 
 
 def bottleneck(state: State, progress: Progress) -> str:
-    """Why the follower lags, as a key of `interface.BOTTLENECKS`; "" if it does not."""
+    """Why the follower lags, as a key of `followers.BOTTLENECKS`; "" if it does not."""
     if lag_s(progress) <= LAG_S:
         return ""
     is_silent = state.now_s - progress.last_heard_s > max(LAG_S, rules.reply_timeout_s(state, progress))

@@ -14,7 +14,8 @@ import msgspec
 
 from raft_zmq.core import inputs
 from raft_zmq.core.config import KEPT_LOGS, Config
-from raft_zmq.core.interface import Follower, RaftCore
+from raft_zmq.core.followers import Follower
+from raft_zmq.core.interface import RaftCore
 from raft_zmq.errors import StorageError
 from raft_zmq.host import Host
 from raft_zmq.node.worker import Worker

@@ -3,7 +3,8 @@
 import msgspec
 
 from raft_zmq import events
-from raft_zmq.core.interface import Follower, Status
+from raft_zmq.core.followers import Follower
+from raft_zmq.core.interface import Status
 from raft_zmq.node.kept_log import KeptLog, has_caught_up
 from raft_zmq.observability.log import EventLog
 from raft_zmq.storage.storage import Storage

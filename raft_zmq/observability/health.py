@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 import msgspec
 
-from raft_zmq.core.interface import BOTTLENECKS
+from raft_zmq.core.followers import BOTTLENECKS
 from raft_zmq.errors import CHECK_PEERS, OUTDATED_DATA, RESTORE_DATA, SAME_KEYS, USE_MAJORITY
 from raft_zmq.wire.client_messages import NAME_IS_REVOKED, NodeStatus
 from raft_zmq.wire.commands import SINCE_VERSION, Revoke

@@ -6,6 +6,7 @@ the snapshot keeps the original.
 """
 
 from collections.abc import Iterator
+from operator import getitem
 from typing import Final
 from zlib import crc32
 
@@ -20,9 +21,6 @@ class CopyOnWriteDict:
         self._parts: list[dict[bytes, bytes]] = [{}] * PARTS
         self._shared = bytearray(b"\x01" * PARTS)  # 1 if the part is shared; initially all parts are the same dict
 
-    def __getitem__(self, key: bytes) -> bytes:
-        return self._parts[crc32(key) & _MASK][key]
-
     def __contains__(self, key: object) -> bool:
         return isinstance(key, bytes) and self.get(key) is not None
 
@@ -32,6 +30,14 @@ class CopyOnWriteDict:
 
     def get(self, key: bytes) -> bytes | None:
         return self._parts[crc32(key) & _MASK].get(key)
+
+    def values_of(self, keys: list[bytes]) -> list[bytes]:
+        """The values of existing keys.
+
+        The parts are scattered in memory. In short passes, the processor can wait for several of them at a time.
+        """
+        parts = [self._parts[checksum & _MASK] for checksum in map(crc32, keys)]
+        return list(map(getitem, parts, keys))
 
     def frozen(self) -> Iterator[tuple[bytes, bytes]]:
         """Return the current pairs, unaffected by later writes. Another thread may read them."""

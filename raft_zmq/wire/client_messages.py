@@ -9,7 +9,7 @@ from typing import Annotated, Literal, final, get_args
 
 import msgspec
 
-from raft_zmq.core.interface import Follower
+from raft_zmq.core.followers import Follower
 from raft_zmq.core.membership import Member
 from raft_zmq.wire.commands import Key, Owner, Prefix, Terms
 

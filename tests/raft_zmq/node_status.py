@@ -1,6 +1,6 @@
 """A status as a leader of three would give it, for tests of what shows it."""
 
-from raft_zmq.core.interface import Follower
+from raft_zmq.core.followers import Follower
 from raft_zmq.wire.client_messages import NodeStatus
 
 STATUS = NodeStatus(

@@ -11,10 +11,10 @@ from types import SimpleNamespace
 import click
 import msgspec
 import pytest
-from rich.console import Console
 
+from raft_zmq.cli.columns import Table
 from raft_zmq.cli.ctl import raftctl
-from raft_zmq.cli.tables import log_text, nodes_table, print_table
+from raft_zmq.cli.tables import log_text, nodes_table
 from raft_zmq.client import config
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.survey import Surveyed
@@ -274,8 +274,8 @@ def test_status_works_on_a_slow_link(run, node, network):
 def test_status_shows_versions_that_differ():
     newer = msgspec.structs.replace(LARGE, node_id="raft-1", version="9.9.9")
     table = nodes_table([Surveyed(status.node_id, "h:1", status) for status in (LARGE, newer)])
-    assert list(table.columns[-1].cells) == [LARGE.version, "9.9.9"]
-    assert table.columns[-1].header == "VERSION"
+    last_column = [line.split()[-1] for line in click.unstyle(table.text(160)).splitlines()]
+    assert last_column == ["VERSION", LARGE.version, "9.9.9"]
 
 
 def test_top_ends_after_its_rounds(run):
@@ -401,10 +401,18 @@ def show(width: int) -> str:
     """Print the status of a node with large numbers, and of a silent one."""
     address = "raft-0.raft-headless.raft.svc.cluster.local:6000"
     nodes = [Surveyed("raft-0", address, LARGE), Surveyed("raft-1", address, None)]
-    console = Console(width=width, highlight=False, color_system=None)
-    with console.capture() as captured:
-        print_table(console, nodes_table(nodes))
-    return captured.get()
+    return click.unstyle(nodes_table(nodes).text(width))
+
+
+def test_wide_and_combined_letters_stay_aligned():
+    table = Table("name", ">token")
+    table.add_row("ロック", 1)
+    table.add_row("cafe\N{COMBINING ACUTE ACCENT}", 22)
+    rows = click.unstyle(table.text(80)).splitlines()[1:]
+    assert rows == [
+        "ロック      1",
+        "cafe\N{COMBINING ACUTE ACCENT}       22",
+    ]
 
 
 def test_status_fits_a_terminal_of_80_columns():

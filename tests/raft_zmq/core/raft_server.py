@@ -6,7 +6,8 @@ import msgspec
 
 from raft_zmq.core import inputs
 from raft_zmq.core.config import Config
-from raft_zmq.core.interface import Follower, RaftFactory, Role
+from raft_zmq.core.followers import Follower
+from raft_zmq.core.interface import RaftFactory, Role
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import (
     Acknowledged,

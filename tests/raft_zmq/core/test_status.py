@@ -3,7 +3,8 @@
 import pytest
 
 from raft_zmq.core import inputs
-from raft_zmq.core.interface import LAG_S, Follower, Role, Status
+from raft_zmq.core.followers import LAG_S, Follower
+from raft_zmq.core.interface import Role, Status
 from raft_zmq.core.messages import AppendEntries, AppendReply, MemoryLevel
 from tests.raft_zmq.core.raft_server import (
     ELECTION_TIMEOUT_S,

@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from raft_zmq.core.interface import Follower
+from raft_zmq.core.followers import Follower
 from raftlab.clusters.kubernetes.diagnosis.finding import CERTAIN, Finding
 from raftlab.verdict import printed_verdict
 from raftlab.verdict.check import check_run
