@@ -69,7 +69,7 @@ def _section(result: Result) -> str:
     if result.error:
         lines.append(f"This part failed with {result.error}.")
     elif result.comparisons:
-        lines += [Comparison.HEAD, "|---|---|---|---:|---:|---:|---:|", *(found.line for found in result.comparisons)]
+        lines += [Comparison.HEAD, "|---|---|---|---|", *(found.line for found in result.comparisons)]
     else:
         lines += ["| measurement | result |", "|---|---|"]
     for figure in result.figures:

@@ -53,7 +53,7 @@ class Cell(msgspec.Struct, kw_only=True):
 class Comparison(msgspec.Struct, kw_only=True, omit_defaults=True):
     """One line of the table of features."""
 
-    HEAD: ClassVar = "| feature | baseline | sizes | time | CPU time | larger: time | larger: CPU time |"
+    HEAD: ClassVar = "| feature | baseline | sizes | times |"
 
     what: str
     baseline: str
@@ -65,12 +65,11 @@ class Comparison(msgspec.Struct, kw_only=True, omit_defaults=True):
     @property
     def line(self) -> str:
         if self.absent or self.error:
-            return f"| {self.what} | {self.baseline} | not measured: {self.absent or self.error} | | | | |"
+            return f"| {self.what} | {self.baseline} | not measured: {self.absent or self.error} | |"
 
-        texts = [self.what, self.baseline, " and ".join(f"{cell.size:,}" for cell in self.cells) + f" {self.unit}"]
-        for cell in self.cells:
-            texts += [_time(cell.ours.wall_s, cell.ratio.wall_s), _time(cell.ours.cpu_s, cell.ratio.cpu_s)]
-        return "| " + " | ".join(texts) + " |" + " | |" * (2 - len(self.cells))
+        sizes = " and ".join(f"{cell.size:,}" for cell in self.cells)
+        times = ", ".join(_time(cell.ours.wall_s, cell.ratio.wall_s) for cell in self.cells)
+        return f"| {self.what} | {self.baseline} | {sizes} {self.unit} | {times} |"
 
 
 def _time(seconds: float, ratio: float) -> str:

@@ -5,11 +5,10 @@ import contextlib
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from importlib import import_module
-from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-from raft_zmq import RaftClient
+from raft_zmq import ConfigSource, RaftClient
 from raft_zmq.local.ports import HOST
 
 TIMEOUT_S = 60
@@ -40,8 +39,8 @@ class Blocking(contextlib.AbstractAsyncContextManager):
         self._wrapped = wrapped
 
     @classmethod
-    def client(cls, config_file: Path) -> Blocking:
-        return cls(RaftClient(config_file, timeout_s=TIMEOUT_S))
+    def client(cls, config: ConfigSource) -> Blocking:
+        return cls(RaftClient(config, timeout_s=TIMEOUT_S))
 
     async def __aexit__(self, *_: object) -> None:
         self._wrapped.close()
@@ -59,6 +58,14 @@ class Blocking(contextlib.AbstractAsyncContextManager):
     async def lock(self, name: bytes) -> AsyncIterator[object]:
         with self._wrapped.lock(name) as held:
             yield held
+
+    def follow(self, prefix: bytes) -> Blocking:
+        return Blocking(self._wrapped.follow(prefix))
+
+    @contextlib.asynccontextmanager
+    async def register(self, key: bytes, value: bytes) -> AsyncIterator[None]:
+        with self._wrapped.register(key, value):
+            yield
 
 
 class Aetcd(contextlib.AbstractAsyncContextManager):
@@ -128,6 +135,24 @@ class Aetcd(contextlib.AbstractAsyncContextManager):
         assert await lock.acquire(TIMEOUT_S)
         yield lock
         await lock.lease.revoke()  # which also deletes the other keys of the lease
+
+    @contextlib.asynccontextmanager
+    async def register(self, key: bytes, value: bytes) -> AsyncIterator[None]:
+        lease = await self._client.lease(TIMEOUT_S)
+        await self._client.put(key, value, lease=lease)
+        yield
+        await lease.revoke()
+
+    async def claim(self, name: bytes) -> object:
+        lock = self._client.lock(name)
+        assert await lock.acquire(TIMEOUT_S)
+        return SimpleNamespace(handle=lock)
+
+    async def renew(self, lock: Any) -> object:
+        return SimpleNamespace(held=bool(await lock.refresh()))
+
+    async def release(self, lock: Any) -> None:
+        await lock.lease.revoke()
 
     async def holder(self, name: bytes) -> bytes | None:
         return await self.get(name)

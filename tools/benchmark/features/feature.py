@@ -49,16 +49,16 @@ def timed(servers: Sequence[int] = ()) -> Iterator[Times]:
     if servers:  # followers may still be applying the preparation
         wait_until(lambda: _are_idle(servers), "idle servers")
 
-    times = Times(wall_s=-time.perf_counter(), cpu_s=-_client_cpu_s() - _cpu_s(servers))
+    times = Times(wall_s=-time.perf_counter(), cpu_s=-_client_cpu_s() - cpu_s(servers))
     yield times
     times.wall_s += time.perf_counter()
-    times.cpu_s += _client_cpu_s() + _cpu_s(servers)
+    times.cpu_s += _client_cpu_s() + cpu_s(servers)
 
 
 def _are_idle(servers: Sequence[int]) -> bool:
-    before_s = _cpu_s(servers)
+    before_s = cpu_s(servers)
     time.sleep(IDLE_S)
-    return _cpu_s(servers) - before_s < IDLE_CORES_MAX * IDLE_S
+    return cpu_s(servers) - before_s < IDLE_CORES_MAX * IDLE_S
 
 
 def _client_cpu_s() -> float:
@@ -66,6 +66,6 @@ def _client_cpu_s() -> float:
     return time.process_time() + children.ru_utime + children.ru_stime
 
 
-def _cpu_s(pids: Sequence[int]) -> float:
+def cpu_s(pids: Sequence[int]) -> float:
     """Read the clocks of clock_getcpuclockid(3), because /proc counts in steps of 10 ms."""
     return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)

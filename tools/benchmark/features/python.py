@@ -4,10 +4,12 @@ import itertools
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack
 from functools import partial
+from operator import attrgetter
 from random import Random
 
 import msgspec
 
+from raft_zmq import AsyncClient, ConfigSource
 from raft_zmq.wire import commands
 from tools.benchmark.features.clients import TIMEOUT_S, Blocking, Client, together
 from tools.benchmark.features.feature import Feature, Side, tenfold, timed
@@ -18,6 +20,8 @@ from tools.benchmark.tasks import mixed_write
 
 CALLS = 20  # by each thread or task
 CHANGES = 5  # for each watcher
+
+CLIENTS = {"RaftClient": Blocking.client, "AsyncClient": partial(AsyncClient, timeout_s=TIMEOUT_S)}
 
 Task = Callable[[Client, Store, int], Awaitable[Times]]
 Call = Callable[[Client, bytes, int], Awaitable[object]]  # with the caller's key, and the number of its earlier calls
@@ -53,10 +57,33 @@ async def _hold(client: Client, key: bytes, _: int) -> bool:
         return await client.holder(b"lock/" + key) is not None
 
 
-async def _register(client: Client, key: bytes, _: int) -> bytes:
+async def _put_while_held(client: Client, key: bytes, number: int) -> bytes:
+    if not number:  # a lock cannot take a persistent key
+        await client.delete(key)
     async with client.lock(b"lock/" + key) as lock:
         await client.put(key, VALUE, while_held=lock)
         return await client.get(key)
+
+
+async def _register(client: Client, key: bytes, number: int) -> bytes:
+    if not number:  # a lock cannot take a persistent key
+        await client.delete(key)
+    async with client.register(key, VALUE):
+        return await client.get(key)
+
+
+async def _claim(client: Client, key: bytes, _: int) -> bool:
+    lock = await client.claim(key)
+    renewed = await client.renew(lock.handle)
+    await client.release(lock.handle)
+    return renewed.held
+
+
+async def _grant(client: Client, key: bytes, _: int) -> bool:
+    lease = await client.grant(key)
+    listed = await client.leases(key)
+    await client.release(lease.lock.handle)
+    return key in listed
 
 
 def _transact(client: Client, key: bytes, number: int) -> Awaitable[bool]:
@@ -70,6 +97,7 @@ async def _read(client: Client, key: bytes, _: int) -> bool:
 _PUT = _calls(lambda client, key, _: client.put(key, VALUE), b"", VALUE)
 _GET = _calls(lambda client, key, _: client.get(key), VALUE, VALUE, VALUE)
 _CAS = _calls(lambda client, key, n: client.cas(key, b"%d" % n, b"%d" % (n + 1)), b"0", b"%d" % CALLS, result=True)
+_CLAIM = _calls(_claim, b"", b"", result=True)
 _EXECUTE = _calls(lambda client, key, _: client.execute(msgspec.msgpack.encode(commands.Put(key, VALUE))), b"", VALUE)
 
 
@@ -143,6 +171,18 @@ async def _replay(client: Client, store: Store, changes: int) -> Times:
     return times
 
 
+async def _follow(client: Client, store: Store, keys: int) -> Times:
+    """Get the first state, and the one after a change."""
+    await write(client, values := pairs(prefix := new_prefix(), keys))
+    with timed(store.pids) as times:
+        async with client.follow(prefix) as states:
+            await states.next(timeout_s=TIMEOUT_S)
+            await client.put(prefix, VALUE)
+            changed = await states.next(timeout_s=TIMEOUT_S)
+    assert changed == values | {prefix: VALUE}
+    return times
+
+
 async def _fan_out(client: Client, store: Store, watchers: int) -> Times:
     """The last watcher that waits for a change makes it."""
     key, arrivals = new_prefix(), itertools.count(1)
@@ -192,14 +232,16 @@ async def _take_turns(is_shared: bool, client: Client, store: Store, callers: in
     return times
 
 
-def _side(library: str, what: str, task: Task) -> Side:
+def _side(
+    library: str, what: str, task: Task, config: Callable[[Stores], ConfigSource] = attrgetter("cluster.config_file")
+) -> Side:
     def measure(stores: Stores, size: int) -> Times:
         store = stores.etcd if library == "aetcd" else stores.ours
 
         async def run() -> Times:
-            client = Blocking.client(stores.cluster.config_file) if library == "RaftClient" else store.connect()
+            client = store.connect() if library == "aetcd" else CLIENTS[library](config(stores))
             async with client:
-                await client.put(b"connected", b"")
+                await client.put(new_prefix(), b"")  # connects
                 return await task(client, store, size)
 
         return LOOP.run(run())
@@ -207,7 +249,14 @@ def _side(library: str, what: str, task: Task) -> Side:
     return Side(f"`{library}`: {what}" if what else library, measure)
 
 
-def _features(library: str, caller: str, callers: int, busy_callers: int, watchers: int) -> list[Feature]:
+def _with_prefixes(library: str) -> Side:
+    """Put as a client that is limited to prefixes."""
+    return _side(library, "put, limited to a prefix", _PUT, lambda stores: stores.limited_config)
+
+
+def _features(
+    library: str, caller: str, callers: int, busy_callers: int, watchers: int, waiters: Sequence[int]
+) -> list[Feature]:
     def beside(what: str, task: Task, sizes: Sequence[int] = (), unit: str = "", **baseline: Task) -> Feature:
         """The baseline is the same task with aetcd, unless a keyword names another task for our own library."""
         others = [_side(library, name.replace("_", " "), other) for name, other in baseline.items()]
@@ -219,6 +268,9 @@ def _features(library: str, caller: str, callers: int, busy_callers: int, watche
     return [
         beside("put", _PUT, tenfold(busy_callers)),
         beside("get", _GET, tenfold(busy_callers)),
+        Feature(
+            _with_prefixes(library), _side(library, "put", _PUT), tenfold(busy_callers), f"{caller}, {CALLS} calls each"
+        ),
         beside("put and delete", _calls(_put_and_delete, b"", None, result=True)),
         beside("cas", _CAS),
         beside("append", _calls(lambda client, key, _: client.append(key, b"x"), b"", b"x" * CALLS)),
@@ -235,19 +287,23 @@ def _features(library: str, caller: str, callers: int, busy_callers: int, watche
         beside("transact that expects a prefix", _expect_prefix, tenfold(100), "keys"),
         beside("delete_prefix", _delete_prefix, tenfold(2000), "keys"),
         beside("watch", _replay, tenfold(2000), "stored changes"),
+        beside("follow", _follow, tenfold(1000), "keys", get_prefix=partial(_read_many, "get_prefix")),
         beside("watch one key", _fan_out, tenfold(watchers), f"{caller}, {CHANGES} changes"),
         beside("watch distinct prefixes", _own_prefixes, tenfold(watchers), caller),
         beside("lock and holder", _calls(_hold, b"", b"", result=True)),
-        beside("put while a lock is held", _calls(_register, b"", None, VALUE)),
+        beside("put while a lock is held", _calls(_put_while_held, b"", None, VALUE)),
+        beside("register", _calls(_register, b"", None, VALUE)),
+        beside("claim, renew and release", _CLAIM),
+        beside("grant, leases and release", _calls(_grant, b"", b"", result=True), claim=_CLAIM),
         beside(
             "wait for one lock",
             partial(_take_turns, True),
-            tenfold(watchers // 5),
+            waiters,
             caller,
             as_many_turns_without_waiting=partial(_take_turns, False),
         ),
     ]
 
 
-BLOCKING = _features("RaftClient", "threads", callers=1, busy_callers=1, watchers=10)
-ASYNC = _features("AsyncClient", "tasks", callers=8, busy_callers=64, watchers=100)
+BLOCKING = _features("RaftClient", "threads", callers=1, busy_callers=1, watchers=10, waiters=(2, 20))
+ASYNC = _features("AsyncClient", "tasks", callers=8, busy_callers=64, watchers=100, waiters=(500, 5000))

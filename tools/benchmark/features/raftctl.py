@@ -2,12 +2,16 @@
 
 import json
 import re
+import shutil
 import subprocess
 import tempfile
 import threading
 from collections.abc import Callable, Sequence
 from functools import partial
 
+from raft_zmq import RaftClient
+from raft_zmq.local import cluster as local
+from raft_zmq.local.ports import HOST
 from tools.benchmark.features.clients import TIMEOUT_S, Client, together
 from tools.benchmark.features.feature import Feature, Side, require, tenfold, timed
 from tools.benchmark.features.stores import BATCH_KEYS, BINARY, LINES, SMALL, Kind, Store, Stores, new_prefix, pairs
@@ -41,7 +45,7 @@ class Tool:
 
 
 def _prints(pattern: bytes, tool: Tool, _: int) -> Times:
-    times, output = tool.run()
+    times, output = tool.run(NAME=new_prefix())
     assert re.search(pattern, output, re.DOTALL), output
     return times
 
@@ -172,6 +176,47 @@ def _backup(tool: Tool, keys: int) -> Times:
     return times
 
 
+def _restore(stores: Stores, keys: int) -> Times:
+    """Restore the backup that the baseline has just taken."""
+    folder, runs = FOLDER / "restored", []
+
+    def restore(_: object) -> None:
+        with timed() as times:
+            subprocess.run(
+                ["raftctl", f"--config={folder}/client.yaml", "restore", FILE], capture_output=True, check=True
+            )
+        runs.append(times)
+
+    shutil.rmtree(folder, ignore_errors=True)
+    try:
+        local.up(folder, stores.cluster.names, {}, restore=restore)
+        with RaftClient(folder / "client.yaml") as client:
+            assert len(client.scan(b"backup/")) == keys
+    finally:
+        local.down(folder)
+    return runs[0]
+
+
+def _transfer(stores: Stores, _: int) -> Times:
+    before = stores.cluster.leader()
+    times, _ = Tool(stores, "raftctl transfer").run()
+    assert stores.cluster.leader() != before
+    return times
+
+
+def _move_leader(stores: Stores, _: int) -> Times:
+    require("etcdctl")
+    etcd = stores.etcd_cluster
+    leader = etcd.leader()
+    target = (leader + 1) % len(etcd.ports)
+    target_id = f"{int(etcd.status(target)['header']['member_id']):x}"
+    with timed([process.pid for process in etcd.processes.values()]) as times:
+        command = ["etcdctl", f"--endpoints={HOST}:{etcd.ports[leader]}", "move-leader", target_id]
+        subprocess.run(command, capture_output=True, check=True)
+    assert etcd.leader() == target
+    return times
+
+
 def _beside(
     task: Callable[[Tool, int], Times], ours: str, baseline: str, sizes: Sequence[int] = (1,), unit: str = "call"
 ) -> Feature:
@@ -209,5 +254,14 @@ FEATURES = [
     _beside(_import, "import FILE", "etcdctl txn", tenfold(5000), "keys"),
     _beside(_lock, "lock NAME -- echo held", "etcdctl lock NAME echo held", tenfold(1), "processes"),
     _beside(_register, "lock NAME --put KEY VALUE -- true", "etcdctl lock NAME true"),
+    _beside(_register, "register KEY VALUE -- true", "etcdctl lock NAME true"),
+    _beside(partial(_prints, rb"\S{16}"), "locks claim NAME --ttl-s 60", "etcdctl lease grant 60"),
+    _beside(partial(_prints, rb"new-|[0-9a-f]{16}"), "locks", "etcdctl lease list"),
     _beside(_log, "log --limit COUNT", "raftctl scan PREFIX", tenfold(1000), "lines"),
+]
+
+# These need stores of their own: one with only the keys of the backup, and an etcd whose leader may change.
+OPERATIONS = [
+    Feature(Side("`raftctl restore FILE`", _restore), FEATURES[0].ours, tenfold(10_000), "keys"),
+    Feature(Side("`raftctl transfer`", _transfer), Side("`etcdctl move-leader ID`", _move_leader), (1,), "call"),
 ]

@@ -64,7 +64,7 @@ def _experiment(seconds: int) -> Path:
 
 
 @cache
-def _history(operations: int, keys: int, is_stale: bool) -> Path:
+def history_file(operations: int, keys: int, is_stale: bool) -> Path:
     """Sixteen clients put and get random keys, and one operation in 1,000 has no response."""
     history = recorded(seed=1, operations=operations, clients=16, keys=keys, unknown=0.001, ops="put get")
     if is_stale:
@@ -84,21 +84,24 @@ def _return_old_value(history: list[Operation]) -> None:
 
 
 def _verify(keys: int, is_stale: bool, _: Stores, operations: int) -> Times:
-    folder = _history(operations, keys, is_stale).parent
+    folder = history_file(operations, keys, is_stale).parent
     times = _run("raftlab", "verify", folder, prints="VERDICT")
-    checks = msgspec.json.decode((folder / "verdict.json").read_bytes())["checks"]
-    assert [check["status"] for check in checks if check["name"] == "Linearizability"] == [
-        "fail" if is_stale else "pass"
-    ]
+    assert linearizability(folder) == ("fail" if is_stale else "pass")
     return times
 
 
+def linearizability(folder: Path) -> str:
+    """Return the result of that check in the folder's verdict."""
+    checks = msgspec.json.decode((folder / "verdict.json").read_bytes())["checks"]
+    return next(check["status"] for check in checks if check["name"] == "Linearizability")
+
+
 def _porcupine(is_stale: bool, _: Stores, operations: int) -> Times:
-    return _run(_built_porcupine(), _history(operations, 100, is_stale), prints="false" if is_stale else "true")
+    return _run(built_porcupine(), history_file(operations, 100, is_stale), prints="false" if is_stale else "true")
 
 
 @cache
-def _built_porcupine() -> Path:
+def built_porcupine() -> Path:
     require("go")
     program = _work() / "porcupine"
     subprocess.run(["go", "build", "-o", program, "."], cwd=Path(__file__).parents[1] / "porcupine", check=True)
@@ -126,6 +129,27 @@ def _grade(language: str, suffix: str) -> Side:
         return _run(sys.executable, "-ISc", WITH_ORPHANS, *command, prints=result)
 
     return Side(f"`raftlab grade`, {language}", measure)
+
+
+def _on_solution(command: str, prints: str) -> Side:
+    return Side(f"`raftlab {command} FILE`", lambda *_: _run("raftlab", command, _solution(".py"), prints=prints))
+
+
+def _grade_class(_: Stores, students: int) -> Times:
+    folder, table = _work() / f"class-{students}", _work() / "grades.csv"
+    folder.mkdir(exist_ok=True)
+    for number in range(students):
+        (folder / f"student{number}.py").write_text(f"{_solution('.py').read_text()}\nSTUDENT = {number}\n")
+    table.unlink(missing_ok=True)
+    times = _run("raftlab", "grade", folder, "--lesson", 1, "--table", table, prints=table.name)
+    assert len(table.read_text().splitlines()) == 1 + students
+    return times
+
+
+def _grade_one_by_one(_: Stores, students: int) -> Times:
+    """Time one student, and multiply."""
+    times = _run("raftlab", "grade", _solution(".py"), "--lesson", 1, prints="passed")
+    return Times(times.wall_s * students, times.cpu_s * students)
 
 
 EXPERIMENT = "experiment run leader-killed --seed 1 --duration Ns"
@@ -166,4 +190,12 @@ FEATURES = [
     Feature(_PYTHON, _VERSION, _SCENARIOS, "scenarios"),
     Feature(_grade("Java", ".java"), _PYTHON, _SCENARIOS, "scenarios"),
     Feature(_grade("TypeScript", ".ts"), _PYTHON, _SCENARIOS, "scenarios"),
+    Feature(
+        Side("`raftlab grade --table`, lesson 1", _grade_class),
+        Side("one student's time for each", _grade_one_by_one),
+        tenfold(3),
+        "students",
+    ),
+    Feature(_on_solution("safety", "passed"), _on_solution("grade", "passed"), (1,), "call"),
+    Feature(_command("safety", "passed"), _VERSION, (1,), "call"),
 ]

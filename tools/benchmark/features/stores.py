@@ -9,10 +9,14 @@ from importlib.util import find_spec
 from random import Random
 from typing import Any, NamedTuple
 
-from raft_zmq import AsyncClient
+import msgspec
+
+from raft_zmq import AsyncClient, ClientConfig
+from raft_zmq.client.config import load
+from raft_zmq.keys.key_folder import load_client_keys
 from raft_zmq.local.ports import HOST
 from tools.benchmark.cluster import Cluster
-from tools.benchmark.etcd import running_etcd
+from tools.benchmark.etcd import Etcd, running_etcd
 from tools.benchmark.features.clients import TIMEOUT_S, Aetcd, Client
 from tools.benchmark.features.feature import NotInstalledError, require
 from tools.benchmark.plan import Plan
@@ -92,12 +96,20 @@ class Stores(ExitStack):
     def close(self) -> None:
         """Stop the stores. The next use starts new ones."""
         super().close()
-        for name in ("cluster", "ours", "etcd"):
+        for name in ("cluster", "limited_config", "ours", "etcd_cluster", "etcd"):
             vars(self).pop(name, None)
 
     @cached_property
     def cluster(self) -> Cluster:
         return self.enter_context(self._plan.cluster())
+
+    @cached_property
+    def limited_config(self) -> ClientConfig:
+        """The configuration of a client that may use only the keys of `new_prefix`."""
+        keys = self.cluster.directory / "keys"
+        with (keys / "clients.yaml").open("a") as clients:
+            clients.write("\nlimited: {role: read-write, prefixes: [new-]}\n")
+        return msgspec.structs.replace(load(self.cluster.config_file), keys=load_client_keys(keys, "limited"))
 
     @cached_property
     def ours(self) -> Store:
@@ -110,12 +122,16 @@ class Stores(ExitStack):
         )
 
     @cached_property
-    def etcd(self) -> Store:
+    def etcd_cluster(self) -> Etcd:
         require("etcd")
+        return self.enter_context(running_etcd())
+
+    @cached_property
+    def etcd(self) -> Store:
         if not find_spec("aetcd"):
             raise NotInstalledError("aetcd is not installed; `make bench` installs it")
 
-        etcd = self.enter_context(running_etcd())
+        etcd = self.etcd_cluster
         leader, self.etcd_version = etcd.leader(), etcd.version
         return Store(
             lambda: Aetcd(etcd.ports[leader]),

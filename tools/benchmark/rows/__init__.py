@@ -5,8 +5,10 @@ from types import ModuleType
 from tools.benchmark.rows import (
     alerts,
     backup,
+    checker,
     compare,
     disks,
+    distance,
     failover,
     features,
     gateway,
@@ -23,8 +25,10 @@ from tools.benchmark.rows import (
 
 ROWS: dict[str, ModuleType] = {
     "compare": compare,
+    "distance": distance,
     "gateway": gateway,
     "features": features,
+    "checker": checker,
     "watchers": watchers,
     "watch_delay": watch_delay,
     "failover": failover,

@@ -17,7 +17,7 @@ from tools.benchmark.load import bench_command
 from tools.benchmark.pairs import measure_cells, throughput
 from tools.benchmark.plan import Plan, run_json
 
-AT_LEAST = {("write", True): 0.9, ("write", False): 1.5, ("read", False): 1.0}  # by operation, and for a lone client
+AT_LEAST = {"write": {1: 1.25, 16: 2.25, 64: 2.5, 256: 2.5}, "read": {1: 1.0, 16: 1.5, 64: 1.5, 256: 2.0}}  # by clients
 
 
 def measure(plan: Plan) -> Measured:
@@ -31,7 +31,7 @@ def measure(plan: Plan) -> Measured:
 
         cells = measure_cells(ours, etcd.load if etcd else None, plan.choose(3, 1), plan.choose(1.5, 1.0))
     return Measured(
-        figures=[throughput(cell, "client", AT_LEAST.get((cell["op"], cell["clients"] == 1))) for cell in cells],
+        figures=[throughput(cell, "client", AT_LEAST[cell["op"]][cell["clients"]]) for cell in cells],
         raw={"compare": {"cells": cells, "etcd": etcd.version}} if etcd else {"alone": cells},
         etcd=etcd.version if etcd else "",
         doubts=[f"no comparison, because {reason}" for reason in absent],

@@ -1,10 +1,10 @@
 """Every feature through each interface.
 
-Each feature runs at a usual size and at ten times that, in turns with its baseline, and its result is checked. A cell
-has our median time and, in parentheses, the median of ours ÷ baseline, so less than 1 is faster. CPU time includes the
-three servers, and a command's time includes its start. Small values have 100 bytes; multi-line and binary ones, 10 kB.
-aetcd has as many tasks as `RaftClient` has threads. etcd has no append or increment, so it reads and then swaps.
-Mixed writes are 60% puts of 256 bytes, 15% deletes, 15% increments and 10% transactions; one in 1,000 has 256 KiB.
+Each feature runs at a usual size and at ten times that, in turns with its baseline, and its result is checked. For each
+size, it has our median time and, in parentheses, the median of ours ÷ baseline, so less than 1 is faster. results.json
+also has CPU times. A command's time includes its start. Small values have 100 bytes; multi-line and binary ones, 10 kB.
+aetcd has as many tasks as `RaftClient` has threads. etcd has no append or increment, so it reads and then swaps. Mixed
+writes are 60% puts of 256 bytes, 15% deletes, 15% increments and 10% transactions; one in 1,000 has 256 KiB.
 """
 
 import itertools
@@ -24,7 +24,7 @@ CELL_S = 1.0  # no further pair starts after this time
 
 def measure(plan: Plan) -> Measured:
     measured = Measured(figures=[], raw={})
-    for features in (raftctl.FEATURES, python.BLOCKING, python.ASYNC, raftlab.FEATURES):
+    for features in (raftctl.FEATURES, raftctl.OPERATIONS, python.BLOCKING, python.ASYNC, raftlab.FEATURES):
         with Stores(plan) as stores:
             for feature in features:
                 if plan.match in feature.ours.name:
