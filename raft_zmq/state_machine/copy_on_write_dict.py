@@ -37,7 +37,7 @@ class CopyOnWriteDict:
         The parts are scattered in memory. In short passes, the processor can wait for several of them at a time.
         """
         parts = [self._parts[checksum & _MASK] for checksum in map(crc32, keys)]
-        return list(map(getitem, parts, keys))
+        return list(map(getitem, parts, keys, strict=True))
 
     def frozen(self) -> Iterator[tuple[bytes, bytes]]:
         """Return the current pairs, unaffected by later writes. Another thread may read them."""

@@ -18,8 +18,8 @@ from typing import NamedTuple
 import msgspec
 
 from raft_zmq import events
-from raft_zmq.core.inputs import Received
 from raft_zmq.core.followers import LAG_S
+from raft_zmq.core.inputs import Received
 from raft_zmq.core.messages import AppendEntries, InstallSnapshot
 from raft_zmq.node.time_budget import TIME_SHARE
 from raftlab.simulation.core.simulation import Steps, TooSlowError

@@ -334,6 +334,30 @@ def test_tasks_that_read_one_watch_share_its_request(cluster):
     assert sorted(reader.wait().value for reader in readers) == [b"1", b"2"]
 
 
+def test_threads_that_watch_share_their_connections(cluster):
+    program = Blocking(cluster)
+    closed, *watches = [program.watch() for _ in range(5)]
+    sockets = len(program.host.sockets.sockets)
+    closed_reader, *readers = [program.start(watch.next) for watch in (closed, *watches)]
+    cluster.run_for(PROMPT_S)
+    assert len(program.host.sockets.sockets) == sockets
+
+    program.call(closed.close)
+    cluster.put(b"key", b"1")
+
+    assert isinstance(closed_reader.wait(), ENDED)
+    assert [reader.wait().value for reader in readers] == [b"1"] * 4
+
+
+def test_waiter_writes_only_when_its_claim_needs_a_renewal(cluster, program):
+    holder, waiter = program.claim(ttl_s=100), program.claim(ttl_s=100)
+    cluster.run_for(25)
+    assert cluster["n1"].node.parts.measures.counters.proposals == 2
+
+    holder.leave = True
+    cluster.run_until(lambda: waiter.lock, "the waiter's turn", PROMPT_S)
+
+
 def test_closing_a_watch_ends_its_iteration(program):
     watch = program.watch()
     reader = program.start(watch.next)
