@@ -8,16 +8,12 @@ import os
 from collections import deque
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager
-from typing import TYPE_CHECKING
 
 from raft_zmq.client.lock import Lock
 from raft_zmq.client.steps import CLOSED
 from raft_zmq.client.store import Store
 from raft_zmq.errors import NotDoneError
 from raft_zmq.host import Host
-
-if TYPE_CHECKING:
-    from raft_zmq.client.polls import PollThread
 
 Borrow = Callable[[], AbstractContextManager[Store]]
 
@@ -29,7 +25,7 @@ class Scope:
         self.host = host
         self.closed = False
         self.unreleased: deque[Lock] = deque()  # because of an outage
-        self.poll_thread: PollThread | None = None
+        self.poll_thread: Job | None = None  # see polls.py
 
     def check_open(self) -> None:
         if self.closed:

@@ -130,7 +130,7 @@ class PollThread(Job):
 def start_poll[T](scope: Scope, borrow: Borrow, timeout_s: float, steps_on: Callable[[Store], Steps[T]]) -> Poll[T]:
     """Run the steps in the scope's thread, which starts if necessary."""
     thread = scope.poll_thread
-    if thread is None or thread.has_ended or thread.is_inherited:
+    if not isinstance(thread, PollThread) or thread.has_ended or thread.is_inherited:
         thread = PollThread(scope, borrow, timeout_s)
         thread.start()
     poll = Poll(thread, steps_on)

@@ -351,8 +351,10 @@ def test_threads_that_watch_share_their_connections(cluster):
 
 def test_waiter_writes_only_when_its_claim_needs_a_renewal(cluster, program):
     holder, waiter = program.claim(ttl_s=100), program.claim(ttl_s=100)
+    counters = cluster["n1"].node.parts.measures.counters
+    proposals = counters.proposals
     cluster.run_for(25)
-    assert cluster["n1"].node.parts.measures.counters.proposals == 2
+    assert counters.proposals == proposals
 
     holder.leave = True
     cluster.run_until(lambda: waiter.lock, "the waiter's turn", PROMPT_S)

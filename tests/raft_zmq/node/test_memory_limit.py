@@ -250,7 +250,7 @@ class Unrestorable(StructMachine):
     values: list = []  # noqa: RUF012
 
     def apply(self, operation):
-        self.values.append((operation,))
+        self.values.append((len(operation),))  # only the log is large, because a snapshot needs copies of the state
         return b""
 
 
@@ -260,7 +260,7 @@ def fill_log(write):
 
 
 def test_failing_snapshots_end_writes_early_and_after_a_restart(simulate):
-    cluster = simulate(machine=Unrestorable, memory_limit_bytes=LIMIT_BYTES, **SIZES)
+    cluster = simulate(machine=Unrestorable, memory_limit_bytes=LIMIT_BYTES, **SIZES | {"snapshot_log_bytes": MIB})
     client = cluster.client()
     fill_log(lambda: client.execute(VALUE))
     cluster.kill(*cluster.nodes)

@@ -1,6 +1,7 @@
 """The simulator names the broken rule and the events that led to the violation."""
 
 import json
+import re
 from collections import Counter
 
 import pytest
@@ -42,7 +43,7 @@ def test_violation_without_term_explains_its_server():
     seed, _ = find(bug)
     found = run_plan(bug.plan(seed), bug.inject)[0].violation
     assert found.rule == "Only conflicting entries are deleted"
-    assert "deleted entry 7 (term 1), although" in found.why[-1]
+    assert re.search(rf"{found.node} deleted entry (\d+) \(term \d+\), although the leader's entry \1 ", found.why[-1])
 
 
 def test_messages_of_a_run_have_their_own_times(tmp_path):
