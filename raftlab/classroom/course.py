@@ -177,16 +177,24 @@ def _write(file: Path, text: str) -> None:
     show_default=False,
     help="Column to write the feedback to (default: the LMS's feedback column).",
 )
+@click.option(
+    "--maximum",
+    type=click.FloatRange(min=0, min_open=True),
+    metavar="GRADE",
+    help="Maximum grade of the assignment in your LMS (default: the one given in FILE).",
+)
 @click.option("--replace", is_flag=True, help="Overwrite the grades and feedback that you have changed in FILE.")
 @encoding_option
-def grades(marks: Path, file: Path, column: str, feedback: str, replace: bool, encoding: str) -> None:
+def grades(
+    marks: Path, file: Path, column: str, feedback: str, maximum: float | None, replace: bool, encoding: str
+) -> None:
     """Copy the grades in MARKS to COLUMN of the gradebook FILE.
 
     MARKS is the table written by `raftlab grade --table`, including your corrections. FILE is the gradebook exported
     from Moodle, Canvas or Blackboard. The result is written to a new file next to it, ready for import, with the grades
-    scaled to the maximum given in FILE. Cells that differ from what this command last wrote are kept.
+    scaled to the assignment's maximum. Cells that differ from what this command last wrote are kept.
     """
-    filled, remarks = fill(marks, file, column, feedback, encoding, replace=replace)
+    filled, remarks = fill(marks, file, column, feedback, encoding, maximum=maximum, replace=replace)
     for remark in remarks:
         say(remark)
     say(f"Wrote {filled}. Import it into your LMS.")

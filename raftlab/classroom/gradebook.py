@@ -31,12 +31,19 @@ Column = list[tuple[str, list[Row]]]  # each cell, with our rows for that studen
 
 
 def fill(
-    marks: Path, grades: Path, column: str, feedback: str = "", encoding: str = "", *, replace: bool = False
+    marks: Path,
+    grades: Path,
+    column: str,
+    feedback: str = "",
+    encoding: str = "",
+    *,
+    maximum: float | None = None,
+    replace: bool = False,
 ) -> tuple[Path, list[str]]:
     """Write a copy of `grades` with this column filled in. Return its path and any notes. Raises SettingsError.
 
-    `feedback` names the feedback column, in case the LMS's own column is not recognized. The teacher's changes are
-    kept, unless `replace` is set.
+    `feedback` names the feedback column, in case the LMS's own column is not recognized. `maximum` overrides the one in
+    `grades`. The teacher's changes are kept, unless `replace` is set.
     """
     submitted = MarkTable(marks, mark_table.columns(ALL_LESSONS), encoding, calculated=True).rows
     if not any(row[NAME] or row[POINTS] for row in submitted) or not grades.exists():
@@ -50,6 +57,12 @@ def fill(
     students, are_groups = _students(submitted, sheet.people, sheet.target)
     if not students:
         raise SettingsError(f"{grades} lists none of the students in {marks}. {_why_unmatched(rows, sheet.people)}")
+    maximum = maximum or sheet.maximum
+    if not maximum and any(number(row[POSSIBLE]) for row in rows):
+        raise SettingsError(
+            f'Cannot scale the grades: found no maximum for the column "{sheet.header[sheet.target]}" in {grades}. '
+            "Look up the assignment's maximum grade in your LMS, and pass it with --maximum."
+        )
     filling = _Filling(sheet, marks, [cell for cell, _ in students], replace=replace)
 
     times = Counter(cell for cell, _ in students)
@@ -67,7 +80,7 @@ def fill(
                 "If it is a formula, open and save the table in a spreadsheet program."
             )
         else:
-            grade, notes = _scaled(found[0], sheet.maximum)
+            grade, notes = _scaled(found[0], maximum)
             remarks += notes
             filling.copy(grade, found[0][FEEDBACK], person, cell)
 
@@ -104,11 +117,6 @@ def _scaled(row: Row, maximum: float | None) -> tuple[str, list[str]]:
     if possible and maximum and possible != maximum:
         mark *= maximum / possible
         remarks.append(f"Grades out of {possible:g} were scaled to the gradebook's maximum of {maximum:g}.")
-    if possible and not maximum:
-        remarks.append(
-            f"Grades out of {possible:g} were not scaled, because the gradebook gives no maximum for this column "
-            '(in Canvas, a number in the row "Points Possible"). If it has another maximum, export it again.'
-        )
     if maximum and rounded(mark) > maximum:
         remarks.append(f"{row[NAME]} gets {rounded(mark)}, which exceeds the maximum. The LMS may reject it.")
     return str(rounded(mark)), remarks  # platforms accept a decimal point in every locale

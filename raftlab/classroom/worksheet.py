@@ -6,12 +6,14 @@ from pathlib import Path
 
 from raft_zmq.errors import SettingsError
 from raftlab.classroom.mark_table import number, plain
-from raftlab.classroom.spreadsheet import ExcelSheet, read_sheet, write
+from raftlab.classroom.spreadsheet import Cells, ExcelSheet, read_sheet, write
 
 # Feedback headers in Moodle and Blackboard. Canvas has none, and its assignments can have any name.
 FEEDBACK = re.compile(r"feedback comments|comentarios de retroalimentación|feedback to (learner|user|student)")
 MOODLE_MAXIMUM = re.compile(r"maximum grade|calificación máxima")
-MOODLE_PARTICIPANT = re.compile(r"\D+ \d+")
+# "Participant 48213" or "Teilnehmer/in48213": whether a space follows the word is up to the language pack.
+MOODLE_PARTICIPANT = re.compile(r"(?P<word>\D{3,})\d+")
+MOODLE_GRADE = re.compile(r"\d+[.,]\d+")
 BLACKBOARD_MAXIMUM = re.compile(r"\[[^\]\d]*:[^\]\d]*([\d.,]+)([^\]]*)\]")  # Raft [Total Pts: 83 Score] |12345
 BLACKBOARD_POINTS = ("", "score", "points", "puntuación", "puntos")  # the units that we can fill in
 THOUSANDS = re.compile(r"[.,](?=\d{3}\b)")
@@ -76,16 +78,25 @@ class Worksheet:
         for row in people:
             if plain(row[0]) == CANVAS_MAXIMUM or CANVAS_TOTAL in map(plain, row):
                 return number(row[self.target])
-        # Moodle repeats it in every row. In other languages, we know only that it is in the next column.
+        maxima = set(map(number, self._moodle_maxima(people)))
+        return maxima.pop() if len(maxima) == 1 else None
+
+    def _moodle_maxima(self, people: Cells) -> list[str]:
+        """The cells in which Moodle repeats the maximum for each participant."""
         named = next((place for place, name in enumerate(self.header) if MOODLE_MAXIMUM.fullmatch(plain(name))), None)
         if named is not None:
-            maxima = {number(row[named]) for row in people if MOODLE_PARTICIPANT.fullmatch(row[0].strip())}
-            maxima = (maxima or {number(row[named]) for row in people}) - {None}
-        elif all(MOODLE_PARTICIPANT.fullmatch(row[0].strip()) for row in people):
-            maxima = {number(row[self.target + 1]) for row in people if self.target + 1 < len(row)}
-        else:
-            return None
-        return maxima.pop() if len(maxima) == 1 else None
+            participants = [row for row in people if MOODLE_PARTICIPANT.fullmatch(row[0].strip())]
+            return [row[named] for row in participants or people if number(row[named]) is not None]
+
+        # In other languages, we know only that it is in the next column, so the sheet must be just as Moodle writes it.
+        cells = [row[self.target + 1] for row in people if self.target + 1 < len(row)]
+        return cells if _are_participants(people) and all(map(MOODLE_GRADE.fullmatch, cells)) else []
+
+
+def _are_participants(people: Cells) -> bool:
+    """Whether each row starts with the same word and a number."""
+    matches = [MOODLE_PARTICIPANT.fullmatch(row[0].strip()) for row in people]
+    return all(matches) and len({found["word"] for found in matches if found}) == 1
 
 
 def _resembles_header(row: Sequence[str], column: str) -> tuple[bool, int]:

@@ -230,7 +230,7 @@ def test_two_lessons_from_moodle_and_back():
     write(NAME, "lessons: 1-2\nweights: {1: 4, 2: 6}\nlanguage: es\n")
     work = {"Ana": SOURCES["elections in milliseconds"], "Ben": EMPTY, "Cem": "def on_message(): ("}
     header = "Identificador,Nombre completo,Calificación,Calificación máxima,Comentarios de retroalimentación\n"
-    write("Notas.csv", header + "".join(f'Participante {n},{name},,"10,00",\n' for n, name in enumerate(work, 1)))
+    write("Notas.csv", header + "".join(f'Participante{n},{name},,"10,00",\n' for n, name in enumerate(work, 1)))
     with zipfile.ZipFile("moodle.zip", "w") as export:
         for number, (name, text) in enumerate(work.items(), 1):
             export.writestr(f"{name}_{number}_assignsubmission_file/my_raft.py", text)

@@ -19,6 +19,11 @@ MOODLE = """Identifier,"Full name",Status,Grade,"Maximum Grade"
 "Participant 213","Ben Li",Submitted,,83.00
 "Participant 48215","Cem Ak","No submission",,83.00
 """
+# Moodle appends the number to the string `hiddenuser` of its language pack, which ends in a space in English.
+GERMAN_MOODLE = """ID,"Vollständiger Name",Status,Bewertung,Bestwertung
+Teilnehmer/in48213,"Ana García","Zur Bewertung abgegeben",,"10,00"
+Teilnehmer/in213,"Ben Li","Zur Bewertung abgegeben",,"10,00"
+"""
 GROUPS = """Identifier,"Full name",Status,Group,Grade
 "Participant 7",Ana,Submitted,R&D_2,
 "Participant 8",Ben,Submitted,Team A,
@@ -36,10 +41,11 @@ BLACKBOARD = """"Last Name","First Name","Username","Raft [Total Pts: 83 Score] 
 """
 
 
-def copied(folder, marks, file, column):
+def copied(folder, marks, file, column, *options):
     (folder / "marks.csv").write_text(MARKS + marks, encoding="utf-8")
     (folder / "Grades.csv").write_text(file, encoding="utf-8")
-    done = CliRunner().invoke(course, ["grades", str(folder / "marks.csv"), str(folder / "Grades.csv"), column])
+    command = ["grades", str(folder / "marks.csv"), str(folder / "Grades.csv"), column, *options]
+    done = CliRunner().invoke(course, command)
     if done.exception:
         raise done.exception
     assert (folder / "Grades.csv").read_text(encoding="utf-8-sig") == file
@@ -50,7 +56,7 @@ def copied(folder, marks, file, column):
 def test_encoding_applies_only_to_the_table_that_is_not_utf_8(of_marks, of_gradebook, tmp_path):
     (tmp_path / "marks.csv").write_text(f"{MARKS}Łucja,80,83,x,\n", encoding=of_marks)
     (tmp_path / "Grades.csv").write_text("Name,Grade\nŁucja,\n", encoding=of_gradebook)
-    command = ["grades", str(tmp_path / "marks.csv"), str(tmp_path / "Grades.csv"), "Grade"]
+    command = ["grades", str(tmp_path / "marks.csv"), str(tmp_path / "Grades.csv"), "Grade", "--maximum=83"]
 
     assert "--encoding" in str(CliRunner().invoke(course, command).exception)
     assert "found 'excel'" in CliRunner().invoke(course, [*command, "--encoding", "excel"]).output
@@ -110,7 +116,7 @@ def test_encoding_applies_only_to_the_table_that_is_not_utf_8(of_marks, of_grade
     ],
 )
 def test_points_get_into_the_file_of_a_platform(marks, file, column, rows, tmp_path):
-    lines, _ = copied(tmp_path, marks, file, column)
+    lines, _ = copied(tmp_path, marks, file, column, "--maximum=83")
     assert [line.endswith(row) for line, row in zip(lines[1:], rows, strict=True)] == [True] * len(rows), lines
 
 
@@ -121,7 +127,7 @@ def test_id_that_a_spreadsheet_has_changed_is_named(ours, theirs, tmp_path):
 
 
 def test_points_with_decimals_are_not_taken_for_ids(tmp_path):
-    lines, _ = copied(tmp_path, "ana-g,80,83,x,55\n", "Quiz,ID,Raft\n3.00,55,\n55.00,56,\n", "Raft")
+    lines, _ = copied(tmp_path, "ana-g,80,83,x,55\n", "Quiz,ID,Raft\n3.00,55,\n55.00,56,\n", "Raft", "--maximum=83")
     assert lines[1:] == ["3.00,55,80", "55.00,56,"]
 
 
@@ -196,12 +202,13 @@ def test_unusable_request_changes_nothing(marks, column, problem, tmp_path):
     ("file", "column", "line"),
     [
         (MOODLE.replace("83.00", '"10,00"'), "Grade", ',8.31,"10,00"'),
-        (MOODLE.replace("83.00", "10").replace("Maximum Grade", "Bestwertung"), "Grade", ",8.31,10"),
+        (GERMAN_MOODLE, "Bewertung", ',8.31,"10,00"'),
+        (GERMAN_MOODLE.replace("Teilnehmer/in", "Participant"), "Bewertung", ',8.31,"10,00"'),
         (CANVAS.replace(",83,", ",10.00,"), "Raft", ",56,8.31,90"),
         (BLACKBOARD.replace("83", "10"), "Raft", ",0042,8.31"),
         ("Maximum Grade,Identifier,Grade\n10,48213,\n,Average,\n", "Grade", ",48213,8.31"),
     ],
-    ids=["Moodle", "Moodle in another language", "Canvas", "Blackboard", "Moodle, rearranged"],
+    ids=["Moodle", "German Moodle", "French participants", "Canvas", "Blackboard", "Moodle, rearranged"],
 )
 def test_mark_is_converted_to_the_maximum_of_the_platform(file, column, line, tmp_path):
     lines, output = copied(tmp_path, 'Ana,69,83,x,"48213, 55, 0042"\n', file, column)
@@ -232,23 +239,38 @@ def test_feedback_follows_the_comment_of_the_teacher(header, option, tmp_path):
     assert ("only in" in fill(marks, grades, "Grade")[1][-1]) == bool(option)
 
 
+def with_maxima(row):
+    return CANVAS.replace("Points Possible,,,,,60,83,(read only)", row)
+
+
+@pytest.mark.parametrize("label", ["Puntos posibles", ""])
+def test_row_of_maxima_is_found_under_another_label(label, tmp_path):
+    lines, _ = copied(tmp_path, "garciaana,83,83,x,55\n", with_maxima(f"{label},,,,,60,10,(read only)"), "Raft")
+
+    assert lines[-2].endswith(",56,10,90")
+
+
 @pytest.mark.parametrize(
-    ("row", "grade", "said"),
+    "file",
     [
-        ("Puntos posibles,,,,,60,10,(read only)", "10", "were scaled"),
-        (",,,,,60,10,(read only)", "10", "were scaled"),
-        ("Points Possible,,,,,60,10 pts,(read only)", "83", "were not scaled"),
-        ("Average,,,,,60,10,", "83", "were not scaled"),
-        ("", "83", "were not scaled"),
+        with_maxima("Points Possible,,,,,60,10 pts,(read only)"),
+        with_maxima("Points Possible,,,,,60,0,(read only)"),
+        with_maxima("Average,,,,,60,10,"),
+        with_maxima(""),
+        "ID,Raft,Skala\nTeilnehmer/in55,,bestanden\n",
+        "ID,Raft,Quiz\ns55,,5.00\n",
+        "ID,Raft,Year\nstudent55,,2\n",
+        "ID,Raft,Quiz\ngarcia55,,5.00\nruiz56,,5.00\n",
     ],
+    ids=["unit", "zero", "average", "no row", "custom scale", "short IDs", "not a grade", "user names"],
 )
-def test_edited_row_of_maxima_is_used_or_reported(row, grade, said, tmp_path):
-    sheet = CANVAS.replace("Points Possible,,,,,60,83,(read only)", row)
+def test_nothing_is_written_until_the_maximum_is_known(file, tmp_path):
+    with pytest.raises(SettingsError, match="--maximum"):
+        copied(tmp_path, "Ana,83,83,x,55\n", file, "Raft")
+    assert len(list(tmp_path.iterdir())) == 2
 
-    lines, output = copied(tmp_path, "garciaana,83,83,x,55\nliben,0,83,x,56\n", sheet, "Raft")
-
-    assert lines[-2].endswith(f",56,{grade},90")
-    assert said in output
+    lines, _ = copied(tmp_path, "Ana,83,83,x,55\n", file, "Raft", "--maximum=20")
+    assert sum(",20," in line for line in lines) == 1
 
 
 class Moodle:
@@ -319,7 +341,7 @@ def test_column_is_matched_by_its_whole_name(other, tmp_path):
     with pytest.raises(SettingsError, match="found 0"):
         copied(tmp_path, "Ana,7,83,x,55\n", f"ID,{other}\n55,\n", "Lab 1")
 
-    lines, output = copied(tmp_path, "Ana,7,83,x,55\n", f"ID,{other},Lab 1 (13)\n55,,\n", "Lab 1")
+    lines, output = copied(tmp_path, "Ana,7,83,x,55\n", f"ID,{other},Lab 1 (13)\n55,,\n", "Lab 1", "--maximum=83")
     assert (lines[1], 'the column "Lab 1 (13)"' in output) == ("55,,7", True)
 
 
