@@ -23,10 +23,12 @@ from raftlab.learning.runtime.sources import sources_of
 SOURCES = (".py", *LANGUAGES)
 NESTED_MAX = 3  # depth of nested archives
 TEST = re.compile(r"(^|/)(tests?/|test_)")  # tests may contain a copy of the class
-NOT_OWN = {"examples", "artifacts", "gradescope"}  # our solution, old builds and course scripts
+NOT_OWN = {"examples", "artifacts", "target", "gradescope"}  # our solution, builds and course scripts
 HAS_RAFT = re.compile(rb"^[ \t]+(async[ \t]+)?def[ \t]+on_message\b", re.MULTILINE)
 HAS_SERVICE = re.compile(rb"^[ \t]+def[ \t]+apply\b", re.MULTILINE)
 SENDS = re.compile(rb"\.send\b")  # an abandoned start in Python does not
+# In any other language, a Raft reads events and reports its commit index. The Main.java of an IDE does neither.
+USES_PROTOCOL = re.compile(rb"\b([Ss]tdin|System\.in|commit_index)\b")
 NOTEBOOK_COMMAND = re.compile(r"^([ \t]*)(%%?[a-z].*|!(?!=).*)$", re.MULTILINE)  # such as !pip install
 OTHER_LANGUAGE = re.compile(r"\s*%%(?!time|capture)")  # for example, a shell script cell
 WRITES_FILE = re.compile(r"\s*%%(write)?file +(?P<appends>(-a|--append) +)?(.*/)?(?P<name>\w[\w.-]*) *\n")
@@ -148,11 +150,13 @@ def find_raft(submission: Path) -> Path:
     files = _own_files(submission)
     scripts = [path for path in files if path.suffix.lower() == ".py"]
     rafts = [path for path in scripts if HAS_RAFT.search(path.read_bytes())]
+    sources = [path for path in files if path.suffix.lower() in LANGUAGES]
     kinds = _templates_last(
         [path for path in rafts if SENDS.search(path.read_bytes())],
         [path for path in files if defines_make(path)],  # the course's repository also has programs
-        [path for path in files if path.suffix.lower() in LANGUAGES and _is_main(path)],
-        [path for path in files if path.suffix.lower() in LANGUAGES],
+        [path for path in sources if _is_main(path) and _uses_protocol(path)],
+        [path for path in sources if _is_main(path)],
+        sources,
         [path for path in files if is_program_file(path)],  # after the source that it was built from
         rafts,
     )
@@ -165,9 +169,12 @@ def guess_in(submission: Path, chosen: Path) -> str:
     if not submission.is_dir():
         return ""
     _, imported = sources_of(chosen)
+    files = _own_files(submission)
+    if [path for path in files if _uses_protocol(path)] == [chosen]:  # no other program has a Raft to start
+        files = [path for path in files if path.suffix.lower() not in LANGUAGES or defines_make(path)]
     rivals = [
         path.relative_to(submission).as_posix()
-        for path in _own_files(submission)
+        for path in files
         if _could_replace(path, chosen) and path.resolve() not in imported and _lines(path) != _lines(chosen)
     ]
     names = ", ".join(name for name in rivals if not TEST.search(name))
@@ -280,6 +287,11 @@ def has_expected_name(path: Path) -> bool:
 def _is_main(source: Path) -> bool:
     """Whether this file contains the program's entry point."""
     return LANGUAGES[source.suffix.lower()].main.search(source.read_bytes()) is not None
+
+
+def _uses_protocol(file: Path) -> bool:
+    """Whether this file is part of a Raft in a language other than Python."""
+    return file.suffix.lower() in LANGUAGES and USES_PROTOCOL.search(file.read_bytes()) is not None
 
 
 def _files(folder: Path) -> Iterator[Path]:
