@@ -14,11 +14,13 @@ TEMPLATE_DIGESTS = {
         "30163526f97e",
         "cf03fd9d7026",
         "8205899fa38e",
+        "50e5823b48c3",
+        "989ca336af5b",
     ],
     ".go": ["3f228e4a224e", "547622a78c26"],
-    ".java": ["2429ee3e01cb", "8becdafc7f9f", "23f8e18adf39"],
+    ".java": ["2429ee3e01cb", "8becdafc7f9f", "23f8e18adf39", "6eccead4f25c"],
     ".rs": ["f146bce2ab57", "d4e43ce19231"],
-    ".ts": ["a9cd17bd6afd", "e2f142eb0588", "42fdc4dbdc29"],
+    ".ts": ["a9cd17bd6afd", "e2f142eb0588", "42fdc4dbdc29", "35d73c2933d3"],
 }
 COMMENT = re.compile(rb"(#|//).*")
 NOT_A_WORD = re.compile(rb"\W+")

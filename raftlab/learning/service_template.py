@@ -18,8 +18,8 @@ class MyService:
         return ""
 
     def read(self, read: int, key: str, read_index: int) -> None:
-        """Call node.answer(read, value) once the entries up to read_index have been applied (§8)."""
+        """Call node.answer(read, value) once the entries up to read_index have been applied (section 8)."""
 
     def snapshot(self) -> str:
-        """Return a string with all the state that another server needs to resume from here (§7)."""
+        """Return a string with all the state that another server needs to resume from here (section 7)."""
         return ""

@@ -42,20 +42,20 @@ class MyRaft:
         self.commit_index = self.log[0].index  # 0 until there are snapshots
 
     def on_timer(self) -> None:
-        """Called when the timer set by node.set_timer expires (Figure 2, Rules for Servers; §5.2)."""
+        """Called when the timer set by node.set_timer expires (Figure 2, Rules for Servers; section 5.2)."""
 
     def on_message(self, sender: str, message: Message) -> None:
         """Handle a message from another server."""
         match message:
             case RequestVote():
-                """Figure 2, RequestVote RPC, receiver implementation. Reply with VoteReply (§5.2, §5.4.1)."""
+                """Figure 2, RequestVote RPC, receiver. Reply with VoteReply (sections 5.2, 5.4.1)."""
             case VoteReply():
-                """Figure 2, Rules for Servers, Candidates (§5.2)."""
+                """Figure 2, Rules for Servers, Candidates (section 5.2)."""
             case AppendEntries():
-                """Figure 2, AppendEntries RPC, receiver implementation. Reply with AppendReply (§5.3)."""
+                """Figure 2, AppendEntries RPC, receiver. Reply with AppendReply (section 5.3)."""
             case AppendReply():
-                """Figure 2, Rules for Servers, Leaders (§5.3, §5.4.2)."""
+                """Figure 2, Rules for Servers, Leaders (sections 5.3, 5.4.2)."""
 
     def on_command(self, command: bytes) -> bool:
-        """Handle a client command. Return False if this server is not the leader (§5.3)."""
+        """Handle a client command. Return False if this server is not the leader (section 5.3)."""
         return False

@@ -21,6 +21,11 @@ def test_current_template_is_known(template):
     assert is_untouched(template), f"add {digest(template.read_bytes())} to TEMPLATE_DIGESTS"
 
 
+@pytest.mark.parametrize("template", [*RAFTS.values(), SERVICE_TEMPLATE], ids=lambda file: file.name)
+def test_template_survives_an_editor_that_saves_in_a_code_page(template):
+    assert template.read_bytes().isascii()
+
+
 @pytest.mark.parametrize("untouched", RAFTS)
 @pytest.mark.parametrize("solved", RAFTS)
 def test_solution_wins_in_any_language(tmp_path, untouched, solved):

@@ -33,21 +33,21 @@ type Raft struct {
 func (r *Raft) start() {
 }
 
-// onTimer is called when the timer set by setTimer expires (Figure 2, Rules for Servers; §5.2).
+// onTimer is called when the timer set by setTimer expires (Figure 2, Rules for Servers; section 5.2).
 func (r *Raft) onTimer() {
 }
 
 // onMessage handles a message from another server.
 func (r *Raft) onMessage(sender string, message Message) {
 	switch message.Type {
-	case "RequestVote": // Figure 2, RequestVote RPC, receiver implementation. Reply with VoteReply (§5.2, §5.4.1).
-	case "VoteReply": // Figure 2, Rules for Servers, Candidates (§5.2).
-	case "AppendEntries": // Figure 2, AppendEntries RPC, receiver implementation. Reply with AppendReply (§5.3).
-	case "AppendReply": // Figure 2, Rules for Servers, Leaders (§5.3, §5.4.2).
+	case "RequestVote": // Figure 2, RequestVote RPC, receiver. Reply with VoteReply (sections 5.2, 5.4.1).
+	case "VoteReply": // Figure 2, Rules for Servers, Candidates (section 5.2).
+	case "AppendEntries": // Figure 2, AppendEntries RPC, receiver. Reply with AppendReply (section 5.3).
+	case "AppendReply": // Figure 2, Rules for Servers, Leaders (sections 5.3, 5.4.2).
 	}
 }
 
-// onCommand handles a client command. It returns false if this server is not the leader (§5.3).
+// onCommand handles a client command. It returns false if this server is not the leader (section 5.3).
 func (r *Raft) onCommand(command json.RawMessage) bool {
 	return false
 }
@@ -84,7 +84,7 @@ func (r *Raft) append(entry Entry) {
 
 // -- Messages ---------------------------------------------------------------------------------------------------------
 
-// Entry is a log entry (§5.3). Treat its command as opaque. An entry without a command is a no-op.
+// Entry is a log entry (section 5.3). Treat its command as opaque. An entry without a command is a no-op.
 type Entry struct {
 	Index   int             `json:"index"`
 	Term    int             `json:"term"`

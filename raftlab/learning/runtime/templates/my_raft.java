@@ -31,31 +31,31 @@ class MyRaft {
     void start() {
     }
 
-    /** Called when the timer set by setTimer expires (Figure 2, Rules for Servers; §5.2). */
+    /** Called when the timer set by setTimer expires (Figure 2, Rules for Servers; section 5.2). */
     void onTimer() {
     }
 
     /** Handle a message from another server. */
     void onMessage(String sender, Message message) {
         if (message instanceof RequestVote request) {
-            // Figure 2, RequestVote RPC, receiver implementation. Reply with VoteReply (§5.2, §5.4.1).
+            // Figure 2, RequestVote RPC, receiver. Reply with VoteReply (sections 5.2, 5.4.1).
         } else if (message instanceof VoteReply reply) {
-            // Figure 2, Rules for Servers, Candidates (§5.2).
+            // Figure 2, Rules for Servers, Candidates (section 5.2).
         } else if (message instanceof AppendEntries request) {
-            // Figure 2, AppendEntries RPC, receiver implementation. Reply with AppendReply (§5.3).
+            // Figure 2, AppendEntries RPC, receiver. Reply with AppendReply (section 5.3).
         } else if (message instanceof AppendReply reply) {
-            // Figure 2, Rules for Servers, Leaders (§5.3, §5.4.2).
+            // Figure 2, Rules for Servers, Leaders (sections 5.3, 5.4.2).
         }
     }
 
-    /** Handle a client command. Return false if this server is not the leader (§5.3). */
+    /** Handle a client command. Return false if this server is not the leader (section 5.3). */
     boolean onCommand(Object command) {
         return false;
     }
 
     // -- Messages. matchIndex is the last index at which the logs match -----------------------------------------------
 
-    /** A log entry (§5.3). Treat its command as opaque. An entry whose command is null is a no-op. */
+    /** A log entry (section 5.3). Treat its command as opaque. An entry whose command is null is a no-op. */
     record Entry(int index, int term, Object command) {
         Entry {
             if ("".equals(command)) command = null; // so that all copies of a no-op are equal

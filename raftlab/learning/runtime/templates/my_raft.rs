@@ -26,24 +26,24 @@ impl Raft {
     /// Called once at startup, after the persisted state has been loaded.
     fn start(&mut self) {}
 
-    /// Called when the timer set by node.set_timer expires (Figure 2, Rules for Servers; §5.2).
+    /// Called when the timer set by node.set_timer expires (Figure 2, Rules for Servers; section 5.2).
     fn on_timer(&mut self) {}
 
     /// Handle a message from another server.
     fn on_message(&mut self, sender: &str, message: Message) {
         match message {
-            // Figure 2, RequestVote RPC, receiver implementation. Reply with VoteReply (§5.2, §5.4.1).
+            // Figure 2, RequestVote RPC, receiver. Reply with VoteReply (sections 5.2, 5.4.1).
             Message::RequestVote { term, last_log_index, last_log_term } => {}
-            // Figure 2, Rules for Servers, Candidates (§5.2).
+            // Figure 2, Rules for Servers, Candidates (section 5.2).
             Message::VoteReply { term, vote_granted } => {}
-            // Figure 2, AppendEntries RPC, receiver implementation. Reply with AppendReply (§5.3).
+            // Figure 2, AppendEntries RPC, receiver. Reply with AppendReply (section 5.3).
             Message::AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit } => {}
-            // Figure 2, Rules for Servers, Leaders (§5.3, §5.4.2).
+            // Figure 2, Rules for Servers, Leaders (sections 5.3, 5.4.2).
             Message::AppendReply { term, success, match_index } => {}
         }
     }
 
-    /// Handle a client command. Return false if this server is not the leader (§5.3).
+    /// Handle a client command. Return false if this server is not the leader (section 5.3).
     fn on_command(&mut self, command: Json) -> bool {
         false
     }
@@ -58,7 +58,7 @@ impl Raft {
     }
 }
 
-/// A log entry (§5.3). Treat its command as opaque. An entry whose command is Json::Null is a no-op.
+/// A log entry (section 5.3). Treat its command as opaque. An entry whose command is Json::Null is a no-op.
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Entry {
     index: u64,

@@ -3,7 +3,7 @@
 // Add one rule at a time, and test it with: raftlab grade my_raft.ts
 import { createInterface } from "node:readline";
 
-/** A log entry (§5.3). Treat its command as opaque. An entry whose command is null is a no-op. */
+/** A log entry (section 5.3). Treat its command as opaque. An entry whose command is null is a no-op. */
 type Entry = { index: number; term: number; command?: unknown };
 
 /** The requests and replies of Figure 2. match_index is the last index at which the logs match. */
@@ -37,24 +37,24 @@ class MyRaft {
   /** Called once at startup, after the persisted state has been loaded. */
   start(): void {}
 
-  /** Called when the timer set by setTimer expires (Figure 2, Rules for Servers; §5.2). */
+  /** Called when the timer set by setTimer expires (Figure 2, Rules for Servers; section 5.2). */
   onTimer(): void {}
 
   /** Handle a message from another server. */
   onMessage(sender: string, message: Message): void {
     switch (message.type) {
-      case "RequestVote": // Figure 2, RequestVote RPC, receiver implementation. Reply with VoteReply (§5.2, §5.4.1).
+      case "RequestVote": // Figure 2, RequestVote RPC, receiver. Reply with VoteReply (sections 5.2, 5.4.1).
         break;
-      case "VoteReply": // Figure 2, Rules for Servers, Candidates (§5.2).
+      case "VoteReply": // Figure 2, Rules for Servers, Candidates (section 5.2).
         break;
-      case "AppendEntries": // Figure 2, AppendEntries RPC, receiver implementation. Reply with AppendReply (§5.3).
+      case "AppendEntries": // Figure 2, AppendEntries RPC, receiver. Reply with AppendReply (section 5.3).
         break;
-      case "AppendReply": // Figure 2, Rules for Servers, Leaders (§5.3, §5.4.2).
+      case "AppendReply": // Figure 2, Rules for Servers, Leaders (sections 5.3, 5.4.2).
         break;
     }
   }
 
-  /** Handle a client command. Return false if this server is not the leader (§5.3). */
+  /** Handle a client command. Return false if this server is not the leader (section 5.3). */
   onCommand(command: unknown): boolean {
     return false;
   }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# redis-node.sh I LISTEN ADVERTISE LISTEN2 ADVERTISE2 SERVER/SENTINEL…
+# redis-node.sh I LISTEN ADVERTISE LISTEN2 ADVERTISE2 SERVER/SENTINEL...
 # Starts a Redis server, and its Sentinel at the second address. The first node starts as the master.
 i=$1 server=$2 server_seen=$3 sentinel=$4 sentinel_seen=$5
 shift 5

@@ -1,5 +1,5 @@
 #!/bin/sh
-# zookeeper-node.sh FOLDER NUMBER CLIENT_PORT SERVER…: starts one server, with its data in the current directory
+# zookeeper-node.sh FOLDER NUMBER CLIENT_PORT SERVER...: starts one server, with its data in the current directory
 lib=$1/lib number=$2 port=$3
 shift 3
 [ -d "$lib" ] || { echo "$lib does not exist. Set the ZooKeeper directory in server.yaml."; exit 1; }
