@@ -10,6 +10,7 @@ from concurrent.futures import ProcessPoolExecutor
 from concurrent.futures.process import BrokenProcessPool
 
 from raft_zmq.errors import SettingsError
+from raftlab.base.worker_context import worker_context
 
 
 def cores() -> int:
@@ -27,7 +28,7 @@ def in_order[Item, Outcome](
         return
     with (
         tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch,
-        ProcessPoolExecutor(jobs, multiprocessing.get_context("spawn"), _start_worker, (scratch,)) as pool,
+        ProcessPoolExecutor(jobs, worker_context(), _start_worker, (scratch,)) as pool,
     ):
         try:
             for future in [pool.submit(function, item) for item in items]:

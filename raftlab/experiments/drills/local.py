@@ -118,6 +118,6 @@ class LocalDrillCluster(DrillCluster):
 
     def _run(self, program: str, *arguments: str, keep: Sequence[int] = ()) -> None:
         """Start a module of this package, which exits when the drill ends. It inherits the descriptors in `keep`."""
-        command = [sys.executable, "-m", f"raftlab.experiments.drills.{program}", *arguments]
+        command = [sys.executable, "-P", "-m", f"raftlab.experiments.drills.{program}", *arguments]
         quiet = subprocess.DEVNULL
         subprocess.Popen(command, stdin=quiet, stdout=quiet, stderr=quiet, start_new_session=True, pass_fds=keep)

@@ -12,6 +12,7 @@ from pathlib import Path
 import msgspec
 
 from raft_zmq.errors import SettingsError
+from raftlab.base.worker_context import worker_context
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.program import ProgramError
 from raftlab.learning.safety.scenario import NotReachedError, Recording, SafetyOutcome, SafetyScenario, StuckError
@@ -63,7 +64,7 @@ def replay(file: Path, name: str, *, keeps_output: bool) -> Recording:
 
 
 def _run_in_parallel(file: Path | None) -> list[tuple[list[SafetyOutcome], list[str]]]:
-    with multiprocessing.Pool(JOBS, signal.signal, (signal.SIGINT, signal.SIG_IGN)) as pool:
+    with worker_context().Pool(JOBS, signal.signal, (signal.SIGINT, signal.SIG_IGN)) as pool:
         shares = pool.starmap_async(_run_share, [(file, "", job, JOBS) for job in range(JOBS)], chunksize=1)
         return shares.get(TESTS_S_MAX)
 

@@ -3,10 +3,10 @@
 import time
 from collections import Counter
 from collections.abc import Callable
-from multiprocessing import Pool
 
 import click
 
+from raftlab.base.worker_context import worker_context
 from raftlab.simulation.core.faults import CONSEQUENCES, KINDS
 from raftlab.simulation.core.plan import draw
 from raftlab.simulation.core.run import CoreResult, run_plan, run_seed
@@ -23,7 +23,7 @@ def run_seeds[T](run: Callable[[int], T], seeds: range, jobs: int) -> list[T]:
     """Run either simulator once for each seed, in `jobs` processes."""
     if jobs == 1:
         return list(map(run, seeds))
-    with Pool(jobs) as pool:
+    with worker_context().Pool(jobs) as pool:
         return pool.map(run, seeds, chunksize=1)
 
 
