@@ -11,8 +11,9 @@ import raft_zmq
 import raftlab
 from raft_zmq.errors import SettingsError
 from raft_zmq.own_files import check_target
-from raftlab.classroom import class_page, grading
+from raftlab.classroom import class_page, grading, landlock
 from raftlab.classroom.class_rows import ClassRows, digest_of, earlier_of, unmeasured, unsaved_of
+from raftlab.classroom.confinement import UNPROTECTED
 from raftlab.classroom.course_file import NAME as COURSE_FILE
 from raftlab.classroom.course_file import as_line
 from raftlab.classroom.exports import Submission, read_export
@@ -70,6 +71,8 @@ def grade_class(
         )
         for warning in newer_copies(table):
             report(warning)
+        if not landlock.version():
+            report(UNPROTECTED)
         rows = ClassRows(table, columns(course.lessons), encoding, report)
         compared = _grade_all(rows, found.submissions, course, secret, report, jobs)
     remarks = similar([(name, runs) for _, name, runs in compared])
@@ -112,7 +115,7 @@ def _grade_all(
 
 
 def _grade(course: Course, secret: str, job: Job) -> tuple[Row | None, Runs, float]:
-    """Return the new row (if needed), the token runs and the elapsed seconds. May run in a worker process."""
+    """Return the new row (if needed), the token runs and the elapsed seconds. Runs in a worker process."""
     submission, digest, is_known = job
     began_s = time.monotonic()
     graded = grading.grade(submission, course.lessons, secret, only_reads=is_known)
@@ -127,7 +130,7 @@ def _row(submission: Submission, digest: str, graded: grading.Graded, course: Co
     mark, maximum = course.mark(marks)
     points = "" if graded.problem else str(mark)
 
-    doubts = [*graded.guesses, *(each.warning for each in marks if each.warning)]
+    doubts = [*graded.doubts, *(each.warning for each in marks if each.warning)]
     if graded.problem:
         doubts.insert(0, f"Not graded. The scenarios that ran earn {mark}." if mark else "Not graded.")
     problem = graded.problem or _first_problem(graded.results, marks, secret)
@@ -144,7 +147,7 @@ def _row(submission: Submission, digest: str, graded: grading.Graded, course: Co
         COMPUTED: points,
         PROBLEM: text_cell(problem[:PROBLEM_CHARACTERS_MAX]),
         BROKEN: _broken_rules(graded.results),
-        FEEDBACK: printable(feedback(marks, graded.results, [*graded.guesses, graded.problem], course.language)),
+        FEEDBACK: printable(feedback(marks, graded.results, [*graded.doubts, graded.problem], course.language)),
         DIGEST: unmeasured(digest, problem) if graded.problem else digest,
     }
     return row | ({ID: text_cell(printable(submission.id))} if submission.id else {})

@@ -2,7 +2,6 @@
 
 import contextlib
 import re
-import shutil
 import signal
 import tempfile
 from collections.abc import Iterable, Iterator, Sequence
@@ -14,16 +13,18 @@ import msgspec
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.base.texts import Text, changed, said
+from raftlab.classroom import landlock
+from raftlab.classroom.confinement import folder_for_submission
 from raftlab.classroom.exports import Submission
+from raftlab.classroom.refused_writes import refused_write
 from raftlab.classroom.similarity import Runs, runs_of
-from raftlab.classroom.submissions import find_raft, find_service, gather, guess_in
+from raftlab.classroom.submissions import find_raft, find_service, gather, guess_in, sources_beside
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.explain import ScenarioResult
 from raftlab.learning.lessons.grade import Lesson, run_all
 from raftlab.learning.mit.solution import defines_make, source_files
 from raftlab.learning.own_copy import OwnCopy
 from raftlab.learning.runtime.kinds import SERVICE
-from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.limits import SUBMISSION_S_MAX
 
 # Failures that say nothing about the student's rules. The machine can cause them.
@@ -35,7 +36,7 @@ class Graded(msgspec.Struct):
 
     results: list[ScenarioResult] = []
     problem: str = ""  # why some scenarios have no result
-    guesses: list[str] = []  # the choices between edited files
+    doubts: list[str] = []  # a choice between edited files, or a refused write
     runs: Runs = frozenset()  # token runs for the similarity check
 
     def has_measured(self, lesson: Lesson) -> bool:
@@ -68,8 +69,8 @@ def find(folder: Path, lessons: Sequence[Lesson], missing: Sequence[str] = ()) -
 def grade(submission: Submission, lessons: Sequence[Lesson], secret: str, *, only_reads: bool = False) -> Graded:
     """Run the lessons or, with `only_reads`, just read the sources."""
     graded = Graded()
-    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
-        folder = Path(scratch).resolve()
+    sources: list[Path] = []
+    with folder_for_submission() as folder:
         copy = OwnCopy(folder, Path(submission.name))
         with _noting_problem(graded), _limit_time(SUBMISSION_S_MAX):
             missing = gather(submission.files, folder)
@@ -78,8 +79,11 @@ def grade(submission: Submission, lessons: Sequence[Lesson], secret: str, *, onl
                     file = find(folder, some, missing)
                     graded.runs = graded.runs.union(*map(runs_of, _sources(file)))
                     if not only_reads:
-                        graded.guesses += filter(None, [guess_in(folder, file)])
+                        sources += sources_beside(file)
+                        graded.doubts += filter(None, [guess_in(folder, file)])
                         _measure(graded, map(copy.in_result, run(file, some, secret)))
+        if sources and landlock.version():
+            graded.doubts += filter(None, [refused_write(graded.results, graded.problem, sources)])
         graded.problem = changed(graded.problem, lambda part: part.replace(f"{folder}/{submission.name}", str(folder)))
         graded.problem = copy.in_text(graded.problem)
     return graded
@@ -106,14 +110,12 @@ def _sources(file: Path) -> list[Path]:
 
 
 def run(file: Path, lessons: Sequence[Lesson], secret: str) -> Iterator[ScenarioResult]:
-    """Run the lessons in the file's folder, which is a copy, and delete the build afterwards."""
-    program = file if defines_make(file) else built(file)
-    try:
-        with in_child(file, scratch=file.parent, kind=lessons[0].kind) as examine:
-            yield from run_all(examine, lessons, secret=secret, explain=False)
-    finally:
-        if program != file:
-            shutil.rmtree(program.parent, ignore_errors=True)
+    """Run the lessons in the file's folder, which is a copy."""
+    with (
+        contextlib.chdir(tempfile.gettempdir()),  # builds go to the current directory
+        in_child(file, scratch=file.parent, kind=lessons[0].kind) as examine,
+    ):
+        yield from run_all(examine, lessons, secret=secret, explain=False)
 
 
 @contextlib.contextmanager

@@ -197,6 +197,11 @@ def _lines(file: Path) -> list[bytes]:
     return [line.rstrip() for line in file.read_bytes().splitlines() if line.strip()]
 
 
+def sources_beside(file: Path) -> list[Path]:
+    """The files in the same language in this file's folder, at any depth."""
+    return [path for path in _files(file.parent) if path.suffix == file.suffix and path.suffix in SOURCES]
+
+
 def has_raft(path: Path) -> bool:
     """Whether a student has written a Raft in this file or folder, in any language."""
     return any(

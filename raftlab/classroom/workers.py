@@ -1,4 +1,4 @@
-"""Map a function over items in parallel worker processes."""
+"""Map a function over items in parallel worker processes, each of which is confined to its own folder."""
 
 import multiprocessing
 import os
@@ -8,9 +8,11 @@ import threading
 from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from concurrent.futures.process import BrokenProcessPool
+from pathlib import Path
 
 from raft_zmq.errors import SettingsError
 from raftlab.base.worker_context import worker_context
+from raftlab.classroom.confinement import confine_process
 
 
 def cores() -> int:
@@ -22,12 +24,8 @@ def in_order[Item, Outcome](
     function: Callable[[Item], Outcome], items: Sequence[Item], jobs: int
 ) -> Generator[Outcome]:
     """Yield the results in input order. Closing the generator terminates all workers. Raises SettingsError."""
-    jobs = min(jobs, len(items))
-    if jobs <= 1:
-        yield from map(function, items)
-        return
     with (
-        tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch,
+        tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch,  # a terminated worker cannot clean up
         ProcessPoolExecutor(jobs, worker_context(), _start_worker, (scratch,)) as pool,
     ):
         try:
@@ -45,7 +43,7 @@ def in_order[Item, Outcome](
 
 def _start_worker(scratch: str) -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent handles Ctrl-C
-    tempfile.tempdir = scratch  # so that a terminated worker leaves no files
+    confine_process(Path(tempfile.mkdtemp(dir=scratch)))
     threading.Thread(target=_exit_with_parent, daemon=True).start()
 
 

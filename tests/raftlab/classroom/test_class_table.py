@@ -13,7 +13,7 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
-from raftlab.classroom import grading
+from raftlab.classroom import class_table, grading
 from raftlab.classroom.class_table import grade_class
 from raftlab.cli.grade import grade
 from raftlab.learning.lessons.explain import Failure, ScenarioResult
@@ -28,6 +28,11 @@ from tests.support.sampling import nightly
 LESSON = LESSONS[0]
 FULL = str(LESSON.points)
 NAMES = ("00123456", "3-1", "=1+1", "José Núñez")
+
+
+def in_this_process(function, items, _jobs):
+    """Stands in for the workers, which would not see a test's patches."""
+    yield from map(function, items)
 
 
 class Class:
@@ -51,7 +56,7 @@ class Class:
 
     def grade(self, secret="", encoding=""):
         self.reports.clear()
-        with patch.object(grading, "run", self.run):
+        with patch.object(grading, "run", self.run), patch.object(class_table, "in_order", in_this_process):
             grade_class(self.folder, self.table, self.course, secret, self.reports.append, encoding=encoding)
 
     def rows(self, file=None, encoding="utf-8-sig", delimiter=","):
@@ -501,7 +506,7 @@ def test_whole_class_in_real_lessons(tmp_path, monkeypatch):
     short = msgspec.structs.replace(LESSON, functions=(start_election,))
     monkeypatch.setattr("raftlab.learning.lessons.grade.SEEDS", 0)
     monkeypatch.setattr("raftlab.cli.grade.read_course", lambda _: Course([short]))
-    monkeypatch.setattr("raftlab.cli.grade.cores", lambda: 1)
+    monkeypatch.setattr(class_table, "in_order", in_this_process)
     solution = SOLUTION.read_text()
     files = {
         "Ana García_1_file_/src/raft (2).py": solution,
