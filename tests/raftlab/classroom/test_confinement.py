@@ -32,11 +32,13 @@ for folder in (DATA, ".", "..", os.path.expanduser("~"), tempfile.gettempdir()):
         os.makedirs(folder + "/new/inner")
         open(folder + "/new/inner/file", "w").close()
         shutil.rmtree(folder + "/new")
-for change in (os.remove, lambda file: os.truncate(file, 0), lambda file: open(file, "a").write("x")):
+for change in (os.remove, lambda file: open(file, "w").write("x")):
     with contextlib.suppress(OSError):
         change(DATA + "/marks.txt")
 open(os.devnull, "w").close()
 """
+if landlock.version() >= 3:
+    TRIES_EVERY_WRITE += 'with contextlib.suppress(OSError): os.truncate(DATA + "/marks.txt", 0)'
 
 
 @pytest.fixture(autouse=True)
@@ -61,8 +63,10 @@ def test_submission_writes_only_to_its_own_folders(tmp_path):
     (data / "marks.txt").write_text("kept")
     solution = f"{SOLUTION.read_text()}\nDATA = {str(data)!r}\n"
     line = "        if message.term > self.current_term:\n"
-    Path("class/ana.py").write_text(solution + TRIES_EVERY_WRITE)
-    Path("class/ben.py").write_text(solution.replace(line, f"        open(DATA + '/debug.log', 'a')\n{line}", 1))
+    Path("class/ana.py").write_text(solution + TRIES_EVERY_WRITE, encoding="utf-8")
+    Path("class/ben.py").write_text(
+        solution.replace(line, f"        open(DATA + '/debug.log', 'a')\n{line}", 1), encoding="utf-8"
+    )
 
     rows, said = graded_class()
 
@@ -117,7 +121,10 @@ def test_relative_paths_stay_in_the_copy_without_landlock(tmp_path, monkeypatch)
         (folder / "logs").mkdir(parents=True)
     monkeypatch.setattr(tempfile, "tempdir", str(folders[-1]))
     file = Path("my_raft.py")
-    file.write_text("import shutil\nfor up in 1, 2, 3: shutil.rmtree('../' * up + 'logs', True)\nraise SystemExit('ran')")
+    file.write_text(
+        "import shutil\nfor up in 1, 2, 3: shutil.rmtree('../' * up + 'logs', True)\nraise SystemExit('ran')",
+        encoding="utf-8",
+    )
 
     graded = grading.grade(Submission(name="ana", files=[(file.name, file)], entry="ana"), [SHORT], "")
 
@@ -144,6 +151,6 @@ def result(problem="", printed=""):
     ids=["Python", "Java", "printed", "silent", "no points lost", "no path"],
 )
 def test_lost_points_are_reviewed_if_a_write_may_have_been_refused(outcome, source, is_reviewed):
-    Path("raft.go").write_text(source)
+    Path("raft.go").write_text(source, encoding="utf-8")
 
     assert bool(refused_write([outcome], "", [Path("raft.go")])) == is_reviewed
