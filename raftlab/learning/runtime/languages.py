@@ -18,6 +18,7 @@ from raftlab.clusters.linux.process_group import run
 from raftlab.learning.runtime.limits import BUILD_S_MAX, PROCESS_LIMITS, environment, limit_process
 from raftlab.learning.runtime.other_interfaces import reject_go_rpc_build, reject_go_rpc_project
 from raftlab.learning.runtime.reusable_java import CONSTANT_HASH_CODES, LAUNCHER_CLASS, LAUNCHER_SOURCE, can_reuse_jvm
+from raftlab.learning.runtime.reusable_node import NODE_LAUNCHER, can_reuse_node
 
 PROGRAMS = Path("artifacts") / "programs"
 TEMPLATES = Path(__file__).with_name("templates")
@@ -133,9 +134,15 @@ def _java_text(source: Path) -> tuple[str, str]:
     return text, f"{package[1]}." if package else ""
 
 
+def _reusable_node(source: Path, _program: Path) -> Command | None:
+    project = _project_files(source.parent, source.suffix)
+    return [*NODE, NODE_LAUNCHER, source] if can_reuse_node(source, project) else None
+
+
 JAVA_COMMENT_OR_LITERAL = re.compile(r"""//[^\n]*|/\*.*?\*/|("{3}|["'])(?:\\.|[^\\])*?\1""", re.DOTALL)
 GO_MAIN = re.compile(rb"^func main\(", re.MULTILINE)
 GO_MAIN_PACKAGE = re.compile(rb"^package main\b", re.MULTILINE)
+NODE = ("node", "--no-warnings", "--expose-internals")
 TYPESCRIPT = Path(__file__).with_name("typescript.mjs")
 
 LANGUAGES = {
@@ -151,8 +158,9 @@ LANGUAGES = {
         "node",
         "Node.js 26",
         re.compile(rb"\bstdin\b"),
-        lambda source, _: ["node", "--no-warnings", "--expose-internals", TYPESCRIPT, "check", source],
-        lambda source, _: ["node", "--no-warnings", "--expose-internals", TYPESCRIPT, "run", source],
+        lambda source, _: [*NODE, TYPESCRIPT, "check", source],
+        lambda source, _: [*NODE, TYPESCRIPT, "run", source],
+        launch_reusable=_reusable_node,
     ),
 }
 

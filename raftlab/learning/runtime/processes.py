@@ -56,7 +56,7 @@ TRACE_LINES_MAX, TRACE_LINE_BYTES_MAX = 200, 10_000
 NUMBER_BYTES = 4
 PRINTED_BYTES_MAX = 1 << 16  # in one event
 READ_BYTES = 1 << 16  # a pipe's capacity; each read would map and unmap a larger buffer
-END_OF_SERVER = b"\0"  # see ReusedJvm.java
+END_OF_SERVER = b"\0"  # see ReusedJvm.java and reused_node.mjs
 
 
 class Loaded(msgspec.Struct):

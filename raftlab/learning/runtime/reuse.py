@@ -1,4 +1,4 @@
-"""Run a new server in the process of one that has ended. Starting a JVM takes much longer than most servers run.
+"""Run a new server in the process of one that has ended. A JVM or Node.js takes longer to start than most servers run.
 
 A process still has only one server at a time, so its limits and its exit concern no other.
 """

@@ -2,9 +2,13 @@
 //
 // On its own, Node.js rejects `enum`, and rejects `import` under the package.json that `npm init` generates.
 
-import { readFileSync } from "node:fs";
-import { createRequire, registerHooks, stripTypeScriptTypes } from "node:module";
-import { fileURLToPath, pathToFileURL } from "node:url";
+const { readFileSync } = process.getBuiltinModule("node:fs"); // `import` would load all of its lazy parts
+const { createRequire, registerHooks, stripTypeScriptTypes } = process.getBuiltinModule("node:module");
+const { fileURLToPath, pathToFileURL } = process.getBuiltinModule("node:url");
+const { parentPort, workerData } = process.getBuiltinModule("node:worker_threads");
+
+// JavaScript by URL. Loading the compiler takes longer than most servers run, so reused_node.mjs passes this on.
+const transformed = workerData ?? new Map();
 
 function toJavaScript(path) {
   const source = readFileSync(path, "utf8");
@@ -30,7 +34,11 @@ function transformWithAmaro(source, url, unsupportedSyntax) {
 
 function load(url, context, next) {
   if (!/^file:.*\.ts$/i.test(url)) return next(url, context);
-  const source = toJavaScript(fileURLToPath(url));
+  if (!transformed.has(url)) {
+    transformed.set(url, toJavaScript(fileURLToPath(url)));
+    parentPort?.postMessage(transformed);
+  }
+  const source = transformed.get(url);
   return { source, format: /^\s*(import|export)\b/m.test(source) ? "module" : "commonjs", shortCircuit: true };
 }
 

@@ -1,24 +1,21 @@
 """A Java server in a JVM that earlier servers have used behaves as it would in a new one."""
 
 import contextlib
-import gc
 from pathlib import Path
 
 import pytest
 
-from raftlab.learning import Entry
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime import processes
 from raftlab.learning.runtime.languages import TEMPLATES, built, reusable_launcher
 from raftlab.learning.runtime.processes import ProgramHost
-from raftlab.learning.runtime.program import ProgramError
 from tests.raftlab.learning.rafts.solutions import whole_raft
+from tests.raftlab.learning.runtime.reused_processes import outcomes, replaced, start, without_reuse
 
 pytestmark = [pytest.mark.slow, pytest.mark.java]
 
 TEMPLATE = (TEMPLATES / "my_raft.java").read_text(encoding="utf-8")
-START = {"type": "start", "me": "n1", "peers": ["n2"], "current_term": 0, "voted_for": "", "log": [Entry(0, 0)]}
 # The server does what each command says.
 OBEDIENT = """
     static int commands;
@@ -69,48 +66,15 @@ def write(text):
     return Path("my_raft.java")
 
 
-def replaced(text, old, new):
-    assert text.count(old) == 1
-    return text.replace(old, new)
-
-
 @pytest.fixture(scope="module")
 def obedient(tmp_path_factory):
     with contextlib.chdir(tmp_path_factory.mktemp("obedient")):
         return built(write(replaced(TEMPLATE, "    boolean onCommand(Object command) {\n", OBEDIENT)))
 
 
-@contextlib.contextmanager
-def without_reuse(program):
-    hidden = reusable_launcher(program).rename(program.with_name("hidden"))
-    try:
-        yield
-    finally:
-        hidden.rename(reusable_launcher(program))
-
-
-def start(host, printed=None):
-    server = host.start_server(False, [].append if printed is None else printed.append)
-    server.ask(START)
-    return server
-
-
 def thread_id(server):
     """It grows with each server that a JVM runs, and is thus the only trace of the earlier ones."""
     return server.ask({"type": "command", "command": "thread ID"}).current_term
-
-
-def outcomes(program, *commands):
-    """Give each command to a new server, and return their errors and output."""
-    seen = []
-    with contextlib.closing(ProgramHost(program, is_class=False)) as host:
-        for command in commands:
-            try:
-                start(host, seen).ask({"type": "command", "command": command})
-            except ProgramError as error:
-                seen.append(f"{error}\n")
-            gc.collect()  # the error's traceback refers to the server
-    return "".join(seen)
 
 
 def test_only_an_ended_server_passes_on_its_jvm(obedient):
