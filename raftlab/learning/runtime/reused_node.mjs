@@ -24,7 +24,7 @@ function startServer(file) {
     stderr: true,
   });
   server.on("message", (latest) => (transformed = latest));
-  server.on("error", (error) => console.error(error));
+  server.on("error", (error) => console.error(error?.stack ?? error));
   server.on("exit", process.exit);
   return server;
 }
