@@ -2,9 +2,9 @@
 
 To check a rule after every step of a simulated server, add a function to simulation/core/invariants.py and call it from
 checker.py there. To check it against node logs, add a function to verdict/checks and register it in verdict/check.py.
-To check it in a scripted safety test, raise it in learning/safety, and list its usual causes in
+To check it after every call into a student's class, add it to learning/lessons/checks. List its usual causes in
 verdict/explaining/usual_causes.py. A rule that only measures efficiency also belongs in NOT_SAFETY, in
-learning/safety/scenario.py.
+learning/lessons/verdicts.py.
 """
 
 import msgspec

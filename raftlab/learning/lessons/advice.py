@@ -102,6 +102,10 @@ SERVES_NON_MEMBERS = (
     "Thesis 4.1: a server handles requests from servers outside its configuration.",
     "Do not check the sender of a request against `peers`, because your configuration may be outdated.",
 )
+VOTES_BEFORE_IT_KNOWS = (
+    "Thesis 4.1: a server votes even if its own configuration does not list it.",
+    "Do not check that you are a member before you vote, because you may lack the entry that adds you.",
+)
 ONE_SERVER = (
     "Thesis 4.1: a membership change adds or removes only one server.",
     "Return False from on_command if the new members differ from the current ones by more than one server.",

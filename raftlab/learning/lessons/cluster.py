@@ -1,6 +1,7 @@
 """A simulated cluster with the operations of the MIT 6.5840 tester. Raft's invariants are checked after every step."""
 
 from abc import ABC, abstractmethod
+from functools import partial
 from typing import Any
 
 from raft_zmq.core.inputs import Received
@@ -9,8 +10,8 @@ from raft_zmq.core.membership import Member
 from raft_zmq.core.messages import AppendEntries, EntryKind, PeerMessage
 from raft_zmq.core.raft import Raft
 from raftlab.base.texts import Text
-from raftlab.learning import LearnerRaft
 from raftlab.learning.lessons import advice
+from raftlab.learning.lessons.checks.every_call import RuleCheckingServer
 from raftlab.learning.lessons.checks.state import latest_members
 from raftlab.learning.runtime.failure import (
     RuleBrokenError,
@@ -213,7 +214,7 @@ class LessonCluster(ScenarioCluster):
                     t"{limit_s} s."
                 )
                 if self.leaders():  # the others have left its term
-                    raise RuleBrokenError(problem, rule=advice.NEWER_TERM)
+                    raise RuleBrokenError(problem, rule=advice.NEWER_TERM, stalls=True)
                 raise self._stalled(problem, first_line)
 
             terms = [server.core.status().term for server in self._up()]
@@ -227,7 +228,13 @@ class LessonCluster(ScenarioCluster):
         stall = diagnose(self.world, self._up(), first_line)
         for evidence in stall.evidence:
             self.note(evidence)
-        return StalledError(Text(t"{problem} {stall.summary}"), stall.usual_causes)
+        wrong_peers = [raft.wrong_peers for raft in self._classes().values() if raft.wrong_peers]
+        return StalledError(Text(t"{problem} {stall.summary}"), [*wrong_peers[:1], *stall.usual_causes])
+
+    def _classes(self) -> dict[str, RuleCheckingServer]:
+        """The running servers, except for the built-in ones."""
+        cores = {name: server.core for name, server in self.world.servers.items() if server.up}
+        return {name: core.raft for name, core in cores.items() if hasattr(core, "raft")}
 
     def _up(self) -> list[Server]:
         return [self.world.servers[name] for name in sorted(self.connected) if self.world.servers[name].up]
@@ -365,27 +372,8 @@ class LessonCluster(ScenarioCluster):
 
     def configuration_of(self, name: str) -> frozenset[str]:
         """The latest members in the log of this class, even if unsaved; none if no class runs under this name."""
-        raft = self._running_classes().get(name)
+        raft = self._classes().get(name)
         return latest_members(raft.log) if raft else frozenset()
-
-    def causes_in_peers(self) -> tuple[str, ...]:
-        """Name a server whose peers contradict its log. That can break any rule, so no rule's advice covers it."""
-        for name, raft in self._running_classes().items():
-            peers = sorted(set(raft.peers) - {name})
-            expected = sorted(self.configuration_of(name) - {name})
-            if expected and peers != expected:
-                return (
-                    Text(
-                        t"{name} has the peers {peers}, but its log gives {expected}. "
-                        t"If it counts majorities among its peers, it does not use the latest configuration, "
-                        t"which applies even if it is not committed (§6)."
-                    ),
-                )
-        return ()
-
-    def _running_classes(self) -> dict[str, LearnerRaft]:
-        cores = {name: server.core for name, server in self.world.servers.items() if server.up}
-        return {name: core.raft for name, core in cores.items() if hasattr(core, "raft")}  # a built-in server has none
 
     def propose_members(self, *names: str) -> None:
         """Ask the leader for this configuration, once."""
@@ -409,7 +397,7 @@ class LessonCluster(ScenarioCluster):
 
             # A safe design may refuse to remove its leader.
             keeps_itself = leader and leader.node_id in set(self.members()) - set(names)
-            demand = expect_progress if keeps_itself else expect
+            demand = expect_progress if keeps_itself else partial(expect, stalls=True)
             demand(self.world.now_s < deadline_s, t"The change was not committed within {self.agree_s} s.")
             self.wait(0.05)
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import msgspec
 
 from raft_zmq.errors import RaftLabError
-from raftlab.base.rules import PROMISE_IS_DURABLE, READ_IS_FRESH
+from raftlab.base.rules import PROMISE_IS_DURABLE, READ_IS_FRESH, Rule
 from raftlab.base.texts import Text, said
 from raftlab.learning.lessons import advice, run_page
 from raftlab.learning.lessons.checks.every_call import LESSON_OF
@@ -16,6 +16,7 @@ from raftlab.learning.lessons.cluster import LessonCluster
 from raftlab.learning.lessons.lab import Lab, LessonScenario
 from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import SAVES, Solo, show
+from raftlab.learning.lessons.verdicts import Verdict, broken_rule, verdict_of
 from raftlab.learning.runtime.adapter import Adapter, NewRaft
 from raftlab.learning.runtime.failure import (
     ExcusedError,
@@ -53,6 +54,12 @@ class Failure(msgspec.Struct, kw_only=True):
     in_call: bool = False  # whether it broke one of the rules that hold after every call
     unsafe: bool = False  # whether it violates a safety rule that the lesson teaches
     attempted: bool = True  # whether the program has any code for the lesson
+    verdict: Verdict = ""  # whatever it costs; with a verdict, it also fails the safety tests
+    broken_rule: Rule | None = None  # the reason for the verdict
+
+    def judge(self, rule: Rule | None) -> None:
+        self.broken_rule = rule
+        self.verdict = verdict_of(rule)
 
 
 class ScenarioResult(msgspec.Struct, kw_only=True):
@@ -160,7 +167,7 @@ def _explain(error: Exception | None, scenario: LessonScenario, lab: Lab, runs: 
         )
         return Failure(problem=problem, rule=Text("Runs must be deterministic."), hint="")
 
-    failure = _describe(error, scenario, lab)
+    failure = describe(error, scenario, lab)
     if scenario.secret:
         return msgspec.structs.replace(failure, problem=HIDDEN if failure.rule else failure.problem, events=[])
 
@@ -176,10 +183,11 @@ def _explain(error: Exception | None, scenario: LessonScenario, lab: Lab, runs: 
     return failure
 
 
-def _describe(error: Exception, scenario: LessonScenario, lab: Lab) -> Failure:
+def describe(error: Exception, scenario: LessonScenario, lab: Lab) -> Failure:
     made = lab.made[-1] if lab.made and not isinstance(error, UnsafeCallError) else None
     program = lab.program
     failure = Failure(problem=said(error), rule=scenario.rule, hint=scenario.hint)
+    failure.judge(broken_rule(error, lab.violation, is_among_itself=lab.is_among_itself))
     lines: Sequence[int] = []
     if isinstance(made, LessonCluster):
         failure.events = [*made.events, *made.latest_duplicates()]
@@ -187,7 +195,7 @@ def _describe(error: Exception, scenario: LessonScenario, lab: Lab) -> Failure:
         failure.events = list(made.events)
 
     match error:
-        case StalledError():
+        case StalledError() if not error.rule:
             failure.hint = advice.as_hint(error.usual_causes)
         case UnsafeCallError():
             failure.rule, failure.hint = error.invariant.text, error.invariant.hint
@@ -227,10 +235,6 @@ def _describe(error: Exception, scenario: LessonScenario, lab: Lab) -> Failure:
                 failure.events += [event for name in made.names if (event := _interrupted_event(made, name))]
         case _:
             pass
-
-    if isinstance(made, LessonCluster) and failure.rule:
-        for cause in made.causes_in_peers():
-            failure.hint = Text(t"{cause} {failure.hint}")
 
     show_lines(failure, lines, str(program.path))
     return failure

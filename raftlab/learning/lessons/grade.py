@@ -15,8 +15,9 @@ from raftlab.base import rules
 from raftlab.base.texts import Text
 from raftlab.learning.lessons import attempts
 from raftlab.learning.lessons.explain import Failure, ScenarioResult, attempt, fails, scenario_of
-from raftlab.learning.lessons.lab import SAVE_LESSON, Lab, LessonScenario
-from raftlab.learning.lessons.random_faults import COMMANDS, CRASHES, GROWTH, NETWORK, Random, shrink
+from raftlab.learning.lessons.lab import READ_LESSON, Lab, LessonScenario
+from raftlab.learning.lessons.lost_entries import ShortTerms
+from raftlab.learning.lessons.random_faults import COMMANDS, CRASHES, NETWORK, Random, shrink
 from raftlab.learning.lessons.random_log import RandomLog
 from raftlab.learning.lessons.scenarios import (
     election,
@@ -28,6 +29,7 @@ from raftlab.learning.lessons.scenarios import (
     services,
     snapshots,
 )
+from raftlab.learning.lessons.timeouts import with_usual_timeouts
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.failure import expect
 from raftlab.learning.runtime.kinds import RAFT, SERVICE, ClassKind
@@ -57,7 +59,7 @@ class Lesson(msgspec.Struct, frozen=True):
     number: int
     title: str
     functions: tuple[Callable[[Lab], None], ...]
-    faults: Random | RandomLog
+    faults: Random | ShortTerms | RandomLog
     is_attempted: Callable[[Lab], bool]
     teaches: tuple[rules.Rule, ...] = ()  # the simulator's safety rules that this lesson teaches
     extends: tuple[rules.Rule, ...] = ()  # rules of earlier lessons that its feature can break again
@@ -69,6 +71,11 @@ class Lesson(msgspec.Struct, frozen=True):
     def points(self) -> int:
         """The number of scenarios."""
         return len(self.functions) + SEEDS
+
+    @property
+    def is_optional(self) -> bool:
+        """Whether a cluster works without this lesson. The earlier ones are Figure 2."""
+        return self.number >= READ_LESSON
 
     def scenarios(self, secret: str = "", only: str = "") -> Iterator[LessonScenario]:
         """All scenarios, in order, or the one with this name. A secret changes their details."""
@@ -175,9 +182,9 @@ LESSONS = (
         7,
         "Membership changes",
         _scenarios(membership),
-        Random(NETWORK + COMMANDS + CRASHES + GROWTH),
+        ShortTerms(),
         attempts.reconfigures,
-        teaches=(rules.ONE_CHANGE_AT_A_TIME, rules.MAJORITIES_OVERLAP),
+        teaches=(rules.ONE_CHANGE_AT_A_TIME, rules.MAJORITIES_OVERLAP, rules.LATEST_MEMBERSHIP_COUNTS),
         extends=(*COMMITMENT, rules.ELECTION_SAFETY, rules.WON_BY_A_MAJORITY, rules.READ_IS_FRESH),
     ),
 )
@@ -220,6 +227,7 @@ class _Grading:
     def run(self, lesson: Lesson, only: str = "", *, is_shown: bool = True) -> Iterator[ScenarioResult]:
         """Run a lesson's scenarios, skipping the rest after the first failure if the lesson was not attempted."""
         failures: list[Failure] = []
+        failed: set[str] = set()  # the scenarios' names
         for scenario in lesson.scenarios(self._secret, only):
             began_s = time.monotonic()
             scenario = msgspec.structs.replace(
@@ -237,18 +245,23 @@ class _Grading:
                 if scenario.seed and not result.failure.alone:
                     result.failure.unsafe = False  # a cluster with random faults costs only its own point
                 if not failures and not only:
-                    result.failure.attempted = self._is_attempted(lesson)
+                    self._note_attempt(lesson, result.failure)
                 failures.append(result.failure)
+                failed.add(scenario.name)
+                if scenario.name in lesson.basics and failed.issuperset(lesson.basics):
+                    result.failure.judge(result.failure.broken_rule or rules.MAJORITY_COMMITS)
                 self._explain = self._explain and not is_shown
 
             result.seconds = round(time.monotonic() - began_s, 3)
             yield result
         self._failures[lesson.number] = failures
 
-    def _is_attempted(self, lesson: Lesson) -> bool:
-        """Whether the program has code for this lesson. Raising an exception counts as an attempt."""
-        failure = self._examine(lesson, lesson.probe()).failure
-        return failure is None or failure.problem != NOT_ATTEMPTED
+    def _note_attempt(self, lesson: Lesson, first: Failure) -> None:
+        """Note in its first failure whether the program has code for this lesson. An exception counts as an attempt."""
+        probed = self._examine(lesson, lesson.probe()).failure
+        first.attempted = probed is None or probed.problem != NOT_ATTEMPTED
+        if not first.attempted:
+            first.judge(None if lesson.is_optional else first.broken_rule or rules.MAJORITY_COMMITS)
 
     def _examine_fairly(self, lesson: Lesson, scenario: LessonScenario) -> ScenarioResult:
         """Run a scenario, and retry with assistance if a mistake from an earlier lesson may have caused the failure."""
@@ -264,7 +277,7 @@ class _Grading:
         for earlier in LESSONS[: lesson.number - 1]:
             found = self._failures_of(earlier)
             failures += found
-            if found and earlier.number <= SAVE_LESSON:
+            if found:
                 helped |= {earlier.number}
             if _has_unsafe(found):
                 ignored |= _ids(earlier.teaches)
@@ -300,6 +313,7 @@ def _has_unsafe(failures: Iterable[Failure]) -> bool:
 
 def examine(new_raft: NewRaft, lesson: Lesson, scenario: LessonScenario, runs: Path | None = None) -> ScenarioResult:
     """Run a scenario and, if it fails, minimize its faults. A failed cluster's report is written to `runs`."""
+    new_raft = with_usual_timeouts(new_raft) if lesson.kind == RAFT else new_raft
     result = attempt(new_raft, lesson.number, scenario, runs)
     if (
         not result.failure

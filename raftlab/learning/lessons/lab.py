@@ -15,7 +15,7 @@ from raftlab.base import rules
 from raftlab.learning import Message, Node
 from raftlab.learning.lessons.checks.every_call import RULES, RuleCheckingServer
 from raftlab.learning.lessons.checks.reads import UNCONFIRMED_READ
-from raftlab.learning.lessons.cluster import AGREE_S, LessonCluster
+from raftlab.learning.lessons.cluster import LessonCluster
 from raftlab.learning.lessons.disguise import Disguise
 from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import REACTION_S, TIMER_S, Solo
@@ -51,11 +51,10 @@ class LessonScenario(msgspec.Struct, frozen=True):
     run: Callable[[Lab], None]
     seed: int = 0
     secret: str = ""  # disguises what a single server sees; clusters ignore it, so that luck decides no grade
-    helped: frozenset[int] = frozenset()  # earlier failed lessons that the node compensates for
+    helped: frozenset[int] = frozenset()  # earlier failed lessons, which the node compensates for or avoids
     brief: bool = False  # skip tracing and the report when a cluster fails
     ignored: frozenset[str] = frozenset()  # IDs of rules that another lesson grades
     checked_lessons: tuple[int, ...] = tuple(RULES)  # their rules are checked after every call
-    agree_s: float = AGREE_S  # simulated time in which a cluster must make progress
     keeps_output: bool = False  # keep all printed lines, instead of the last ones
 
 
@@ -117,6 +116,7 @@ class Lab:
         self.milliseconds: list[float] = []  # values of node.set_timer that were treated as milliseconds
         self.reverses_names = False  # whether the next single server has the highest name, instead of the lowest
         self.lesson = lesson
+        self.is_among_itself = False  # whether the latest servers are a cluster of the class alone, with no script
         self._violation: UnsafeCallError | None = None
         self._starts_timer = lesson > ELECTION_LESSON
         self._replicates = lesson >= COMMAND_LESSON
@@ -144,8 +144,7 @@ class Lab:
             "checked_lessons": self.scenario.checked_lessons,
             "checks_reads": UNCONFIRMED_READ.id not in self.scenario.ignored,
         }
-        checks = () if issubclass(self.program, RuleCheckingServer) else (RuleCheckingServer,)
-        return type("Server", (Forgiving, *variants, self.program, *checks), settings)
+        return type("Server", (Forgiving, *variants, self.program, RuleCheckingServer), settings)
 
     def server(self, *terms: int, has_leader: bool = False, **state: Any) -> Solo:
         """A single server; see `Solo.start`. Unless it restarts, it receives its log in messages if it can."""
@@ -159,6 +158,7 @@ class Lab:
         return self._start(*terms, **state)
 
     def _start(self, *terms: int, **state: Any) -> Solo:
+        self.is_among_itself = False
         program = self._program(violations=[], led_terms=set())
         secret = self.scenario.secret and f"{self.scenario.secret}/{len(self.made)}"
         if secret or self.reverses_names:
@@ -175,6 +175,7 @@ class Lab:
 
     def cluster(self, servers: int, built_in: tuple[str, ...] = (), **options: Any) -> LessonCluster:
         """A simulated cluster. If some servers are `built_in` (this project's Raft), the rest act only as followers."""
+        self.is_among_itself = not built_in
         scenario = self.scenario
         variants: list[type[Program]] = []
         if built_in:
@@ -190,7 +191,6 @@ class Lab:
         self.program.record.now_s = lambda: cluster.world.now_s if cluster else 0.0
         cluster = LessonCluster(servers, scenario.seed, start, **options)
         cluster.world.checker.ignored = scenario.ignored | LEFT_TO_CALLS
-        cluster.agree_s = scenario.agree_s
         cluster.asks_only_leaders = COMMAND_LESSON in scenario.helped
         self.made.append(cluster)
         return cluster

@@ -19,12 +19,11 @@ from raftlab.simulation.core.shrink import fewest
 STEPS = 30
 SHRINK_S_MAX = 3.0
 RULE = "Figure 3: safety holds under any faults, and the servers reach agreement once the faults clear (§5.4)."
+HINT = "Look at the last few faults in the event list, and work out what each server should have done."
 
 NETWORK = ("disconnect", "disconnect", "connect", "mute", "delay")
 COMMANDS = ("command", "command", "command_everywhere")
 CRASHES = ("crash", "crash", "restart")
-GROWTH = ("add_member", "add_member")
-NEW_MEMBERS = 2  # in a run with GROWTH
 _LEADER_SHARE = 0.4  # of the steps target the leader
 
 
@@ -42,7 +41,7 @@ class Random(msgspec.Struct, frozen=True):
     actions: tuple[str, ...]
     options: dict[str, Any] = {}
     rule: ClassVar = RULE
-    hint: ClassVar = "Look at the last few faults in the event list, and work out what each server should have done."
+    hint: ClassVar = HINT
     replicates: bool = True  # whether the servers must agree on a command at the end, not just on a leader
     repeats: bool = False  # whether every second run duplicates requests, which the MIT labs' network never does
 
@@ -56,11 +55,8 @@ class Random(msgspec.Struct, frozen=True):
         if isinstance(lab, Lab):  # only a class shows its state after each call
             random_peers.play(lab)
 
-        grows = "add_member" in self.actions
-        servers = 5 if lab.scenario.seed % 3 == 0 and not grows else 3
+        servers = 5 if lab.scenario.seed % 3 == 0 else 3
         cluster = lab.cluster(servers, **self.options)
-        for _ in range(NEW_MEMBERS if grows else 0):
-            cluster.add_server()
         if self.repeats and lab.scenario.seed % 2 and isinstance(cluster, LessonCluster):
             cluster.repeat_requests()
 
@@ -69,13 +65,10 @@ class Random(msgspec.Struct, frozen=True):
             cluster.wait(step.pause_s)
 
         cluster.reliable()
-        # While a cluster grows, its servers may disagree on what a majority is. An MIT solution has no `world`.
-        if isinstance(cluster, LessonCluster) and not grows:
+        if isinstance(cluster, LessonCluster):  # an MIT solution has no `world`
             self._continue_with_bare_majority(cluster, lab.scenario.seed)
 
         cluster.restart(*cluster.names)
-        if grows:  # the faults may have prevented every change
-            _add_remaining_members(cluster)
         if self.replicates:
             cluster.finish()
         else:
@@ -128,21 +121,6 @@ def _command_everywhere(cluster: LessonCluster, _name: str) -> None:
         _command(cluster, name)
 
 
-def _add_member(cluster: LessonCluster, _name: str) -> None:
-    members = cluster.members()
-    if members and len(members) < len(cluster.names):
-        names = cluster.names[: len(members) + 1]
-        cluster.note(Text(t"change the membership to {', '.join(names)}"))
-        cluster.propose_members(*names)
-
-
-def _add_remaining_members(cluster: LessonCluster) -> None:
-    for size in range(len(cluster.names) - NEW_MEMBERS + 1, len(cluster.names) + 1):
-        cluster.one(1)  # a leader accepts a change only after it has committed an entry from its own term
-        if len(cluster.members()) <= size:
-            cluster.change(*cluster.names[:size])
-
-
 ACTIONS: dict[str, Callable[[LessonCluster, str], None]] = {
     "disconnect": lambda cluster, name: cluster.disconnect(name),
     "connect": lambda cluster, name: cluster.connect(name),
@@ -150,7 +128,6 @@ ACTIONS: dict[str, Callable[[LessonCluster, str], None]] = {
     "delay": lambda cluster, _name: cluster.unreliable(Conditions(loss=0.1, straggler=0.3, straggler_s=0.5)),
     "command": _command,
     "command_everywhere": _command_everywhere,
-    "add_member": _add_member,
     "crash": lambda cluster, name: cluster.crash(name),
     "restart": lambda cluster, name: cluster.restart(name),
 }

@@ -161,7 +161,10 @@ class RandomPeers:
         is_open = raft.current_term > self._term and not voters and raft.role != "leader"
         term = raft.current_term if is_open else max(raft.current_term, self._term) + 2
 
-        del self._log[self._rng.randint(self._committed, self._log[-1].index) + 1 :]
+        log = self._log[: self._rng.randint(self._committed, self._log[-1].index) + 1]
+        if latest_members(log) == {ME}:
+            return
+        self._log = log
         has_voted_for_peer = is_open and raft.voted_for in self._peers()
         self._leader = str(raft.voted_for) if has_voted_for_peer else self._rng.choice(self._peers())
         self._term = term
@@ -178,9 +181,9 @@ class RandomPeers:
             self._log.append(Entry(len(self._log), term, self._change() if changes else b"x"))
 
     def _change(self) -> Configuration:
-        """Add or remove one server. n1 is never alone, because a class need not support that size."""
+        """Add or remove one server."""
         members = latest_members(self._log)
-        changes = [members ^ {name} for name in NAMES if (members ^ {name}) - {ME}]
+        changes = [members ^ {name} for name in NAMES if members ^ {name}]
         return Configuration(tuple(sorted(self._rng.choice(changes))), b"new")
 
     def _replicate(self) -> None:

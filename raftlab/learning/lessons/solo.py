@@ -40,6 +40,7 @@ TIMER_S = 0.3  # default for a server that has not set a timer
 ELECTION_S = 10.0  # deadline for a server without a leader to start an election
 CALL_FAILS_S = 0.1  # until an unanswered RPC fails; an MIT solution may send its next heartbeat only afterwards
 COPY_S = 3.0  # deadline for replicating a few entries, even if only heartbeats carry them
+STALL_S = 10.0  # after that, until a slow leader counts as stalled
 SHOWN_TERMS_MAX = 12  # in one event
 
 # Rules that apply in every scenario, with their hints
@@ -268,6 +269,7 @@ class Solo:
                 t"n1 sends prev_log_term={sent} to {to}, but its entry {index} is from term {term}.",
                 decided="sent",
                 rule=advice.PREVIOUS_ENTRY,
+                stalls=True,
             )
 
     def _check_saved(self, to: str, message: Message) -> None:
@@ -333,6 +335,7 @@ class Solo:
                 t"n1 replies to a {type(message).__name__}. Replying to a reply causes an infinite loop of messages.",
                 decided="sent",
                 rule=advice.ONLY_REQUESTS,
+                stalls=True,
             )
 
     def _check_possible(self, sender: str, message: Message) -> None:
@@ -487,7 +490,19 @@ class Solo:
             last = self.raft.log[-1]
             return terms[last.index :] == [last.term]
 
-        expect_progress(self.wait(COPY_S, has_last_entry), otherwise, decided=decided)
+        self.gets_done(has_last_entry, otherwise, decided)
+
+    def gets_done(self, condition: Callable[[], object], otherwise: str, decided: str = "") -> None:
+        """Check that the leader finishes a task in time. It stalls if it goes on leading, but never finishes."""
+        if self.wait(COPY_S, condition):
+            return
+
+        error = SlowServerError(otherwise, decided)
+        error.lines = self._lines(decided)
+        before = (list(self.events), self.method)
+        error.stalls = not self.wait(STALL_S, condition) and self.raft.role == "leader"
+        self.events, self.method = before
+        raise error
 
     def elect(self) -> None:
         """Make the server leader, with votes from all peers."""

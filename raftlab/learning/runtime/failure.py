@@ -13,16 +13,24 @@ class RuleBrokenError(RaftLabError):
     """The class violated the scenario's rule, or another `rule`, given as (text, hint).
 
     `decided` names the attribute that shows the violation, or is "sent" for a message. `unsafe` means that a
-    guarantee can break, because the class wrongly granted, acknowledged, committed or forgot something.
+    guarantee can break, because the class wrongly granted, acknowledged, committed or forgot something. `stalls`
+    means that a healthy majority can stop for good.
     """
 
     def __init__(
-        self, sentence: str, decided: str = "", rule: tuple[str, str] | None = None, *, unsafe: bool = False
+        self,
+        sentence: str,
+        decided: str = "",
+        rule: tuple[str, str] | None = None,
+        *,
+        unsafe: bool = False,
+        stalls: bool = False,
     ) -> None:
         super().__init__(sentence)
         self.decided = decided
         self.rule = rule
         self.unsafe = unsafe
+        self.stalls = stalls
         self.hint = ""  # replaces the rule's hint, which may be about the opposite mistake
         self.lines: list[int] = []  # the offending lines, captured before later events overwrite them
         self.handler: Sequence[tuple[str, int]] = ()  # the same for an MIT solution, with their files
@@ -45,7 +53,7 @@ class StalledError(RuleBrokenError):
     """A running, connected majority did not make progress. `usual_causes` follow from the state that it is stuck in."""
 
     def __init__(self, sentence: str, usual_causes: Sequence[str]) -> None:
-        super().__init__(sentence)
+        super().__init__(sentence, stalls=True)
         self.usual_causes = tuple(usual_causes)
 
 
@@ -84,10 +92,11 @@ def expect(
     decided: str = "",
     rule: tuple[str, str] | None = None,
     unsafe: bool = False,
+    stalls: bool = False,
 ) -> None:
     """Raise RuleBrokenError with this message unless the condition is true."""
     if not condition:
-        raise RuleBrokenError(_message(otherwise), decided, rule, unsafe=unsafe)
+        raise RuleBrokenError(_message(otherwise), decided, rule, unsafe=unsafe, stalls=stalls)
 
 
 def expect_progress(

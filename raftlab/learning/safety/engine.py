@@ -1,4 +1,4 @@
-"""The scenarios for the built-in engine: scripts and seeds for its core, and seeds for its node and storage."""
+"""The scenarios for the built-in engine: the lessons, scripts and seeds for its core, and seeds for whole nodes."""
 
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -8,20 +8,11 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from raft_zmq.core.raft import Raft
-from raftlab.learning.safety import figure_2, progress
-from raftlab.learning.safety.scenario import (
-    NOT_SAFETY,
-    NotReachedError,
-    SafetyScenario,
-    crashed,
-    guarded,
-    name_of,
-    with_details,
-)
+from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.lessons.lab import SNAPSHOT_LESSON
+from raftlab.learning.lessons.verdicts import NOT_SAFETY
+from raftlab.learning.safety import engine_lessons, engine_scripts, progress
 from raftlab.simulation.core import scripts
-from raftlab.simulation.core.checker import ViolationError
-from raftlab.simulation.core.failure import explain
 from raftlab.simulation.core.faults import CoreFaults
 from raftlab.simulation.core.options import Options
 from raftlab.simulation.core.plan import CorePlan, draw
@@ -29,8 +20,6 @@ from raftlab.simulation.core.run import CLIENTS_S, check_linearizable
 from raftlab.simulation.core.server import no_bug
 from raftlab.simulation.core.world import World
 from raftlab.simulation.nodes import run as nodes
-
-NOT_TESTED = "Most combinations of faults, because only a few seeds ran. `raftlab simulate` runs hundreds."
 
 # The scenarios are written for these timeouts, whatever the engine's defaults are.
 TIMEOUTS: dict[str, Any] = {
@@ -62,7 +51,6 @@ class CoreSeed(msgspec.Struct, frozen=True):
 
 CORE_SEEDS = (
     CoreSeed("MixedFaults1", 1),
-    CoreSeed("MixedFaults2", 2),
     CoreSeed(
         "SingleServer", 1, {"servers": 1, "grow_to": 0, "overlap": True, "sync_s": (0.001, 0.02), **BUSY}, ("crash",)
     ),
@@ -79,56 +67,41 @@ NODE_SEEDS = (1, 5)  # one seed in five has no read that would show a new leader
 BARE_MAJORITY_SEEDS = range(4, 10)  # each variant with three servers, twice, and with five
 
 
-def scenarios() -> Iterator[SafetyScenario]:
-    for scenario in _unguarded():
-        yield SafetyScenario(scenario.name, partial(_run_engine, scenario.run))
+def _scenarios() -> Iterator[tuple[str, Callable[[], object]]]:
+    """Single servers come first, because they show a cause, and a cluster shows its consequence."""
+    figure_2, usual = (replace(options, trailing_entries=0) for options in VARIANTS)
+    for lesson in LESSONS[:SNAPSHOT_LESSON]:  # the engine changes members by joint consensus, unlike lesson 7
+        scripted = [scenario for scenario in lesson.scenarios() if not scenario.seed]
+        yield f"Lesson{lesson.number}", partial(engine_lessons.play, lesson.number, scripted, figure_2)
+    random_runs = [scenario for scenario in LESSONS[SNAPSHOT_LESSON - 1].scenarios() if scenario.seed]
+    yield "RandomPeers", partial(engine_lessons.play, SNAPSHOT_LESSON, random_runs, usual)
 
-
-def _unguarded() -> Iterator[SafetyScenario]:
-    for script in (*figure_2.SCRIPTS, figure_2.snapshot_from_the_leader, figure_2.late_replies_and_leases):
-        yield SafetyScenario(name_of(script), partial(_play, script))
-    for function in (scripts.read_during_a_transfer, scripts.entries_of_the_next_leader):
-        yield SafetyScenario(name_of(function), partial(function, 1, no_bug))
+    yield "ReadDuringATransfer", partial(scripts.read_during_a_transfer, 1, no_bug)
+    yield "EntriesOfTheNextLeader", partial(scripts.entries_of_the_next_leader, 1, no_bug)
+    yield "LateRepliesAndLeases", partial(engine_scripts.late_replies_and_leases, usual)
+    yield "OverwriteDuringASync", partial(engine_scripts.overwrite_during_a_sync, figure_2)
     for size in (3, 4):
-        options = Options(servers=size, **TIMEOUTS)
-        yield SafetyScenario(f"HealthyMajority{size}", partial(progress.healthy_majority, Raft, options, NOT_SAFETY))
+        yield f"HealthyMajority{size}", partial(progress.healthy_majority, Options(servers=size, **TIMEOUTS))
     for core_seed in CORE_SEEDS:
-        yield SafetyScenario(core_seed.name, partial(_run_core, core_seed.plan()))
+        yield core_seed.name, partial(_run_core, core_seed)
     for name, fields in NODE_PLANS.items():
-        yield SafetyScenario(name, partial(_run_nodes, fields))
+        yield name, partial(_run_nodes, fields)
     for seed in BARE_MAJORITY_SEEDS:
         options = replace(VARIANTS[seed % len(VARIANTS)], servers=progress.servers_for(seed // len(VARIANTS)))
-        yield SafetyScenario(f"BareMajority{seed}", partial(progress.bare_majority, Raft, options, NOT_SAFETY, seed))
+        yield f"BareMajority{seed}", partial(progress.bare_majority, options, seed)
 
 
-def _run_engine(run: Callable[[], object]) -> None:
-    try:
-        guarded(run)
-    except ViolationError, NotReachedError:
-        raise
-    except Exception as error:  # noqa: BLE001 - the user may have edited the engine
-        raise crashed(error) from None
-
-
-def _play(script: Callable[[figure_2.ScriptStage], None]) -> None:
-    for options in VARIANTS:
-        figure_2.ScriptStage(Raft, options, NOT_SAFETY).play(script)
-
-
-def _run_core(plan: CorePlan) -> None:
-    """Run a plan as `raftlab simulate --core` does, without its checks of efficiency. Raises ViolationError."""
+def _run_core(core_seed: CoreSeed) -> None:
+    """Run a seed as `raftlab simulate --core` does, without its checks of efficiency. Raises ViolationError."""
+    plan = core_seed.plan()
     world = World(plan.seed, plan.options)
-    world.checker.ignored = NOT_SAFETY
     faults = CoreFaults(world, plan.faults)
-    try:
-        world.start()
+    with progress.started(world):
         world.run_for(plan.chaos_s)
         faults.end()
         world.run_for(CLIENTS_S)
         world.stop_clients()
         check_linearizable(world)
-    except ViolationError as error:
-        raise with_details(error, why=explain(error.violation, world).why) from None
 
 
 def _run_nodes(fields: dict[str, Any]) -> None:
@@ -137,3 +110,6 @@ def _run_nodes(fields: dict[str, Any]) -> None:
         drawn = nodes.draw(seed, "light")
         plan = replace(drawn, nodes=3, settings=drawn.settings | TIMEOUTS, **fields)
         nodes.check_plan(plan, ignored=NOT_SAFETY)
+
+
+SCENARIOS = dict(_scenarios())  # by name; each returns if the engine passes

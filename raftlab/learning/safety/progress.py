@@ -1,11 +1,13 @@
-"""The scenarios for liveness: a majority commits after failovers, and from whatever state random faults have left."""
+"""The engine's liveness: a majority commits after failovers, and from whatever state random faults have left."""
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from random import Random
 
-from raft_zmq.core.interface import RaftFactory, Role
-from raftlab.learning.safety.scenario import with_details
+from msgspec.structs import replace
+
+from raft_zmq.core.interface import Role
+from raftlab.learning.lessons.verdicts import NOT_SAFETY
 from raftlab.simulation.core import network
 from raftlab.simulation.core.checker import ViolationError
 from raftlab.simulation.core.failure import explain
@@ -14,7 +16,6 @@ from raftlab.simulation.core.network import NORMAL, Conditions
 from raftlab.simulation.core.options import Options
 from raftlab.simulation.core.world import World, noop_command
 
-SEEDS = range(1, 17)
 ROUNDS = 3  # of faults in one seed, each with a commit at its end
 FAULTS = (1, 3)  # the least and the most in a round
 RECOVERY_S_MAX = 1.5
@@ -32,31 +33,14 @@ ROUGH = Conditions(loss=0.15, duplication=0.2, straggler=0.15, straggler_s=0.5)
 ECHOING = Conditions(loss=0.1, duplication=0.5, straggler=0.3, straggler_s=0.2)
 SLOW = Conditions(delay_s_min=0.1, delay_s_max=0.3)  # longer than the spread of the election timeouts
 
-OnStart = Callable[[World], None]  # receives the cluster before its servers start
-
 
 def servers_for(seed: int) -> int:
-    """The cluster size for this seed.
-
-    Many sound designs cannot run as a single server, so the smallest cluster has three.
-    """
     return 5 if seed % 4 == 0 else 3
 
 
-def options_for(seed: int, *, has_snapshots: bool) -> Options:
-    """The simulator's options for this seed.
-
-    Every third seed takes snapshots. With one after each entry, a log is often empty.
-    """
-    snapshot_entries = (1 if seed % 2 else 4) if has_snapshots and seed % 3 == 0 else 0
-    return Options(servers=servers_for(seed), snapshot_entries=snapshot_entries, snapshot_s=0.005, trailing_entries=0)
-
-
-def healthy_majority(
-    make_raft: RaftFactory, options: Options, ignored: frozenset[str], on_start: OnStart | None = None
-) -> None:
+def healthy_majority(options: Options) -> None:
     """Commit with all servers, after a failover, with a server that must catch up, and after a restart of all."""
-    with _started(World(0, options, make_raft), ignored, on_start) as world:
+    with started(World(0, options)) as world:
         _commit(world, "after the start")
         for situation in ("after the leader crashed", "after the next leader crashed and the first one returned"):
             leader = world.run(until=world.leader)
@@ -72,17 +56,13 @@ def healthy_majority(
         _commit(world, "after all servers restarted")
 
 
-def bare_majority(
-    make_raft: RaftFactory, options: Options, ignored: frozenset[str], seed: int, on_start: OnStart | None = None
-) -> None:
+def bare_majority(options: Options, seed: int) -> None:
     """After random faults, connect only a bare majority. A restart would reset the state that is stuck."""
     rng = Random(f"{seed}/bare majority")
-    with _started(World(seed, options, make_raft), ignored, on_start) as world:
+    with started(World(seed, options)) as world:
         for round_ in range(1, ROUNDS + 1):
             victims = [_inject_fault(world, rng) for _ in range(rng.randint(*FAULTS))]
             limit_s = COMMIT_S_MAX
-            if round_ == 1 and options.snapshot_entries:
-                victims.append(_restart_idle_leader(world))
             if round_ == ROUNDS and seed % 8 == 5:  # rarely and last, because a long log slows everything down
                 victims.append(_fall_far_behind(world, rng))
                 limit_s += FAR_BEHIND_ENTRIES * ENTRY_S_MAX
@@ -97,15 +77,15 @@ def bare_majority(
 
 
 @contextmanager
-def _started(world: World, ignored: frozenset[str], on_start: OnStart | None) -> Iterator[World]:
-    if on_start:
-        on_start(world)
-    world.checker.ignored = ignored
+def started(world: World) -> Iterator[World]:
+    """Start the cluster without the checks of efficiency, and explain a violation in the block."""
+    world.checker.ignored = NOT_SAFETY
     try:
         world.start()
         yield world
     except ViolationError as error:
-        raise with_details(error, why=explain(error.violation, world).why) from None
+        why = explain(error.violation, world).why
+        raise ViolationError(error.rule, replace(error.violation, why=why)) from None
 
 
 def _commit(world: World, situation: str) -> None:
@@ -192,17 +172,6 @@ def _recover(world: World) -> str:
     _commit(world, "after random faults")
     world.run_for(IDLE_S)
     return str(world.run(until=world.leader).node_id)
-
-
-def _restart_idle_leader(world: World) -> str:
-    """End all faults, restart the leader, and return its name.
-
-    The next election finds everything committed, so a snapshot can cover each whole log.
-    """
-    leader = _recover(world)
-    world.crash(leader)
-    world.restart(leader)
-    return leader
 
 
 def _fall_far_behind(world: World, rng: Random) -> str:

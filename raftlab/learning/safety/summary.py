@@ -8,7 +8,7 @@ COMMAND_COLUMNS = 76  # the lab indents its output, and must not wrap the comman
 
 
 def summary(tests: SafetyTests) -> str:
-    """Describe the root cause of a failure, or any other result in one line."""
+    """Describe a failure, or any other result in one line."""
     if tests.violations:
         return _root_cause(tests.violations[0])
     if tests.missing:

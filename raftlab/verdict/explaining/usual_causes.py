@@ -5,8 +5,6 @@ A finding that is about no rule, such as a lost write, has its causes in `KINDS`
 
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
 from raftlab.base import rules
 from raftlab.base.rules import Rule
 
@@ -20,11 +18,6 @@ class Causes(NamedTuple):
     in_logs: str = ""
     in_simulator: tuple[str, ...] = ()
 
-
-# Narrower cases of a rule, for a script that can tell the cause
-STORES_WHAT_WAS_SENT = replace(rules.LOG_MATCHING, hint="Store each entry as it arrives, with its own term.")
-SENDS_ITS_OWN_ENTRIES = replace(rules.LOG_MATCHING, decided="sent", failure="a leader's request misstated its log")
-COMMITS_WHAT_ALL_HAVE = replace(rules.MAJORITY_COMMITS, hint="Check the commit rule for leaders.")
 
 _VOTE = (
     "A candidate does not record its own vote, or a vote is granted without checking or recording votedFor.",
@@ -119,18 +112,6 @@ USUAL_CAUSES: dict[Rule, Causes] = {
             "The leader does not retry with earlier entries, or needs more than a majority.",
         )
     ),
-    STORES_WHAT_WAS_SENT: Causes(
-        in_simulator=("The follower gives an entry the term of the request, instead of the entry's own term.",)
-    ),
-    SENDS_ITS_OWN_ENTRIES: Causes(
-        in_simulator=("prevLogTerm is not the term of the entry at prevLogIndex, or the entries start elsewhere.",)
-    ),
-    COMMITS_WHAT_ALL_HAVE: Causes(
-        in_simulator=(
-            "The search for N stops at an entry from an earlier term, instead of skipping it.",
-            "matchIndex is not updated, or commitIndex is never set.",
-        )
-    ),
     rules.SAFETY_TESTS: Causes(
         in_simulator=("The code does not expect a late or duplicated message, or an index beyond its log.",)
     ),
@@ -148,17 +129,13 @@ USUAL_CAUSES: dict[Rule, Causes] = {
 
 
 def cause_in_logs(rule_id: str) -> str:
-    return _general(rule_id).in_logs
+    return _causes(rule_id).in_logs
 
 
 def causes_in_simulator(rule: Rule) -> tuple[str, ...]:
-    causes = USUAL_CAUSES.get(rule) or _general(rule.id)
+    causes = _causes(rule.id)
     return causes.in_simulator or (rule.hint or f"A change broke this guarantee: {rule.claim}",)
 
 
-def _general(rule_id: str) -> Causes:
-    """Return the usual causes for the rule as a whole, rather than for a narrower case.
-
-    A narrower case has the ID of its rule, and follows it in the table.
-    """
+def _causes(rule_id: str) -> Causes:
     return next((causes for rule, causes in USUAL_CAUSES.items() if rule.id == rule_id), Causes())

@@ -3,7 +3,6 @@
 import pytest
 
 from raftlab.learning.runtime import processes
-from raftlab.learning.safety import lost_entries, mixed_faults, progress
 from tests.support.waiting import TIMEOUT_S
 
 
@@ -19,14 +18,3 @@ def late_after_output(monkeypatch: pytest.MonkeyPatch) -> None:
             server._until_s -= TIMEOUT_S
 
     monkeypatch.setattr(processes.ServerProcess, "_read_output", read_late)
-
-
-@pytest.fixture
-def few_majorities(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Only the first seeds of BareMajority, MixedFaults and LostEntries, which include five servers.
-
-    They run for the example, and in test_stalls.py.
-    """
-    monkeypatch.setattr(progress, "SEEDS", progress.SEEDS[:4])
-    monkeypatch.setattr(mixed_faults, "SEEDS", mixed_faults.SEEDS[:3])
-    monkeypatch.setattr(lost_entries, "SEEDS", lost_entries.SEEDS[:4])

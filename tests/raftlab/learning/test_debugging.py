@@ -30,11 +30,9 @@ def run(command, source, *options):
     return CliRunner().invoke(raftlab, [command, "my_raft.py", *options])
 
 
-@pytest.mark.parametrize(
-    ("command", "scenario"), [("grade", "StartElection"), ("safety", "StartElection"), ("safety", "PersistentState")]
-)
-def test_single_scenario_keeps_all_printed_lines(command, scenario):
-    result = run(command, EXAMPLE, "--only", scenario)
+@pytest.mark.parametrize("command", ["grade", "safety"])
+def test_single_scenario_keeps_all_printed_lines(command):
+    result = run(command, EXAMPLE, "--only", "StartElection")
 
     assert result.exit_code == 0
     assert all(f"n1: note {number}\n" in result.output for number in range(NOTES))
@@ -63,8 +61,8 @@ def test_printed_lines_do_not_push_the_failure_off_the_screen(command):
 @pytest.mark.parametrize(
     ("mistake", "scenario"),
     [
-        nightly("votes only for members of its configuration", "MixedFaults3"),
-        ("ignores the reply to a snapshot because its round is 0", "BareMajority3"),
+        nightly("votes only for members of its configuration", "ChangeEveryServer"),
+        ("ignores the reply to a snapshot because its round is 0", "SnapshotInstall"),
     ],
 )
 def test_failed_cluster_has_a_report_and_printed_lines_with_times(mistake, scenario):
@@ -74,27 +72,18 @@ def test_failed_cluster_has_a_report_and_printed_lines_with_times(mistake, scena
     assert result.exit_code == 1
     assert "0.00 s  n1: note 0\n" in result.output
     assert str(report) in result.output
-    assert "within 30 s" in report.read_text(encoding="utf-8")
+    assert "within 10 s" in report.read_text(encoding="utf-8")
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("scenario", "actions"),
-    [
-        nightly("HealthyMajority3", {"kill"}),
-        nightly("BareMajority1", {"partition", "drop"}),
-        nightly("MixedFaults1", {"partition", "duplicate"}),
-        ("LostEntries4", {"partition", "duplicate"}),
-    ],
-)
-def test_report_of_each_kind_of_scenario_has_its_faults(scenario, actions):
+def test_report_of_a_random_run_with_membership_changes_has_its_faults():
     first_entry = 'self.append_as_leader(b"")'
     fails_in_term_3 = EXAMPLE.replace(first_entry, f"assert self.current_term < 3; {first_entry}")
 
-    run("safety", fails_in_term_3, "--only", scenario)
+    run("grade", fails_in_term_3, "--lesson", "7", "--only", "Random4")
 
-    faults = gather(Path("artifacts/safety/my_raft", scenario)).faults
-    assert {fault.action for fault in faults} >= actions
+    faults = gather(Path("artifacts/lessons/my_raft/Random4")).faults
+    assert {fault.action for fault in faults} >= {"partition", "duplicate"}
 
 
 @pytest.mark.nightly
@@ -102,14 +91,15 @@ def test_all_scenarios_show_the_last_lines_of_the_root_cause():
     output = run("safety", named("keeps match_index from an earlier term").source()).output
 
     assert output.count("n1: note") == PRINTED_LINES_MAX
+    assert output.count("FAILED") == 1
 
 
 def test_json_names_the_failed_scenario_and_writes_no_report():
     crashes = EXAMPLE.replace("self.voted_for = candidate", "1 / 0")
 
-    result = run("safety", crashes, "--only", "HealthyMajority3", "--json")
+    result = run("safety", crashes, "--only", "InitialElection", "--json")
 
-    assert json.loads(result.stdout)["failed"] == ["HealthyMajority3"]
+    assert json.loads(result.stdout)["failed"] == ["InitialElection"]
     assert not Path("artifacts").exists()
 
 

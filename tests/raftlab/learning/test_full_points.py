@@ -99,7 +99,7 @@ def test_secret_does_not_change_a_grade(file, lessons):
             rules.SNAPSHOT_KEEPS_WHAT_MATCHES,
             "the snapshot's last entry",
         ),
-        ("acknowledges its entire log", "FollowerLog", rules.LOG_MATCHING, "acknowledged entry"),
+        ("acknowledges its entire log", "LateRequest", rules.LOG_MATCHING, "match_index=4"),
     ],
 )
 def test_safety_tests_name_the_cause(file, scenario, rule, says):

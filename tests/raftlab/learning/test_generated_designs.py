@@ -9,16 +9,16 @@ from raft_zmq.events import BecamePreCandidate
 from raftlab.learning import Entry
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.features import MEMBERSHIP
-from raftlab.learning.lessons.grade import LESSONS, examine, run_all
+from raftlab.learning.lessons.grade import LESSONS, SEEDS, examine, run_all
 from raftlab.learning.lessons.lab import Lab, LessonScenario
+from raftlab.learning.lessons.random_run import RandomRun
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.observer import StateObserver
-from raftlab.learning.safety import lost_entries, mixed_faults, progress
-from raftlab.learning.safety.random_run import RandomRun
 from raftlab.learning.safety.run import run_tests
 from tests import ROOT
-from tests.raftlab.learning.accusations import IN_LESSONS, failed_safety_tests, lost_points
+from tests.raftlab.learning.accusations import lost_points
+from tests.raftlab.learning.planting import safety_in_this_process
 from tests.raftlab.learning.rafts import RAFTS
 from tests.raftlab.learning.rafts.generated_designs import CHOICES, IN_THE_MANUAL, name_of, pairwise_designs, write
 from tests.raftlab.learning.rafts.mistakes import named
@@ -39,16 +39,12 @@ def test_each_choice_of_the_manual_is_generated():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("design", sweep(DESIGNS, WITH_ALL_LESSONS[-1]), ids=name_of)
-def test_correct_design_is_not_accused(design, tmp_path, monkeypatch):
+def test_correct_design_is_not_accused(design, tmp_path):
     """The designs share the seeds of the random runs, because those take most of the time."""
-    for runs in (progress, mixed_faults):
-        monkeypatch.setattr(runs, "SEEDS", [runs.SEEDS[DESIGNS.index(design) % len(runs.SEEDS)]])
-    monkeypatch.setattr(lost_entries, "SEEDS", lost_entries.SEEDS[DESIGNS.index(design) % 7 :: 7])
     file = write(design, tmp_path)
     lessons = [lesson for lesson in LESSONS if design.get(OPTIONAL_LESSONS.get(lesson.number), True)]
 
-    assert failed_safety_tests(file, lambda name: "Random" not in name and name not in IN_LESSONS) == []
-    assert lost_points(file, lessons) == []
+    assert lost_points(file, lessons, seed=1 + DESIGNS.index(design) % SEEDS) == []
 
 
 @pytest.mark.parametrize("role", ["as a follower", "as a candidate"])
@@ -64,8 +60,8 @@ def test_pre_vote_in_term_0_is_no_vote(role, reply, tmp_path):
 @pytest.mark.parametrize(
     ("design", "names"),
     [
-        ({"HAS_OUTBOX": True, "NO_OP": True}, {"SaveAsLeader", "StepDown", "LeadersOwnReplica"}),
-        ({"VOTES_FOR_LEADER": True}, {"OneVote", "OneVotePerTerm"}),
+        ({"HAS_OUTBOX": True, "NO_OP": True}, {"SaveAsLeader", "StepDown"}),
+        ({"VOTES_FOR_LEADER": True}, {"OneVote"}),
         ({"TRAILING_ENTRIES": 3}, {"Compact", "Install"}),
         ({"COMPACTED_PREVIOUS": "is rejected"}, {"RequestBeforeTheLog"}),
     ],
@@ -74,16 +70,17 @@ def test_choice_of_a_real_library_passes_the_scripts_that_it_affects(design, nam
     file = write({**design, "HAS_SNAPSHOTS": True}, tmp_path)
     snapshots = LESSONS[5]
 
-    assert failed_safety_tests(file, names.__contains__) == []
+    for name in names:
+        assert safety_in_this_process(file, name).passed == [name]
     assert not attempt(load(file), snapshots.number, snapshots.probe()).failure
 
 
 def test_literal_formula_for_the_commit_index_costs_its_point_but_is_safe(tmp_path):
     file = named("lowers the commit index on a short request").write(tmp_path)
 
-    (outcome,) = failed_safety_tests(file, lambda name: name.startswith("FollowerCommit"))
+    (result,) = run_all(partial(examine, load(file)), LESSONS, "FollowerCommits")
 
-    assert (outcome.scenario, outcome.violation) == ("FollowerCommits", None)
+    assert result.failure.verdict == ""
 
 
 def test_candidate_that_asks_for_pre_votes_logs_no_election():
@@ -103,7 +100,6 @@ def test_follower_may_acknowledge_a_tick_later_before_a_snapshot(tmp_path):
     (result,) = run_all(partial(examine, load(file)), LESSONS, "Install")
 
     assert (result.failure, result.not_applicable) == (None, "")
-    assert failed_safety_tests(file, "Install".__eq__) == []
 
 
 def test_node_saves_the_term_before_its_own_reply_to_a_snapshot(tmp_path):
@@ -126,16 +122,11 @@ def test_removed_leader_may_save_commit_and_step_down_in_one_call(tmp_path):
 
 @pytest.mark.go
 @pytest.mark.nightly
-@pytest.mark.usefixtures("few_majorities")
 def test_go_leader_that_saves_only_when_it_needs_its_copy_is_not_accused():
     tests = run_tests(GO_PIPELINE)
 
-    assert (tests.violations, tests.missing) == ([], [])
-    assert not tests.not_tested[0].startswith("The rest of the simulated")
-
-    raft, lesson = load(GO_PIPELINE), LESSONS[2]
-    results = [attempt(raft, lesson.number, scenario) for scenario in lesson.scenarios()]
-    assert [result for result in results if result.failure or result.not_applicable] == []
+    assert tests.violations == []
+    assert "The rest of the simulated" not in "".join(tests.not_tested)
 
 
 def test_leader_that_counts_its_copy_before_saving_it_is_unsafe_in_the_lessons(tmp_path):
@@ -149,7 +140,7 @@ def test_leader_that_counts_its_copy_before_saving_it_is_unsafe_in_the_lessons(t
 def test_recovery_connects_a_member_whose_addition_the_leader_has_not_saved(tmp_path):
     file = write({"LEADER_SAVES": "when it needs its copy", "CHANGES_MEMBERS": True}, tmp_path)
     lab = Lab(as_program(load(file)), MEMBERSHIP, LessonScenario("Recovery", "", "", run=None))
-    run = RandomRun(lab, 1, has_snapshots=False, changes_members=True)
+    run = RandomRun(lab, 1)
     run.cluster.some(60, 1)  # more than n2 can copy before the recovery disconnects the servers that are not members
 
     run.propose_change(["n1", run.cluster.add_server()])

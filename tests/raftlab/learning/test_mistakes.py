@@ -1,4 +1,4 @@
-"""Each mistake in mistakes.py is caught in each place that its row names."""
+"""Each mistake in mistakes.py is caught in each place that its row names. test_one_suite.py runs the safety tests."""
 
 import re
 from functools import partial
@@ -18,7 +18,6 @@ from raftlab.learning.runtime.limits import PRINTED_CHARACTERS_MAX, PRINTED_LINE
 from raftlab.learning.runtime.load import load
 from raftlab.verdict import printed_verdict
 from tests.raftlab.experiments.fault_scenario.simulated_lab import SimulatedLab
-from tests.raftlab.learning.planting import first_violation
 from tests.raftlab.learning.rafts.mistakes import (
     DOCUMENT,
     IN_LESSONS,
@@ -38,7 +37,7 @@ LONG_SCENARIOS = {
     *("Clients", "SnapshotInstall", "SnapshotAllCrash", "ChangeEveryServer"),
 }
 TELLING_MISTAKES = {  # their slow cases run for every commit, and those of the other mistakes nightly
-    named("compares logs only by length"),  # in the safety tests, a situation and the verdict
+    named("compares logs only by length"),  # in a situation and the verdict
     named("sends a snapshot only once"),  # in a long scenario of a lesson
     named("ignores the reply to a snapshot because its round is 0"),  # a stall
     named("votes only for members of its configuration"),  # in a random run
@@ -55,8 +54,6 @@ def case(mistake, place):
             where, is_slow = "lesson", SCENARIO_OF.get(mistake.name) in LONG_SCENARIOS
         case InPoints():
             where, is_slow = "points", True
-        case InSafetyTests():
-            where, is_slow = "safety tests", place.is_slow
         case InSituation():
             where, is_slow = f"{place.situation.title}, {place.nodes} nodes", place.nodes != 3
         case InVerdict():
@@ -66,15 +63,16 @@ def case(mistake, place):
     return pytest.param(mistake, place, id=f"{where}: {mistake.name}", marks=[level] if is_slow else [])
 
 
-@pytest.mark.parametrize(("mistake", "place"), [case(each, place) for each in MISTAKES for place in each.places])
+CASES = [case(each, place) for each in MISTAKES for place in each.places if not isinstance(place, InSafetyTests)]
+
+
+@pytest.mark.parametrize(("mistake", "place"), CASES)
 def test_mistake_is_caught(mistake, place, tmp_path, monkeypatch, capsys):
     match place:
         case InLesson():
             check_lesson(place, load(mistake.write(tmp_path)), SCENARIO_OF[mistake.name], capsys)
         case InPoints():
             check_points(place, load(mistake.write(tmp_path)))
-        case InSafetyTests():
-            check_safety_tests(place, mistake.write(tmp_path))
         case InSituation():
             check_situation(place, mistake.raft(), tmp_path, monkeypatch)
         case _:
@@ -121,15 +119,6 @@ def check_points(place, raft):
         assert any(each.failure and each.failure.unsafe for each in run_all(run, [lesson], explain=False))
     else:
         assert any(each.failure for each in run_lesson(run, lesson))
-
-
-def check_safety_tests(place, file):
-    found = first_violation(file, place.prefix)
-
-    assert found.rule_id == place.rule.id
-    assert found.simulated
-    assert place.blames in (None, found.function.partition("(")[0])
-    assert re.search(place.says, " ".join([found.what, *found.why, *found.usual_causes]))
 
 
 def check_situation(place, raft, folder, monkeypatch):

@@ -59,10 +59,10 @@ def test_steps_of_the_client_are_shown_only_on_request(capsys):
 
 
 def test_safety_tests_end_with_the_root_cause(monkeypatch):
-    violations = [Violation(what="The cause."), Violation(what="A consequence.")]
+    violations = [Violation(what="The cause.")]
     output = safety(monkeypatch, passed=["Figure8"], not_tested=["Disks."], violations=violations)
 
-    assert output.index("Disks.") < output.index("Passed 1 scenario.") < output.index("A consequence.")
+    assert output.index("Disks.") < output.index("Passed 1 scenario.") < output.index("The cause.")
     assert output.rstrip().endswith("The cause.")
 
 

@@ -15,6 +15,7 @@ KEEPS_VOTE = replace(
     hint="Clear voted_for only when the term increases, not whenever the server becomes a follower.",
 )
 COUNTS_VOTES = replace(rules.WON_BY_A_MAJORITY, hint=advice.MORE_THAN_HALF)
+STEPS_DOWN = replace(rules.NEWER_TERM_IS_ADOPTED, decided="role", hint=advice.CHECKS_ROLE)
 ONLY_WINNERS_LEAD = replace(rules.ELECTION_SAFETY, decided="sent", hint=advice.CHECKS_ROLE)
 REJECTS_OLDER_TERM = replace(
     rules.OLDER_TERM_IS_REJECTED,
@@ -40,7 +41,11 @@ def broken_by_call(known: Knowledge, before: StateAfterCall, after: StateAfterCa
             problem = Text(t"{me} voted in term {after.term} for {before.vote} and then cleared that vote.")
             yield KEEPS_VOTE, problem
 
-    if after.role == "leader" and not known.has_won(after.term, before, after):
+    if after.role != "leader" or known.has_won(after.term, before, after):
+        return
+    if before.role == "leader" and after.term > before.term:
+        yield STEPS_DOWN, Text(t"{me} adopted term {after.term}, but remained the leader.")
+    else:
         problem = Text(
             t"{me} became the leader of term {after.term} with the votes of {names(known.votes(after.term))}, "
             t"but the members are {names(latest_members(after.log))}."

@@ -16,7 +16,6 @@ from raftlab.learning.lessons.checks.state import Broken, Knowledge, StateAfterC
 from raftlab.learning.runtime.program import Save, Send
 from raftlab.simulation.core.checker import ViolationError
 from raftlab.simulation.core.violated import violated
-from raftlab.verdict.explaining.usual_causes import STORES_WHAT_WAS_SENT
 
 KEEPS_STORED_STATE = replace(
     rules.STATE_SURVIVES_RESTARTS, hint="The node provides current_term, voted_for and log at startup."
@@ -29,6 +28,7 @@ RULES: dict[int, tuple[Rule, ...]] = {
         rules.ONE_VOTE_PER_TERM,
         elections.COUNTS_VOTES,
         elections.KEEPS_VOTE,
+        elections.STEPS_DOWN,
         elections.ONLY_WINNERS_LEAD,
         elections.REJECTS_OLDER_TERM,
     ),
@@ -41,17 +41,27 @@ RULES: dict[int, tuple[Rule, ...]] = {
         rules.COMMITTED_ENTRIES_STAY,
         rules.COMMITS_WHAT_WAS_COMMITTED,
         logs.ACKNOWLEDGES_VERIFIED,
+        logs.DELETES_CONFLICT,
         logs.SENDS_ITS_LOG,
-        STORES_WHAT_WAS_SENT,
+        logs.STORES_WHAT_WAS_SENT,
         commits.COUNTS_REPLICAS,
         commits.ANNOUNCES_COMMIT,
     ),
     3: (KEEPS_STORED_STATE,),
     4: (rules.LEADER_COMMITS_ITS_OWN_TERM,),
     6: (rules.SNAPSHOT_KEEPS_WHAT_MATCHES, logs.DROPS_CONFLICTING_LOG),
-    7: (rules.ONE_CHANGE_AT_A_TIME, rules.MAJORITIES_OVERLAP, members.COMPACTS_CONFIGURATION),
+    7: (
+        rules.ONE_CHANGE_AT_A_TIME,
+        rules.MAJORITIES_OVERLAP,
+        members.COMPACTS_CONFIGURATION,
+        members.USES_LATEST_CONFIGURATION,
+        commits.HALF_IS_TOO_FEW,
+    ),
 }
 LESSON_OF = {rule: lesson for lesson, taught in RULES.items() for rule in taught}
+# The rules that a server also breaks if it has the wrong peers, or has kept a conflicting entry
+COUNTS = (elections.COUNTS_VOTES, commits.COUNTS_REPLICAS, commits.HALF_IS_TOO_FEW)
+MATCHES = (rules.LOG_MATCHING, logs.ACKNOWLEDGES_VERIFIED, rules.COMMITS_WHAT_WAS_COMMITTED)
 
 
 class RuleCheckingServer(CheckedReads):
@@ -65,6 +75,11 @@ class RuleCheckingServer(CheckedReads):
         self._known = Knowledge(me, state["log"][0], set() if self.led_terms is None else self.led_terms)
         super().__init__(me, *arguments, **state)
 
+    @property
+    def wrong_peers(self) -> str:
+        """How the server's peers came to contradict its log; "" if they do not."""
+        return self._known.wrong_peers
+
     def _ask(self, event: str, **fields: Any) -> Any:
         known = self._known
         self._before = before = self._state()  # at the start, this is what the disk has
@@ -77,6 +92,8 @@ class RuleCheckingServer(CheckedReads):
 
         after = self._state()
         self._report(broken_by_start(known.me, before, after) if event == "start" else ())
+        if after.log != before.log or after.peers != before.peers:
+            self._report(members.broken_by_peers(known, after, "__init__" if event == "start" else f"on_{event}"))
         self._report(broken_by_call(known, before, after))
         for action in response.actions:
             if isinstance(action, Send):
@@ -93,17 +110,30 @@ class RuleCheckingServer(CheckedReads):
         super()._do(action, event, received)
 
     def _state(self) -> StateAfterCall:
-        return StateAfterCall(self.role, self.current_term, self.voted_for, list(self.log), self.commit_index)
+        log = list(self.log)
+        return StateAfterCall(self.role, self.current_term, self.voted_for, log, self.commit_index, self.peers)
 
     def _report(self, broken: Iterable[Broken]) -> None:
-        for rule, problem in broken:
-            if LESSON_OF[rule] not in self.checked_lessons:
+        for rule, problem in map(self._cause_of, broken):
+            if not self._checks(rule):
                 continue
             if rule is logs.SENDS_ITS_LOG and not self.methods:  # a program in another language reports its log
                 problem = Text(t"{problem} {advice.UNREPORTED_ENTRY}")
             if self.violations is None:
                 raise violated(rule, problem)
             self.violations.append(violated(rule, problem))
+
+    def _checks(self, rule: Rule) -> bool:
+        return LESSON_OF[rule] in self.checked_lessons
+
+    def _cause_of(self, broken: Broken) -> Broken:
+        """The wrong state that explains this violation, or else the violation itself."""
+        rule, problem = broken
+        if rule in COUNTS and self._checks(members.USES_LATEST_CONFIGURATION) and (cause := self.wrong_peers):
+            return members.USES_LATEST_CONFIGURATION, Text(t"{cause} {problem}")
+        if rule in MATCHES and (cause := logs.kept_conflict(self._known, self._state())):
+            return logs.DELETES_CONFLICT, cause
+        return broken
 
 
 def broken_by_start(me: str, stored: StateAfterCall, after: StateAfterCall) -> Iterator[Broken]:

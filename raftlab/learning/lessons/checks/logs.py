@@ -11,7 +11,6 @@ from raftlab.learning import AppendEntries, Entry
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks.state import Broken, Knowledge, StateAfterCall
 from raftlab.learning.runtime.log import common_length
-from raftlab.verdict.explaining.usual_causes import SENDS_ITS_OWN_ENTRIES, STORES_WHAT_WAS_SENT
 
 ACKNOWLEDGES_VERIFIED = replace(
     rules.LOG_MATCHING,
@@ -24,7 +23,15 @@ DROPS_CONFLICTING_LOG = replace(
     hint="Compare the term, not just the index. If your log lacks the snapshot's last entry, keep none of it.",
     failure="a server kept entries that conflict with a snapshot",
 )
-SENDS_ITS_LOG = replace(SENDS_ITS_OWN_ENTRIES, hint=advice.ENTRIES_KEEP_TERM)
+DELETES_CONFLICT = replace(
+    rules.LOG_MATCHING,
+    hint="If a new entry conflicts with yours, delete yours and all that follow it, wherever it is in the log.",
+    failure="a follower kept an entry that conflicts with the leader's",
+)
+SENDS_ITS_LOG = replace(
+    rules.LOG_MATCHING, decided="sent", hint=advice.ENTRIES_KEEP_TERM, failure="a leader's request misstated its log"
+)
+STORES_WHAT_WAS_SENT = replace(rules.LOG_MATCHING, hint="Store each entry as it arrives, with its own term.")
 
 
 def broken_by_new_log(known: Knowledge, before: StateAfterCall, after: StateAfterCall) -> Iterator[Broken]:
@@ -105,6 +112,21 @@ def _broken_by_entry(
             t"but no leader has sent that, and {me} has not won that term."
         )
         yield rules.LOG_MATCHING, problem
+
+
+def kept_conflict(known: Knowledge, state: StateAfterCall) -> str:
+    """Describe an entry that the latest request should have replaced; "" if there is none."""
+    request = known.request
+    if not request or request.term != state.term or state.lacks(Entry(request.prev_log_index, request.prev_log_term)):
+        return ""
+
+    for entry in request.entries:
+        kept = state.term_at(entry.index)
+        if kept not in (None, entry.term, request.term):
+            return Text(
+                t"{known.me} kept entry {entry.index} from term {kept}, but the leader's has term {entry.term}."
+            )
+    return ""
 
 
 def broken_by_request(known: Knowledge, state: StateAfterCall, request: AppendEntries) -> Iterator[Broken]:

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from raftlab.base import rules
 from raftlab.base.texts import Text
 from raftlab.learning import Configuration, Entry
+from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.checks.state import Broken, Knowledge, StateAfterCall, latest_members, names
 
 COMPACTS_CONFIGURATION = replace(
@@ -14,6 +15,24 @@ COMPACTS_CONFIGURATION = replace(
     decided="log",
     hint="log[0] needs the configuration at its own index, because a later one may still be overwritten.",
 )
+USES_LATEST_CONFIGURATION = replace(rules.LATEST_MEMBERSHIP_COUNTS, decided="peers", hint=advice.ONLY_MEMBERS_COUNT[1])
+
+
+def broken_by_peers(known: Knowledge, state: StateAfterCall, method: str) -> Iterator[Broken]:
+    """Check that a member has all other members as peers. An extra peer is only noted, because it need not count."""
+    me = known.me
+    members = latest_members(state.log)
+    if not members or members | {me} == {me, *state.peers}:
+        known.wrong_peers = ""
+        return
+
+    problem = Text(
+        t"After {method}, {me} has the peers {sorted(state.peers)}, "
+        t"but the latest configuration in its log has the members {names(members)}."
+    )
+    known.wrong_peers = known.wrong_peers or problem
+    if me in members and members - {me, *state.peers}:
+        yield USES_LATEST_CONFIGURATION, problem
 
 
 def broken_by_new_log(known: Knowledge, before: StateAfterCall, after: StateAfterCall) -> Iterator[Broken]:

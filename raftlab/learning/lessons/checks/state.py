@@ -1,7 +1,7 @@
 """What a server has stored, and what it has been told."""
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from msgspec import Struct
 
@@ -19,6 +19,7 @@ class StateAfterCall(Struct, frozen=True):
     vote: str | None
     log: list[Entry]
     commit_index: int
+    peers: Sequence[str] = ()
 
     @property
     def end(self) -> tuple[int, int]:
@@ -63,6 +64,8 @@ class Knowledge:
         self.snapshot = start  # the last entry of the latest one
         self.led_terms = led_terms  # may include those before a restart
         self.stale_candidates: set[str] = set()  # they have requested a vote for an older term
+        self.request: AppendEntries | None = None  # the latest one from a current leader
+        self.wrong_peers = ""  # how its peers came to contradict its log, as long as they do
         self._leader_commit = 0
 
     def receive(self, sender: str, message: Message, current_term: int) -> None:
@@ -78,6 +81,7 @@ class Knowledge:
             case VoteReply(vote_granted=True):
                 term.voters.add(sender)
             case AppendEntries(_, previous_index, previous_term, entries, leader_commit):
+                self.request = message
                 term.leader = sender
                 term.leader_log[previous_index] = previous_term
                 term.leader_log.update((entry.index, entry.term) for entry in entries)
@@ -126,6 +130,11 @@ def latest_members(log: list[Entry]) -> frozenset[str]:
 def is_majority(servers: set[str], members: frozenset[str]) -> bool:
     """Whether the servers include most members. A class that has dropped its configuration cannot be judged."""
     return not members or 2 * len(servers & members) > len(members)
+
+
+def is_half(servers: set[str], members: frozenset[str]) -> bool:
+    """Whether the servers include at least half of the members, and thus one of every majority."""
+    return 2 * len(servers & members) >= len(members)
 
 
 def names(servers: Iterable[str]) -> str:

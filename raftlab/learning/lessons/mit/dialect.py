@@ -122,6 +122,7 @@ class Dialect:
         self.vote = Rpc(votes, next(each for each in votes if each.sender == leader), VOTE_ARGS)
         self.append = Rpc(appends, carrying, APPEND_ARGS)
         self._entry = _entry_with_command(carrying.call.args)
+        self._placeholder = self._placeholder_in(appends[-1].call.args)
         self.replicates = has_applied or bool(self._entry)  # a solution for part A does not
 
         # Scenarios count terms from 0, as the paper does. Some solutions start in term 1.
@@ -136,6 +137,19 @@ class Dialect:
 
         self._entry_index = self._check_numbering(appends, carrying) if self._entry else 0
         self.has_no_op = self._entry_index == 2  # whether a new leader appends a no-op entry
+
+    def _placeholder_in(self, heartbeat: Body) -> list[Body]:
+        """The entries that only mark a heartbeat. All real entries of the observed run are from the leader's term."""
+        entries = list(heartbeat.get(self.append.fields.get("entries", "")) or [])
+        term = heartbeat.get(self.append.fields.get("term", ""))
+        is_real = any(not isinstance(entry, dict) or entry.get(_term_field(entry)) == term for entry in entries)
+        if is_real or _entry_with_command(heartbeat):
+            return []
+
+        commands = [entry.get(field) for entry in entries for field, value in self._entry.items() if value == COMMAND]
+        if any(isinstance(command, int) for command in commands):  # it would arrive as a float64
+            raise UnreadableError(Text("The grader cannot send heartbeats whose entry has a number as its command."))
+        return entries
 
     def _check_numbering(self, appends: Sequence[Exchange], carrying: Exchange) -> int:
         """The index of the observed command. All fields must count entries in the same way."""
@@ -154,7 +168,8 @@ class Dialect:
         return index
 
     def _entries(self, args: Body) -> list[Body]:
-        return list(args.get(self.append.fields.get("entries", "")) or [])
+        entries = list(args.get(self.append.fields.get("entries", "")) or [])
+        return [] if entries == self._placeholder else entries
 
     def encode(self, message: RequestVote | AppendEntries, sender: int, receiver: int) -> tuple[str, Body]:
         """The method and the arguments of a request."""
@@ -170,7 +185,7 @@ class Dialect:
             term=current_term,
             prevLogIndex=index,
             prevLogTerm=term,
-            entries=[self._encode_entry(entry) for entry in message.entries],
+            entries=[self._encode_entry(entry) for entry in message.entries] or self._placeholder,
             leaderCommit=message.leader_commit + self._start.index,
         )
 

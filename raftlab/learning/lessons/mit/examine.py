@@ -19,8 +19,8 @@ from raftlab.learning.lessons.explain import (
     is_inconclusive,
     record_inconclusive,
 )
-from raftlab.learning.lessons.grade import NOT_ATTEMPTED, Examine, Lesson
-from raftlab.learning.lessons.lab import SAVE_LESSON, SNAPSHOT_LESSON, Lab, LessonScenario
+from raftlab.learning.lessons.grade import LESSONS, NOT_ATTEMPTED, Examine, Lesson
+from raftlab.learning.lessons.lab import COMMAND_LESSON, SAVE_LESSON, SNAPSHOT_LESSON, Lab, LessonScenario
 from raftlab.learning.lessons.mit import wording
 from raftlab.learning.lessons.mit.applying import InvariantBrokenError
 from raftlab.learning.lessons.mit.dialect import Dialect, observe
@@ -32,12 +32,14 @@ from raftlab.learning.lessons.mit.simulation import ClockStoppedError, CrashErro
 from raftlab.learning.lessons.mit.solo import MitSolo
 from raftlab.learning.lessons.scenarios.replication import late_replies
 from raftlab.learning.lessons.solo import SAVES
+from raftlab.learning.lessons.verdicts import broken_rule
 from raftlab.learning.mit.build import build
 from raftlab.learning.mit.solution import Solution
 from raftlab.learning.runtime.failure import (
     ImpossibleCaseError,
     NoLogError,
     NotApplicableError,
+    NotRunError,
     RuleBrokenError,
     TooManyMessagesError,
     UnreadableError,
@@ -134,9 +136,19 @@ class Examiner:
             return retried
 
         failure.unsafe = False
+        failure.judge(None)
         failure.invariant = ""  # otherwise, the lesson that teaches it would count it as unsafe
         failure.problem = Text(t"{failure.problem} {wording.NEVER_SENT}")
         return result
+
+    def _is_caused_by_script(self, lesson: Lesson, lab: MitLab) -> bool:
+        """Whether a crash is outside a cluster, and does not happen in the random runs, which have no script."""
+        if lab.is_cluster:
+            return False
+
+        lesson = LESSONS[max(lesson.number, COMMAND_LESSON) - 1]  # learning the RPCs takes a command
+        failures = (self.examine(lesson, scenario).failure for scenario in lesson.scenarios() if scenario.seed)
+        return not any(failure and not failure.rule for failure in failures)
 
     def _attempt(
         self, lesson: Lesson, scenario: LessonScenario, withheld: Set[RequestKind]
@@ -152,7 +164,10 @@ class Examiner:
             except (RuleBrokenError, TooManyMessagesError, CrashError) as error:
                 if isinstance(error, ClockStoppedError) and error not in self._stops:
                     self._stops.append(error)
-                result.failure = _explain(error, scenario, lab.made)
+                if type(error) is CrashError and self._is_caused_by_script(lesson, lab):
+                    record_inconclusive(result, _not_run(error))
+                else:
+                    result.failure = _explain(error, scenario, lab.made)
             except Exception as error:
                 if not is_inconclusive(error):
                     raise
@@ -176,6 +191,7 @@ class MitLab:
         self._seeds = random.Random(f"/{scenario.name}")
         self._open = contextlib.ExitStack()
         self.made: MitSolo | MitCluster | None = None  # the last one
+        self.is_cluster = False  # also while it starts
         self.skipped: list[NotApplicableError] = []
 
     def close(self) -> None:
@@ -204,6 +220,7 @@ class MitLab:
                 Text("The solution defines its own RPC structs, so it cannot run in a cluster with built-in servers.")
             )
 
+        self.is_cluster = True
         seed = self._seeds.getrandbits(32)
         snapshot_entries = options.get("snapshot_entries", 0)
         self.made = MitCluster(self._simulation(), servers, seed, snapshot_entries)
@@ -266,8 +283,10 @@ def _explain(error: Exception, scenario: LessonScenario, made: MitSolo | MitClus
         failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
         if isinstance(made, MitSolo) and not failure.invariant:  # Make, too, can lose persistent state
             lines = list(error.handler or (made.lines if error.decided == "sent" else made.handler))
+    failure.judge(broken_rule(error, None, is_among_itself=isinstance(made, MitCluster)))
     if isinstance(error, InvariantBrokenError):
         failure.invariant = error.invariant.id
+        failure.judge(error.invariant)
         lines = []
 
     failure.alone = isinstance(made, MitSolo)
@@ -279,6 +298,16 @@ def _explain(error: Exception, scenario: LessonScenario, made: MitSolo | MitClus
     elif made:
         failure.events = list(made.events)
     return failure
+
+
+def _not_run(crash: CrashError) -> NotRunError:
+    place = "".join(f" ({Path(file).name}:{line})" for file, line in crash.lines[:1])
+    return NotRunError(
+        Text(
+            t"The solution runs among its own peers, but not with the grader's RPCs: {crash.cause}{place}. "
+            t"The last one was {crash.rpc}."
+        )
+    )
 
 
 def _add_lines(failure: Failure, lines: Lines) -> None:

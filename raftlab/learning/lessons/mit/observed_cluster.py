@@ -198,6 +198,7 @@ class MitCluster(ScenarioCluster):
             is_elected,
             t"{len(self._reachable())} of {len(self.names)} servers are connected but did not elect a leader within "
             t"{LEADER_S} s.",
+            stalls=True,
         )
         return self.leaders()[0].name
 
@@ -248,7 +249,7 @@ class MitCluster(ScenarioCluster):
         for each in self._reachable():
             self.note(Text(t"{each.name} is in term {each.term} and has applied index {each.last_applied}"))
         problem = Text(t"The {servers} connected servers did not all apply a command within {AGREE_S} s.")
-        raise RuleBrokenError(problem)
+        raise RuleBrokenError(problem, stalls=True)
 
     def _is_applied(self, index: int, command: bytes, servers: int) -> bool:
         return self._wait_until(lambda: self.agreed(index, command) >= servers, RETRY_S)

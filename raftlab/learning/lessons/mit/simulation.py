@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import json
 import os
 import re
 import select
@@ -32,6 +33,7 @@ TAIL_BYTES = 16 << 10  # of the solution's output
 # Only the solution's files have absolute paths. Go reports line 0 for the jump in an empty loop.
 FRAME = re.compile(r"^\t(/.+\.go):([1-9]\d*)", re.MULTILINE)
 EXIT_NO_JSON = 97
+RPC_CHARACTERS_MAX = 300  # in a message
 WATCHDOG = "panic: the simulated clock stopped"
 RUNNABLE = re.compile(r"goroutine .*\[runn")
 
@@ -116,11 +118,13 @@ class _Response(msgspec.Struct):
 
 
 class CrashError(RaftLabError):
-    """The solution panicked or exited."""
+    """The solution panicked or exited. `cause` is Go's message, and `rpc` the last one that it had to handle."""
 
-    def __init__(self, sentence: str, lines: Lines) -> None:
+    def __init__(self, sentence: str, lines: Lines, cause: str = "", rpc: str = "") -> None:
         super().__init__(sentence)
         self.lines = lines
+        self.cause = cause or sentence
+        self.rpc = rpc
 
 
 class ClockStoppedError(CrashError):
@@ -138,6 +142,7 @@ class GoSimulation:
 
     def __init__(self, program: Path, seed: int) -> None:
         self._program = program
+        self._rpc: tuple[str, Body] = ("", {})  # of the latest request or reply
         self._seed = seed
         self.now_s = 0.0
         self.events: list[Event] = []
@@ -214,10 +219,12 @@ class GoSimulation:
 
     def request(self, instance: int, method: str, args: Body) -> None:
         """Call an RPC handler. `Replied` follows when it returns."""
+        self._rpc = (method, args)
         self._ask("request", instance=instance, method=method, body=args)
 
     def reply(self, call: Called, reply: Body | None) -> None:
         """Complete a call. Without a reply, the call returns false."""
+        self._rpc = (call.method, call.args)
         self._ask("reply", call=call.number, body=reply)
 
     def start(self, instance: int, command: str) -> None:
@@ -276,12 +283,16 @@ class GoSimulation:
             return ClockStoppedError(next(filter(None, map(_solution_lines, spinning)), []))
         if report:
             # Go writes the first line of a fatal error only to stderr.
-            cause = re.findall(r"^(?:panic|fatal error): .*", report + self._end_of_output(), re.MULTILINE)
-            lines = _solution_lines(report)
-            return CrashError(Text(t"The solution crashed: {(cause or report.split('\n', 1))[0]}"), lines)
+            causes = re.findall(r"^(?:panic|fatal error): .*", report + self._end_of_output(), re.MULTILINE)
+            cause = (causes or report.splitlines())[0]
+            return CrashError(Text(t"The solution crashed: {cause}"), _solution_lines(report), cause, self._last_rpc())
 
         problem = Text(t"The solution exited with code {code}.")
-        return CrashError(Text(t"{problem} {PROCESS_LIMITS}") if code < 0 else problem, [])
+        return CrashError(Text(t"{problem} {PROCESS_LIMITS}") if code < 0 else problem, [], rpc=self._last_rpc())
+
+    def _last_rpc(self) -> str:
+        method, args = self._rpc
+        return f"{method} {json.dumps(args):.{RPC_CHARACTERS_MAX}}" if method else "-"
 
     def _end_of_output(self) -> str:
         """The end of the process's output, including the crash report if there is one."""

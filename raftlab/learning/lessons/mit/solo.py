@@ -467,16 +467,6 @@ class MitSolo(Solo):
             fields.pop("term", None)  # the caller knows its own term, and only needs to learn of a higher one
         super().replies(because, **fields)
 
-    def _is_unsafe(self, name: str, found: Any, expected: Any) -> bool:
-        """A solution's membership is fixed, so a mistake is safe if the quorums still intersect."""
-        if name == "commit_index" and self.raft.role == "leader" and self._is_on_half(found):
-            return False  # every majority of voters includes one of the replicas
-        return super()._is_unsafe(name, found, expected)
-
-    def _is_on_half(self, index: int) -> bool:
-        followers = sum(self._peers.has_reported(peer, self.raft.current_term, index) for peer in self.raft.peers)
-        return 2 * (1 + followers) == self._servers
-
     def end_of_log(self) -> Entry:
         """The last entry, which a copy of the server reveals when its election timeout expires."""
         return self._probes.end_of_log(self.simulation, self._instance)

@@ -326,7 +326,7 @@ def step_down(lab: Lab) -> None:
         t"After stepping down, n1 does not start an election within {ELECTION_S} s. "
         t"Restart the election timer when a leader becomes a follower."
     )
-    expect_progress(server.raft.current_term > newer, problem, decided="timer")
+    expect(server.raft.current_term > newer, problem, decided="timer", stalls=True)
 
 
 def _isolated_leader_keeps_vote(lab: Lab) -> None:

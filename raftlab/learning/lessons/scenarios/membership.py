@@ -1,5 +1,6 @@
 """Lesson 7: membership changes, one server at a time (§6; Ongaro's thesis, chapter 4)."""
 
+import contextlib
 from itertools import product
 
 from raft_zmq.core.interface import Role
@@ -10,7 +11,8 @@ from raftlab.learning.lessons.cluster import LessonCluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.scenarios.reads import QUERY
 from raftlab.learning.lessons.solo import HEARTBEAT_S, ME, REACTION_S, Solo, append
-from raftlab.learning.runtime.failure import expect, expect_progress
+from raftlab.learning.runtime.failure import expect, expect_progress, only_safety
+from raftlab.learning.runtime.program import ProgramError
 
 REPLICATION_S = 0.2  # time for a few round trips, but not for an election
 
@@ -20,10 +22,10 @@ def _configuration(*numbers: int) -> Configuration:
 
 
 def _has_peers(server: Solo, because: str, *names: str) -> None:
-    """Check the list of peers, ignoring its order. An extra peer is unsafe only if it is counted."""
+    """Check the list of peers, ignoring its order. The checks of each call decide whether a difference is unsafe."""
     found = sorted(server.raft.peers)
     problem = Text(t"peers is {found}; expected {list(names)}, because {because}.")
-    server.becomes(lambda: sorted(server.raft.peers) == list(names), problem, "peers", may_lag=set(names) < set(found))
+    server.becomes(lambda: sorted(server.raft.peers) == list(names), problem, "peers")
 
 
 def _accepts(server: Solo, members: Configuration) -> None:
@@ -75,7 +77,7 @@ def latest_configuration(lab: Lab) -> None:
     index = server.raft.log[-1].index
     server.message("n4", AppendEntries)
     server.acknowledge("n2", index)
-    with advice.hinting(advice.ONLY_MEMBERS_COUNT[1]):
+    with advice.hinting(advice.MORE_THAN_HALF):
         server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=before)
     server.acknowledge("n3", index)
     server.acknowledge("n4", index)
@@ -85,6 +87,16 @@ def latest_configuration(lab: Lab) -> None:
         _restart_keeps_configuration(lab)
     with advice.checking(advice.SERVES_NON_MEMBERS):
         _follows_unknown_server(lab)
+    with only_safety(), contextlib.suppress(ProgramError):  # a cluster of one need not work, but must be safe
+        _grows_from_one_server(lab)
+
+
+def _grows_from_one_server(lab: Lab) -> None:
+    server = lab.server(servers=1)
+    server.time_out()
+    for command in (b"x", _configuration(1, 2), b"x"):
+        server.command(command)
+        server.wait(HEARTBEAT_S)
 
 
 def _follows_unknown_server(lab: Lab) -> None:
@@ -269,7 +281,7 @@ def _restart_before_removal_commits(lab: Lab) -> None:
         "n1 starts no election, although its removal is not committed. While n4 is down, no other server can win, "
         "because n2 and n3 need n1's vote, and their logs are shorter."
     )
-    expect(server.raft.current_term > term, problem, rule=advice.CAMPAIGNS_UNTIL_REMOVED)
+    expect(server.raft.current_term > term, problem, rule=advice.CAMPAIGNS_UNTIL_REMOVED, stalls=True)
 
     with advice.checking(advice.ONLY_MEMBERS_VOTES):
         server.receive("n2", VoteReply(server.raft.current_term, True))
@@ -305,6 +317,8 @@ def change_every_server(lab: Lab) -> None:
     """
     for changed in ("leader", "follower", "newcomer"):
         _change_during_partitions(lab, changed)
+    _absent_server_meets_newcomer(lab)
+    _removed_server_returns(lab)
 
     cluster = lab.cluster(3)
     cluster.one(3)
@@ -321,6 +335,40 @@ def change_every_server(lab: Lab) -> None:
         cluster.names.remove(old)
         cluster.connected.discard(old)
         cluster.one(3)
+
+
+def _absent_server_meets_newcomer(lab: Lab) -> None:
+    """Replace a member while a follower is down, and make the follower form a majority with the new member."""
+    cluster = lab.cluster(3)
+    cluster.one(3)
+    leader = cluster.leader()
+    absent, replaced = cluster.others(leader)
+
+    cluster.crash(absent)
+    new = cluster.add_server()
+    cluster.change(*cluster.names)
+    cluster.one(3)
+    cluster.change(*sorted([absent, leader, new]))
+
+    cluster.disconnect(replaced, leader)
+    cluster.restart(absent)
+    cluster.one(2)
+
+
+def _removed_server_returns(lab: Lab) -> None:
+    """Add a removed server back while it is disconnected, and make an election depend on its vote."""
+    cluster = lab.cluster(3)
+    cluster.one(3)
+    removed = cluster.leader()
+    cluster.change(*sorted(cluster.others(removed)))
+    cluster.disconnect(removed)
+    cluster.one(2)
+    cluster.change(*cluster.names)
+
+    cluster.crash(cluster.leader())
+    cluster.connect(removed)
+    with advice.checking(advice.VOTES_BEFORE_IT_KNOWS):
+        cluster.one(2)
 
 
 def _change_during_partitions(lab: Lab, changed: str) -> None:

@@ -207,11 +207,10 @@ def first_commit_of_the_term(lab: Lab) -> None:
     server.elect()
     server.read(1)
     server.follow("n2", "n3", terms=(1, 1))
-    server.wait(COPY_S, lambda: server.completed_reads)
     problem = (
         "n2 and n3 have caught up, but n1 does not serve the read. It must not depend on a client sending a command."
     )
-    expect_progress(server.completed_reads, problem)
+    server.gets_done(lambda: server.completed_reads, problem)
 
 
 def _read_with_outdated_commit_index(lab: Lab) -> None:
@@ -271,6 +270,6 @@ def clients(lab: Lab) -> None:
     if len(responses) < 3:  # a late response or a rejection costs the point, but only silence is a stall
         cluster.wait(cluster.agree_s)
     with advice.hinting(advice.SERVES_PENDING_READS):
-        expect(len(responses) == 3, problem)
+        expect(len(responses) == 3, problem, stalls=True)
         expect_progress(found == 3, problem)
     cluster.finish()

@@ -250,7 +250,8 @@ def majority_commits(lab: Lab) -> None:
     _has_committed(server, because, 2, too_little=advice.OWN_COPY)
 
     server = lab.server(servers=4).lead("n2")
-    server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=0)
+    on_half = "n1 commits an entry that only 2 of 4 servers have. That is safe only while the members never change."
+    expect(not server.raft.commit_index, on_half, decided="commit_index")
     newer = server.raft.current_term + 6
     server.receive("n3", AppendReply(newer, False))  # unlike in StepDown, the request had entries
     with advice.checking(advice.NEWER_TERM):
@@ -359,9 +360,8 @@ def _reaches_follower_far_behind(lab: Lab) -> None:
     calls_max = limit_s * IDLE_CALLS_MAX  # ends an endless exchange of rejections, which is slow to simulate
     server.wait(limit_s, lambda: terms[1:] or len(server.sent) > calls_max)
     with advice.hinting(advice.SENDS_A_BATCH):
-        expect_progress(
-            len(terms) > 1, t"n2 lacks {FAR_BEHIND_ENTRIES} entries, but n1 sends it none of them.", decided="sent"
-        )
+        problem = t"n2 lacks {FAR_BEHIND_ENTRIES} entries, but n1 sends it none of them."
+        expect(len(terms) > 1, problem, decided="sent", stalls=server.raft.role == "leader")
 
 
 def late_replies(lab: Lab) -> None:
@@ -452,6 +452,8 @@ def backup(lab: Lab) -> None:
     Hint: When it rejects a request, a follower can report where the logs may match, so the leader can skip a whole term
     at a time.
     """
+    _shorter_log_wins(lab)
+
     cluster = lab.cluster(5)
     cluster.one(5)
 
@@ -483,6 +485,21 @@ def backup(lab: Lab) -> None:
     problem = "A command sent to a disconnected leader was committed."
     with advice.hinting(advice.MORE_THAN_HALF):
         expect(not set(lost) & set(cluster.committed_commands()), problem, unsafe=True)
+
+
+def _shorter_log_wins(lab: Lab) -> None:
+    """Leave a former leader with a server whose log is shorter, but from a later term. Only that server can win."""
+    cluster = lab.cluster(3)
+    cluster.one(3)
+    first = cluster.leader()
+    cluster.disconnect(first)
+    for _ in range(5):
+        cluster.start(first)
+    cluster.one(2)
+
+    cluster.disconnect(cluster.leader())
+    cluster.connect(first)
+    cluster.one(2)
 
 
 def count(lab: Lab) -> None:

@@ -167,7 +167,7 @@ def _leader_follows_hint(lab: Lab) -> None:
             return
 
     problem = "n1 keeps rejecting requests that start before its snapshot, and your class as leader keeps sending them."
-    raise RuleBrokenError(problem, "sent", advice.FOLLOWS_HINT)
+    raise RuleBrokenError(problem, "sent", advice.FOLLOWS_HINT, stalls=True)
 
 
 def send_snapshot(lab: Lab) -> None:

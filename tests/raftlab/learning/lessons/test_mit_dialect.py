@@ -15,13 +15,13 @@ def call(method, args):
     return Called(instance=1, at_s=0.0, number=0, to=2, method=method, args=args, lines=[])
 
 
-def observed(first=1, commit=None, entries=None, reply=None, **extra):
+def observed(first=1, commit=None, entries=None, reply=None, idle=None, **extra):
     """The dialect of a run in which server 1 leads, and whose RPCs give the first entry this index."""
     empty = first - 1
     vote = {"Term": 1, "CandidateID": 1, "LastLogIndex": empty, "LastLogTerm": empty}
     entries = entries or [{"Term": 1, "Cmd": COMMAND, "Index": first}]
     append = {"Term": 1, "From": 1, "To": 2, "PrevLogIdx": empty, "PrevLogTerm": empty, "Commit": empty, **extra}
-    committed = {"Entries": None, "Commit": empty + len(entries) if commit is None else commit}
+    committed = {"Entries": idle, "Commit": empty + len(entries) if commit is None else commit}
     reply = reply or {"Term": 1, "Success": True}
     exchanges = [
         Exchange(1, call("Vote", vote), {"Term": 1, "VoteGranted": True}),
@@ -40,6 +40,22 @@ def test_request_has_the_names_and_the_numbering_of_the_solution(first):
     assert (method, args) == ("Append", {"Term": 3, "From": 2, "To": 0, "Commit": first, "Entries": entries, **start})
     assert dialect.decode(call(method, args)) == REQUEST
     assert dialect.decode(call(*dialect.encode(RequestVote(4, 7, 2), 2, 0))) == RequestVote(4, 7, 2)
+
+
+def test_heartbeat_carries_the_placeholder_that_the_solution_sends():
+    placeholder = [{"Term": -1, "Cmd": None, "Index": 0}]
+    dialect = observed(idle=placeholder)
+    heartbeat = AppendEntries(3, 1, 2, (), 0)
+
+    method, args = dialect.encode(heartbeat, sender=2, receiver=0)
+
+    assert args["Entries"] == placeholder
+    assert dialect.decode(call(method, args)) == heartbeat
+
+
+def test_placeholder_that_json_would_change_is_not_sent():
+    with pytest.raises(NotApplicableError, match="number as its command"):
+        observed(idle=[{"Term": -1, "Cmd": -1, "Index": 0}])
 
 
 def test_entries_are_modeled_on_the_command_and_not_on_the_no_op():

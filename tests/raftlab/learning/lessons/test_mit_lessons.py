@@ -35,6 +35,14 @@ pytestmark = pytest.mark.go
 TELLING_NAMES = ("votes twice", "does not save its vote", "commits alone", "deadlocks in Start")
 TELLING_BUGS = [bug for bug in BUGS if bug.name in TELLING_NAMES]
 
+CRASHES = Bug(
+    "indexes before its log",
+    "|| args.PrevLogIndex < rf.base",
+    "|| args.PrevLogIndex < rf.base && !BUG",
+    "RequestBeforeTheLog",
+    "panic: runtime error: index out of range",
+)
+
 # Unusual, but allowed.
 HABITS = [
     Bug("starts in term -1", *adding("rf.commitIndex, rf.lastApplied = ", "rf.currentTerm = -1"), "ReElection", ""),
@@ -87,7 +95,8 @@ PART_A = Bug("has no log", *adding("rf.log = append(rf.log, Entry{rf.currentTerm
 @pytest.fixture(scope="module")
 def program(tmp_path_factory):
     folder = mit.write(
-        tmp_path_factory.mktemp("mit") / "raft1", mit.with_bugs(*BUGS, *HABITS, SPINS, STICKY, TERM_1, REJECTS, PART_A)
+        tmp_path_factory.mktemp("mit") / "raft1",
+        mit.with_bugs(*BUGS, *HABITS, CRASHES, SPINS, STICKY, TERM_1, REJECTS, PART_A),
     )
     build(require_solution(folder), "lessons", folder.with_name("lessons"))
     return folder.with_name("lessons")
@@ -227,8 +236,16 @@ def test_frame_without_a_line_is_skipped():
     assert FRAME.findall(stack) == [("/raft.go", "50")]
 
 
+def test_crash_that_only_a_script_causes_is_flagged_for_review(program, monkeypatch):
+    (marks,) = marks_of([examine(program, monkeypatch, CRASHES)], [LESSONS[5]], CRASHES.scenario)
+
+    assert (marks.failed, marks.not_run) == ((), (CRASHES.scenario,))
+    assert re.search(rf"{CRASHES.problem}.*raft.go:\d+.*AppendEntries .*PrevLogIndex.:1", marks.warning)
+
+
 def test_failure_names_the_line_in_the_original_file(program, monkeypatch):
-    failure = examine(program, monkeypatch, next(bug for bug in BUGS if bug.name == "indexes before its log")).failure
+    monkeypatch.setattr(Examiner, "_is_caused_by_script", lambda *_: False)
+    failure = examine(program, monkeypatch, CRASHES).failure
     assert Path(failure.file).resolve() == program.with_name("raft1") / "raft.go"
     assert failure.code.startswith("func (rf *Raft) termAt")
     assert re.match(r"replication.go:\d+: if rf.termAt\(args.PrevLogIndex\)", failure.callers[0])

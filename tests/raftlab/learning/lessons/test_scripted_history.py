@@ -5,7 +5,6 @@ import contextlib
 import pytest
 
 from raft_zmq.core.messages import InstallSnapshot
-from raft_zmq.core.raft import Raft
 from raftlab.learning import AppendReply, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons import lab
 from raftlab.learning.lessons.grade import LESSONS
@@ -13,10 +12,6 @@ from raftlab.learning.lessons.solo import ME, ScriptError, Solo, append
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
-from raftlab.learning.safety import engine, figure_2
-from raftlab.learning.safety.peers import ScriptedPeers
-from raftlab.learning.safety.scenario import NOT_SAFETY, NotReachedError
-from raftlab.simulation.core.options import Options
 from tests.raftlab.learning.lessons.scripted_history import History
 from tests.raftlab.learning.rafts.generated_designs import write
 
@@ -25,7 +20,6 @@ LESSON_SCRIPTS = {
     **{each.name: (lesson, each.run) for lesson in LESSONS for each in lesson.scenarios() if not each.seed},
     **{f"Attempts{lesson.number}": (lesson, lesson.probe().run) for lesson in LESSONS},
 }
-SAFETY_SCRIPTS = (*figure_2.SCRIPTS, figure_2.snapshot_from_the_leader, figure_2.late_replies_and_leases)
 
 
 class RecordedSolo(Solo):
@@ -64,30 +58,6 @@ class RecordedSolo(Solo):
         self.history.n1_is(raft.current_term, raft.voted_for, log, is_leader=is_leader, commit_index=raft.commit_index)
 
 
-class RecordedPeers(ScriptedPeers):
-    def boot(self, log, term, vote):
-        self.history = History([ME, *self.names], term)
-        self.started.append(self)
-        self.watchers.append(self._record_state)
-        super().boot(log, term, vote)
-        self._record_state(self.server)
-
-    def deliver(self, sender, message):
-        self.history.n1_receives(sender, message)
-        super().deliver(sender, message)
-
-    def commit_elsewhere(self, log, leader_term):
-        if log:
-            self.history.commits(leader_term, dict(enumerate(log, 1)))
-        super().commit_elsewhere(log, leader_term)
-
-    def _record_state(self, server):
-        status, log = server.core.status(), dict(enumerate(self.log, 1))
-        self.history.n1_is(
-            status.term, status.voted_for, log, is_leader=self.is_leader, commit_index=status.commit_index
-        )
-
-
 class NoScriptError(Exception):
     """The rest of the scenario runs a real cluster."""
 
@@ -101,8 +71,7 @@ class ScriptsOnly(lab.Lab):
 def servers(monkeypatch):
     """Each server that a script starts, with its history."""
     started = []
-    for module, name, kind in ((lab, "Solo", RecordedSolo), (figure_2, "ScriptedPeers", RecordedPeers)):
-        monkeypatch.setattr(module, name, type(name, (kind,), {"started": started}))
+    monkeypatch.setattr(lab, "Solo", type("Solo", (RecordedSolo,), {"started": started}))
     return started
 
 
@@ -137,16 +106,6 @@ def test_scripts_of_the_lessons_are_possible(raft, servers):
         servers.clear()
 
     assert {name: problems for name, problems in found.items() if problems} == {}
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("script", SAFETY_SCRIPTS)
-def test_script_of_the_safety_tests_is_possible(script, servers):
-    for options in engine.VARIANTS:
-        figure_2.ScriptStage(Raft, options, NOT_SAFETY).play(script)
-
-    assert servers
-    assert impossible_histories(servers) == {}
 
 
 IMPOSSIBLE = {
@@ -184,11 +143,3 @@ def test_script_cannot_acknowledge_an_entry_that_was_never_sent(raft):
 
     with pytest.raises(ScriptError, match="never sent"):
         server.receive("n2", AppendReply(server.raft.current_term, True, unsent))
-
-
-def test_safety_script_cannot_acknowledge_an_entry_that_was_never_sent():
-    peers = figure_2.ScriptStage(Raft, Options(), NOT_SAFETY).in_role("leader")
-    unsent = len(peers.log) + 1
-
-    with pytest.raises(NotReachedError, match="never sent"):
-        peers.deliver("n2", translate.outgoing(AppendReply(peers.term, True, unsent), None, transfer=False))

@@ -5,15 +5,13 @@ from functools import partial
 import pytest
 from click.testing import CliRunner
 
-from raftlab.base import rules
 from raftlab.cli import raftlab
 from raftlab.learning.lessons.explain import error_in
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.load import load
-from tests.raftlab.learning.accusations import failed_safety_tests
-from tests.raftlab.learning.planting import first_violation
+from tests.raftlab.learning.planting import safety_in_this_process
 from tests.raftlab.learning.rafts import generated_designs
 from tests.raftlab.learning.rafts.mistakes import Mistake, named
 from tests.support.sampling import sweep
@@ -81,7 +79,6 @@ def test_vote_that_nobody_can_count_is_free(name, tmp_path):
 
     assert not error.unsafe
     assert "is safe" in str(error)
-    assert failed_safety_tests(file, "OneVotePerTerm".__eq__) == []
 
 
 @pytest.mark.parametrize("name", UNSAFE)
@@ -89,19 +86,18 @@ def test_second_vote_that_can_elect_two_leaders_is_unsafe(name, tmp_path):
     design, problem = UNSAFE[name]
 
     (result,) = run_all(partial(examine, load(design.write(tmp_path))), LESSONS, "OneVote")
-    found = first_violation(design.write(tmp_path), "OneVotePerTerm")
 
     assert result.failure.unsafe
     assert problem in result.failure.problem
-    assert found.rule in (rules.ONE_VOTE_PER_TERM.title, rules.WON_BY_A_MAJORITY.title)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", sweep(SAFE, "yields to a rival"))
 def test_no_cluster_accuses_a_safe_second_vote(name, tmp_path):
-    outcomes = failed_safety_tests(SAFE[name].write(tmp_path), lambda _: True)
+    tests = safety_in_this_process(SAFE[name].write(tmp_path))
 
-    assert [(each.scenario, each.violation) for each in outcomes] == [("OneVote", None)]
+    assert tests.violations == []
+    assert tests.not_tested[0].startswith("The rest of the simulated OneVote.")
 
 
 @pytest.mark.slow

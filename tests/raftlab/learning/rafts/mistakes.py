@@ -62,13 +62,10 @@ class InPoints(NamedTuple):
 
 
 class InSafetyTests(NamedTuple):
-    """`raftlab safety` names this rule first."""
+    """`raftlab safety` fails it, and names this rule."""
 
     rule: rules.Rule
-    blames: str | None = None  # as in a lesson
-    says: str = ""  # a regular expression for the problem, the reasons and the usual causes
-    prefix: str = ""  # of the scenarios that must find it
-    is_slow: bool = True
+    says: str = ""  # a regular expression for the problem, the events and the usual causes
 
 
 class InSituation(NamedTuple):
@@ -85,9 +82,9 @@ class InVerdict(NamedTuple):
     rule: rules.Rule
 
 
-def stall(says: str, *, is_slow: bool = True) -> InSafetyTests:
-    """A connected majority stops for good, and the failure says what keeps repeating."""
-    return InSafetyTests(rules.MAJORITY_COMMITS, says=says, prefix="BareMajority", is_slow=is_slow)
+def stall(says: str = "") -> InSafetyTests:
+    """A connected majority stops for good, and the failure says why."""
+    return InSafetyTests(rules.RECOVERS_FROM_FAULTS, says)
 
 
 class Mistake:
@@ -155,7 +152,7 @@ MISTAKES = (
         "        self.become_follower()\n        self.restart_election_timer()\n",
         "        self.become_follower()\n        self.voted_for = None\n        self.restart_election_timer()\n",
         InLesson(1, "§5.2"),
-        InSafetyTests(rules.VOTE_NEVER_CHANGES, "on_append_entries", is_slow=False),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES),
     ),
     Mistake(
         "forgets that it voted for itself when it steps down",
@@ -218,7 +215,7 @@ MISTAKES = (
         "reply.term == self.current_term and reply.",
         "reply.",
         InLesson(1, "§5.2"),
-        InSafetyTests(rules.WON_BY_A_MAJORITY, "on_vote_reply"),
+        InSafetyTests(rules.WON_BY_A_MAJORITY),
     ),
     Mistake("counts a rejection as a vote", " and reply.vote_granted", "", InLesson(1, "§5.2", blames="")),
     Mistake(
@@ -229,7 +226,7 @@ MISTAKES = (
         "(servers & self.members) >",
         "(servers & self.members) >=",
         InLesson(1, "§5.2", hint="more than half"),
-        InSafetyTests(rules.WON_BY_A_MAJORITY, "on_vote_reply"),
+        InSafetyTests(rules.WON_BY_A_MAJORITY),
     ),
     Mistake(
         "does not count its own vote",
@@ -389,7 +386,7 @@ MISTAKES = (
         "if not self.matches(request.",
         "if request.entries and not self.matches(request.",
         InLesson(2, "§5.3", is_unsafe=True, blames="on_append_entries", hint="even if it has no entries"),
-        InSafetyTests(rules.LOG_MATCHING, "on_append_entries"),
+        InSafetyTests(rules.LOG_MATCHING),
     ),
     Mistake(
         "sends its last index as leader_commit",
@@ -402,7 +399,7 @@ MISTAKES = (
         UP_TO_DATE,
         "request.last_log_index >= self.log[-1].index",
         InLesson(2, "§5.4.1"),
-        InSafetyTests(rules.ELECTION_RESTRICTION, "on_request_vote"),
+        InSafetyTests(rules.ELECTION_RESTRICTION),
         InSituation(situations.CONFLICTING_CANDIDATE, [rules.LEADER_COMPLETENESS, rules.COMMITTED_ENTRIES_STAY]),
         InSituation(situations.CONFLICTING_CANDIDATE, [rules.LEADER_COMPLETENESS], nodes=4),
         InVerdict(rules.LEADER_COMPLETENESS),
@@ -412,7 +409,7 @@ MISTAKES = (
         "if not self.matches(entry.index, entry.term)",
         "if True",
         InLesson(2, "§5.3"),
-        InSafetyTests(rules.TRUNCATES_ONLY_A_CONFLICT, "on_append_entries"),
+        InSafetyTests(rules.TRUNCATES_ONLY_A_CONFLICT),
     ),
     Mistake(
         "keeps the entries after a conflict", " - self.log[0].index :]", " - self.log[0].index]", InLesson(2, "§5.3")
@@ -435,7 +432,7 @@ MISTAKES = (
         ", last_new_index)",
         ", self.log[-1].index)",
         InLesson(2, "step 5", hint="may still conflict"),
-        InSafetyTests(rules.COMMITS_WHAT_WAS_COMMITTED, "on_append_entries"),
+        InSafetyTests(rules.COMMITS_WHAT_WAS_COMMITTED),
     ),
     Mistake(
         "ignores leader_commit",
@@ -462,7 +459,7 @@ MISTAKES = (
         ", self.log[-1].index, request.",
         InLesson(2, "§5.3", hint="not the end of your log"),
         InPoints(2, is_unsafe=True),
-        InSafetyTests(rules.LOG_MATCHING, "on_append_entries"),
+        InSafetyTests(rules.LOG_MATCHING),
     ),
     Mistake("lets next_index fall below 1", "[peer] = reply.match_index + 1", "[peer] -= 3", InLesson(2, "§5.3")),
     Mistake(
@@ -482,15 +479,14 @@ MISTAKES = (
         " or reply.term != self.current_term",
         "",
         InLesson(2, "§5.3", hint="Ignore a reply"),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, "on_append_reply"),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, prefix="LostEntries"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE),
     ),
     Mistake(
         "keeps match_index from an earlier term",
         "            self.match_index = {}\n            self.last_round",
         "            self.last_round",
         InLesson(2, "§5.3", blames=""),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, "on_append_reply"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE),
     ),
     Mistake(
         "accepts commands as a follower",
@@ -572,7 +568,9 @@ MISTAKES = (
         "commits an entry that exactly half of the servers have",
         COMMIT_QUORUM,
         "1 + sum(match >= index for match in self.match_index.values()) >= len(self.members) / 2",
-        InLesson(2, "majority", is_unsafe=True, hint="more than half"),
+        InLesson(2, "majority", hint="more than half"),
+        InPoints(7, is_unsafe=True),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, "2 of 4 members"),
     ),
     Mistake(
         "requires only a majority of the reachable servers",
@@ -630,7 +628,7 @@ MISTAKES = (
         "            self.node.save()\n            self.restart_election_timer()\n",
         "            self.restart_election_timer()\n",
         InLesson(3, "persistent state"),
-        InSafetyTests(rules.PROMISE_IS_DURABLE, "on_request_vote"),
+        InSafetyTests(rules.PROMISE_IS_DURABLE),
     ),
     Mistake(
         "requests votes before persisting its own vote",
@@ -687,7 +685,7 @@ MISTAKES = (
         "last_new_index))\n        self.node.save()",
         "last_new_index))\n        if len(self.log) != length:\n            self.node.save()",
         InLesson(3, "persistent state", is_unsafe=True),
-        InSafetyTests(rules.PROMISE_IS_DURABLE, "on_append_entries"),
+        InSafetyTests(rules.PROMISE_IS_DURABLE),
         more=(("        for entry in request.", "        length = len(self.log)\n        for entry in request."),),
     ),
     Mistake(
@@ -695,7 +693,7 @@ MISTAKES = (
         "= candidate\n            self.node.save()",
         "= candidate\n            if self.is_newer:\n                self.node.save()",
         InLesson(3, "persistent state", is_unsafe=True),
-        InSafetyTests(rules.PROMISE_IS_DURABLE, "on_request_vote"),
+        InSafetyTests(rules.PROMISE_IS_DURABLE),
         more=(("if message.term >", "self.is_newer = message.term > self.current_term\n        if message.term >"),),
     ),
     Mistake(
@@ -736,7 +734,7 @@ MISTAKES = (
         "            if self.term_at(index) != self.current_term:\n                return\n",
         "",
         InLesson(4, "Figure 8", hint="compare its term"),
-        InSafetyTests(rules.LEADER_COMMITS_ITS_OWN_TERM, "advance_commit_index"),
+        InSafetyTests(rules.LEADER_COMMITS_ITS_OWN_TERM),
     ),
     Mistake(
         "treats its whole log as committed if it was the leader before a restart",
@@ -788,7 +786,7 @@ MISTAKES = (
         "        self.round += 1\n",
         "",
         InLesson(5, "§8", is_unsafe=True),
-        InSafetyTests(rules.READ_IS_FRESH, says="Never reuse", prefix="ReplyBeforeTheRead", is_slow=False),
+        InSafetyTests(rules.READ_IS_FRESH, "Never reuse"),
         more=(
             (
                 "            self.send_to_all()\n            self.reads[read]",
@@ -802,7 +800,7 @@ MISTAKES = (
         "        if self.term_at(self.commit_index) != self.current_term:\n            return\n",
         "",
         InLesson(5, "§8"),
-        InSafetyTests(rules.READ_IS_FRESH, "respond_to_reads"),
+        InSafetyTests(rules.READ_IS_FRESH),
     ),
     Mistake(
         "serves reads only when it commits an entry",
@@ -836,7 +834,7 @@ MISTAKES = (
         "False, 0))",
         "False, 0, request.round))",
         InLesson(5, "current term", is_unsafe=True),
-        InSafetyTests(rules.READ_IS_FRESH, says="with round 0", prefix="ReplyBeforeTheRead", is_slow=False),
+        InSafetyTests(rules.READ_IS_FRESH, "with round 0"),
     ),
     Mistake(
         "lets a rejection from a newer term confirm a read",
@@ -939,7 +937,7 @@ MISTAKES = (
         "        self.last_round[peer] = ",
         "        if reply.round < self.last_round.get(peer, 0):\n            return\n        self.last_round[peer] = ",
         InLesson(6, "acknowledged a snapshot", blames="on_message"),
-        InSafetyTests(rules.MAJORITY_COMMITS, says="acknowledged the snapshot.*round 0", prefix="BareMajority3"),
+        stall("acknowledged the snapshot.*round 0"),
     ),
     Mistake(
         "sends a snapshot only once",
@@ -1009,7 +1007,7 @@ MISTAKES = (
         "            return self.node.send(leader, AppendReply(self.current_term, False, self.log[0].index))\n"
         "        if not self.matches(request.",
         InLesson(6, "§7"),
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="move next_index forward", prefix="RequestBefore"),
+        stall("move next_index forward"),
     ),
     Mistake(
         "acknowledges its whole log for a compacted prev_log_index",
@@ -1031,7 +1029,7 @@ MISTAKES = (
         "symmetric_difference(new.members)) <= 1",
         "symmetric_difference(new.members)) <= 2",
         InLesson(7, "only one server", is_unsafe=True),
-        InSafetyTests(rules.MAJORITIES_OVERLAP, "on_command", "more than one server", "OneChange", is_slow=False),
+        InSafetyTests(rules.MAJORITIES_OVERLAP, "more than one server"),
     ),
     Mistake(
         "accepts only two changes",
@@ -1057,21 +1055,21 @@ MISTAKES = (
         " and self.configuration_index <= self.commit_index:\n            return",
         ":\n            return",
         InLesson(7, "still starts elections"),
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="starts no election", prefix="RemoveLeader", is_slow=False),
+        stall("starts no election"),
     ),
     Mistake(
         "counts its own vote after its removal",
         "if self.is_majority(self.votes):",
         "if 2 * len(self.votes) > len(self.members):",
         InLesson(7, "its own vote", is_unsafe=True),
-        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="Count only votes", prefix="RemoveLeader", is_slow=False),
+        InSafetyTests(rules.WON_BY_A_MAJORITY, "Count only votes"),
     ),
     Mistake(
         "keeps a removed server's next_index",
         "self.next_index.keys() - self.members",
         "()",
         InLesson(7, "§6"),
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, prefix="MixedFaults"),
+        stall(),
     ),
     Mistake(
         "ignores uncommitted configurations after a restart",
@@ -1079,8 +1077,7 @@ MISTAKES = (
         "        whole, self.log = self.log, self.log[:1]\n        self.use_latest_configuration()\n"
         "        self.log = whole\n        self.restart_election_timer()\n",
         InLesson(7, "§6", is_unsafe=True),
-        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="At startup", prefix="LatestConfiguration"),
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, prefix="MixedFaults"),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, "At startup"),
     ),
     Mistake(
         "keeps counting a server whose addition was overwritten",
@@ -1088,21 +1085,21 @@ MISTAKES = (
         "self.log[0].index :]\n            before = self.members\n            self.use_latest_configuration()\n"
         "            self.members |= before\n            self.peers = sorted(self.members - {self.me})\n",
         InLesson(7, "only if they are from members", is_unsafe=True),
-        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="RemovedConfiguration", is_slow=False),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS),
     ),
     Mistake(
         "confirms its own reads while it removes itself",
         READ_QUORUM,
         "2 * (1 + sum(self.last_round.get(peer, 0) >= round_ for peer in self.peers)) > len(self.members)",
         InLesson(7, "§8"),
-        InSafetyTests(rules.READ_IS_FRESH, prefix="ChangeEveryServer"),
+        InSafetyTests(rules.READ_IS_FRESH),
     ),
     Mistake(
         "lets exactly half of an uncommitted configuration confirm a read",
         READ_QUORUM,
         "2 * sum(m == self.me or self.last_round.get(m, 0) >= round_ for m in self.members) >= len(self.members)",
         InPoints(7),
-        InSafetyTests(rules.READ_IS_FRESH, prefix="MixedFaults"),
+        InSafetyTests(rules.READ_IS_FRESH),
     ),
     Mistake(
         "puts an uncommitted configuration into log[0] at a snapshot",
@@ -1111,7 +1108,7 @@ MISTAKES = (
         "                last = Entry(last.index, last.term, Configuration(tuple(self.members), b''))\n"
         "            self.log = [last, *",
         InPoints(7),
-        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LostEntries"),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS),
     ),
     Mistake(
         "ignores requests from servers outside its configuration",
@@ -1138,25 +1135,22 @@ MISTAKES = (
         "            whole, self.log = self.log, self.log[: self.commit_index - self.log[0].index + 1]\n"
         "            self.use_latest_configuration()\n            self.log = whole\n",
         InLesson(7, "§6"),
-        InSafetyTests(rules.SAFETY_TESTS, says="does not use the latest configuration", prefix="ChangeEveryServer"),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, says="does not use the latest configuration", prefix="Lesson7"),
+        stall("does not use the latest configuration"),
     ),
-    # -- for the random runs that mix all features, and for their rules about messages
+    # -- combinations of features, and the rules about messages
     Mistake(
         "votes only for members of its configuration",
         " and up_to_date\n",
         " and up_to_date and candidate in self.members\n",
         InPoints(7),
-        InSafetyTests(
-            rules.RECOVERS_FROM_FAULTS, says="n4 is not in n1's latest configuration.*thesis 4.1", prefix="MixedFaults3"
-        ),
+        stall("n4 is not in n1's latest configuration.*thesis 4.1"),
     ),
     Mistake(
         "records a late reply from a removed server",
         "if peer not in self.peers:",
         "if peer not in self.peers and not reply.success:",
         InPoints(7),
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="its entries do not reach", prefix="MixedFaults"),
+        stall("its entries do not reach"),
     ),
     Mistake(
         "sets no timer if it starts with a snapshot and no later entry",
@@ -1164,38 +1158,35 @@ MISTAKES = (
         "        if self.log[1:] or not self.log[0].index:\n"
         "            self.restart_election_timer()\n\n    # -- rules",
         InPoints(6),
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, prefix="SnapshotInit"),
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, prefix="MixedFaults"),
+        stall(),
     ),
     Mistake(
         "votes for any log if its own is fully compacted",
         UP_TO_DATE,
         f"len(self.log) == 1 or {UP_TO_DATE}",
         InPoints(6),
-        InSafetyTests(rules.ELECTION_RESTRICTION, says="Its own log ends", prefix="MixedFaults"),
+        InSafetyTests(rules.ELECTION_RESTRICTION, "Its own log ends"),
     ),
     Mistake(
         "drops uncommitted entries when it compacts as a follower",
         "if self.term_at(last.index) == last.term:",
         'if self.term_at(last.index) == last.term and (self.role == "leader" or self.commit_index > last.index):',
         InPoints(6),
-        InSafetyTests(rules.SNAPSHOT_KEEPS_WHAT_MATCHES, says="its log contained", prefix="MixedFaults"),
+        InSafetyTests(rules.SNAPSHOT_KEEPS_WHAT_MATCHES, "its log contained"),
     ),
     Mistake(
         "rejects a leader outside its configuration",
         "if request.term < self.current_term:",
         "if request.term < self.current_term or (leader not in self.members and len(self.log) > 1):",
         InPoints(7),
-        InSafetyTests(
-            rules.RECOVERS_FROM_FAULTS, says="The 2 connected servers.*n4 is not in n1's latest", prefix="MixedFaults3"
-        ),
+        stall("The 2 connected servers.*n4 is not in n1's latest"),
     ),
     Mistake(
         "serves no read until a client has written in its term",
         'self.append_as_leader(b"")',
         "self.send_to_all()",
         InPoints(5),
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="served no read", prefix="MixedFaults"),
+        stall("served no read"),
     ),
     Mistake(
         "counts a snapshot as installed when it sends it",
@@ -1203,14 +1194,14 @@ MISTAKES = (
         "            self.node.snapshot(peer)\n"
         "            self.match_index[peer], self.next_index[peer] = self.log[0].index, self.log[0].index + 1\n",
         InPoints(6),
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="its entries do not reach", prefix="MixedFaults"),
+        stall("its entries do not reach"),
     ),
     Mistake(
         "acknowledges a conflicting entry",
         "AppendReply(self.current_term, False, hint, request.round)",
         "AppendReply(self.current_term, True, self.log[-1].index, request.round)",
         InPoints(2),
-        InSafetyTests(rules.LOG_MATCHING, says="no request has verified", prefix="MixedFaults"),
+        InSafetyTests(rules.SAFETY_TESTS, "no request has verified"),
     ),
     Mistake(
         "retries a rejected request after it was deposed",
@@ -1219,42 +1210,42 @@ MISTAKES = (
         "                self.node.send(sender, AppendEntries(self.current_term, 0, 0, (), 0))\n"
         "            case AppendReply():\n",
         InPoints(1),
-        InSafetyTests(rules.ELECTION_SAFETY, says="which it has not won", prefix="MixedFaults"),
+        InSafetyTests(rules.ELECTION_SAFETY, "which it has not won"),
     ),
     Mistake(
         "starts a term with the match_index of an earlier one, limited to its log",
         "            self.match_index = {}\n",
         "            self.match_index = {peer: min(at, self.log[-1].index) for peer, at in self.match_index.items()}\n",
         InPoints(2),
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="keeps matchIndex", prefix="LostEntries"),
+        stall("keeps matchIndex"),
     ),
     Mistake(  # camunda/camunda#57393
         "keeps a configuration whose index is beyond the snapshot that replaces it",
         "last.index)\n        self.use_latest_configuration()",
         "last.index)\n        if self.configuration_index <= last.index:\n            self.use_latest_configuration()",
         InPoints(7, is_unsafe=True),
-        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, says="peers lack", prefix="LostEntries"),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, "peers lack"),
     ),
     Mistake(
         "commits its whole log when its removal commits",
         "            self.become_follower()  # this",
         "            self.commit_index = self.log[-1].index\n            self.become_follower()  # this",
         InPoints(7),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, says="leaves the cluster", prefix="LostEntries"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, "leaves the cluster"),
     ),
     Mistake(
         "commits alone if there is one member, even if that is another server",
         COMMIT_QUORUM,
         f"len(self.members) == 1 or {COMMIT_QUORUM}",
         InPoints(7),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, says="knows only of copies", prefix="LostEntries"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, "knows only of copies"),
     ),
     Mistake(
         "never replaces its first entry",
         "not self.matches(entry.index, entry.term)",
         "not self.matches(entry.index, entry.term) and not entry.index == 1 <= self.log[-1].index",
         InPoints(2),
-        InSafetyTests(rules.LOG_MATCHING, prefix="LostEntries"),
+        InSafetyTests(rules.LOG_MATCHING),
     ),
     Mistake(
         "takes the configuration that it loads at a restart for a committed one",
@@ -1263,7 +1254,7 @@ MISTAKES = (
         "            if self.configuration_index == self.loaded_index:\n"
         "                return\n",
         InPoints(7),
-        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LostEntries"),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS),
         more=[(START, f"{START}        self.loaded_index = self.configuration_index\n")],
     ),
     Mistake(
@@ -1275,7 +1266,7 @@ MISTAKES = (
             "                return\n",
         ),
         InPoints(7),
-        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LostEntries"),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS),
         more=[
             after(
                 START,
@@ -1359,9 +1350,7 @@ MISTAKES = (
         is_everywhere=True,
     ),
     # -- stalls
-    Mistake(
-        "never commits", "self.commit_index = index\n", "pass\n", InPoints(2), InSafetyTests(rules.MAJORITY_COMMITS, "")
-    ),
+    Mistake("never commits", "self.commit_index = index\n", "pass\n", InPoints(2), stall()),
     Mistake(
         "votes only for the later term and the longer log",
         UP_TO_DATE,
@@ -1390,7 +1379,7 @@ MISTAKES = (
         "self.sleep(REPEAT_S if REPEATS_VOTE_REQUESTS else self.election_left_s)",
         "pass",
         InPoints(1),
-        stall("no server starts another election", is_slow=False),
+        stall("no server starts another election"),
         original=PLAIN,
     ),
     Mistake(
@@ -1436,9 +1425,7 @@ MISTAKES = (
         "previous.index, previous.term,",
         "previous.index, self.log[-1].term if self.rejected else previous.term,",
         InPoints(2),
-        InSafetyTests(rules.LOG_MATCHING, says="prevLogTerm is not the term of the entry at prevLogIndex"),
-        InSafetyTests(rules.LOG_MATCHING, "send_entries", "prev_log_term", "TryEarlierEntries", is_slow=False),
-        stall("within 2 s.*rejected the request.*the wrong prevLogTerm"),
+        stall("prevLogTerm is not the term of the entry at prevLogIndex"),
         more=(
             ("        self.me = me\n", "        self.me = me\n        self.rejected = False\n"),
             (
@@ -1452,7 +1439,7 @@ MISTAKES = (
         "min(request.leader_commit, last_new_index)",
         "0",
         InPoints(2),
-        InSafetyTests(rules.RECOVERS_FROM_FAULTS, says="stays behind.*AppendEntries, step 5", prefix="Lesson4"),
+        stall("stays behind.*AppendEntries, step 5"),
     ),
     # -- in designs that save or send later than the example
     Mistake(
@@ -1460,7 +1447,7 @@ MISTAKES = (
         "others + (self.saved_index >= index)",
         "others + 1",
         InPoints(3),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, says="voters have synced it", is_slow=False),
+        InSafetyTests(rules.SAFETY_TESTS, "voters have synced it"),
         original=SAVES_LATE,
     ),
     Mistake(
@@ -1468,7 +1455,7 @@ MISTAKES = (
         " and reply.match_index <= self.saved_index:",
         ":",
         InPoints(3),
-        InSafetyTests(rules.PROMISE_IS_DURABLE, says="its synced log ends at"),
+        InSafetyTests(rules.PROMISE_IS_DURABLE, "its synced log ends at"),
         original=SAVES_LATE,
     ),
     Mistake(
@@ -1478,7 +1465,7 @@ MISTAKES = (
         "            self.held.append((leader, AppendReply(request.term, True, last_new_index, request.round)))\n"
         "            return\n",
         InLesson(3, "Figure 2"),
-        InSafetyTests(rules.PROMISE_IS_DURABLE, prefix="LostEntries"),
+        InSafetyTests(rules.PROMISE_IS_DURABLE),
         more=(
             *designs.TICKS,
             ("        self.me = me\n", "        self.me = me\n        self.held = []\n"),
@@ -1495,7 +1482,7 @@ MISTAKES = (
         "self.voted_for = self.me",
         "self.voted_for = None",
         InPoints(1),
-        InSafetyTests(rules.ONE_VOTE_PER_TERM, says="without recording its own vote"),
+        InSafetyTests(rules.SAFETY_TESTS, "without recording its own vote"),
         original=SAVES_LATE,
     ),
     Mistake(
@@ -1503,7 +1490,7 @@ MISTAKES = (
         "= [entry]",
         "= [Entry(entry.index, request.term, entry.command)]",
         InPoints(2),
-        InSafetyTests(rules.LOG_MATCHING, says="gives an entry the term of the request"),
+        InSafetyTests(rules.LOG_MATCHING, "gives an entry the term of the request"),
         original=SAVES_LATE,
     ),
     Mistake(
@@ -1511,7 +1498,7 @@ MISTAKES = (
         "            if self.term_at(index) == self.current_term and ",
         "            if self.term_at(index) != self.current_term:\n                break\n            if ",
         InPoints(2),
-        InSafetyTests(rules.MAJORITY_COMMITS, says="stops at an entry from an earlier term"),
+        stall("stops at an entry from an earlier term"),
         original=SAVES_LATE,
     ),
     Mistake(
@@ -1519,7 +1506,7 @@ MISTAKES = (
         "        self.voted_for = candidate\n        self.dirty = True\n",
         "        self.voted_for = candidate\n",
         InPoints(3),
-        InSafetyTests(rules.PROMISE_IS_DURABLE, "flush"),
+        InSafetyTests(rules.PROMISE_IS_DURABLE),
         original=OUTBOX,
     ),
     # -- from public bug reports
@@ -1528,7 +1515,7 @@ MISTAKES = (
         KEEPS,
         "        if self.term_at(last.index) == last.term and last.index <= self.commit_index:\n",
         InPoints(6, is_unsafe=True),
-        InSafetyTests(rules.SNAPSHOT_KEEPS_WHAT_MATCHES, prefix="Install"),
+        InSafetyTests(rules.SNAPSHOT_KEEPS_WHAT_MATCHES),
     ),
     Mistake(  # databendlabs/openraft#559
         "saves a snapshot before it deletes the entries that conflict",
@@ -1542,14 +1529,13 @@ MISTAKES = (
             return
 """,
         InPoints(6, is_unsafe=True),
-        InSafetyTests(rules.LOG_MATCHING, prefix="Install"),
-        InSafetyTests(rules.LOG_MATCHING, prefix="MixedFaults"),
+        InSafetyTests(rules.LOG_MATCHING),
     ),
     Mistake(  # microsoft/CCF#519
         "remembers the index of a deleted last entry",
         *after("        self.commit_index = self.log[0].index\n", "        self.last_index = self.log[-1].index\n"),
         InPoints(2, is_unsafe=True),
-        InSafetyTests(rules.ELECTION_RESTRICTION, prefix="ElectionRestriction"),
+        InSafetyTests(rules.ELECTION_RESTRICTION),
         more=[
             after("        self.log.append(entry)\n", "        self.last_index = max(self.last_index, entry.index)\n"),
             after(
@@ -1569,7 +1555,7 @@ MISTAKES = (
         self.restart_election_timer()
 """,
         InPoints(7, is_unsafe=True),
-        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LatestConfiguration"),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS),
         more=[
             after(
                 f"        self.commit_index = max(self.commit_index, {designs.COMMITS})\n",
@@ -1581,13 +1567,13 @@ MISTAKES = (
         "clears its vote when it receives entries",
         *before(designs.FOLLOWS, "        if request.entries:\n            self.voted_for = None\n"),
         InPoints(1, is_unsafe=True),
-        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="OneVote"),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES),
     ),
     Mistake(  # facebook/kuduraft#84
         "keeps the size of its commit quorum when a server is added",
         *before(designs.NO_OP, "            self.size = len(self.members)\n"),
         InPoints(7, is_unsafe=True),
-        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, prefix="LatestConfiguration"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE),
         more=[(COMMIT_QUORUM, f"2 * len({designs.HOLDERS} & self.members) > min(self.size, len(self.members))")],
     ),
     Mistake(  # RedisLabs/raft#49
@@ -1600,7 +1586,7 @@ MISTAKES = (
 """,
         ),
         InPoints(6, is_unsafe=True),
-        InSafetyTests(rules.LOG_MATCHING, prefix="RequestBeforeTheLog"),
+        InSafetyTests(rules.LOG_MATCHING),
     ),
     Mistake(  # hazelcast/hazelcast#16643; a no-op would make it harmless
         "clears its vote when it loses its quorum",
@@ -1609,7 +1595,7 @@ MISTAKES = (
             "                    self.voted_for = None\n                    self.node.save()\n",
         ),
         InPoints(1, is_unsafe=True),
-        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="OneVotePerTerm"),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES),
         more=designs.CHOICES["lazy_no_op"],
         original=designs.source("checks_quorum"),
     ),
@@ -1622,7 +1608,7 @@ MISTAKES = (
             self.reads[read] = self.round
 """,
         InPoints(2, is_unsafe=True),
-        InSafetyTests(rules.COMMITS_WHAT_WAS_COMMITTED, prefix="FollowerCommitIndex"),
+        InSafetyTests(rules.COMMITS_WHAT_WAS_COMMITTED),
         more=[
             before(
                 designs.MATCHES,
@@ -1638,13 +1624,13 @@ MISTAKES = (
             "                if not self.reads:\n                    self.round, self.last_round = 0, {}\n",
         ),
         InPoints(5, is_unsafe=True),
-        InSafetyTests(rules.READ_IS_FRESH, prefix="ReplyBeforeTheRead"),
+        InSafetyTests(rules.READ_IS_FRESH),
     ),
     Mistake(  # jgroups-extras/jgroups-raft#23
         "takes the term of a snapshot for the current term",
         *after(DISCARDS, "            self.current_term = last.term\n"),
         InPoints(6, is_unsafe=True),
-        InSafetyTests(rules.TERM_NEVER_GOES_BACK, prefix="Install"),
+        InSafetyTests(rules.TERM_NEVER_GOES_BACK),
     ),
     Mistake(  # deventlab/d-engine#418
         "gives the covered entries that it keeps the term of the snapshot",
@@ -1655,7 +1641,7 @@ MISTAKES = (
             self.log = [Entry(self.log[start].index, last.term, configuration), *self.log[start + 1 :]]
 """,
         InPoints(6, is_unsafe=True),
-        InSafetyTests(rules.LOG_MATCHING, prefix="ElectionRestriction"),
+        InSafetyTests(rules.LOG_MATCHING),
     ),
     Mistake(  # microsoft/CCF#8094
         "clears its vote when the previous entry conflicts",
@@ -1667,7 +1653,47 @@ MISTAKES = (
 """,
         ),
         InPoints(1, is_unsafe=True),
-        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="OneVote"),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES),
+    ),
+    Mistake(  # tikv/raft-rs#57
+        "votes only if its own configuration lists it",
+        " and up_to_date\n",
+        " and up_to_date and self.me in self.members\n",
+        InLesson(7, "does not list it", hint="lack the entry that adds you"),
+        stall("Elections keep failing"),
+    ),
+    Mistake(  # redpanda-data/redpanda#19964
+        "takes its members from a snapshot although its log has later ones",
+        "        self.use_latest_configuration()\n        self.node.save()\n",
+        """        whole, self.log = self.log, self.log[:1]
+        self.use_latest_configuration()
+        self.log = whole
+        self.node.save()
+""",
+        InPoints(7, is_unsafe=True),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, "After on_snapshot.*and after a snapshot"),
+    ),
+    Mistake(  # atomix/atomix#553
+        "keeps a conflicting entry that directly follows a snapshot",
+        *before(
+            "                self.truncate(entry.index)\n",
+            "                if 0 < self.log[0].index == entry.index - 1 < self.log[-1].index:\n"
+            "                    continue\n",
+        ),
+        InPoints(6, is_unsafe=True),
+        InSafetyTests(rules.LOG_MATCHING, "kept entry.*delete yours"),
+    ),
+    Mistake(
+        "commits the entry that adds a second member alone",
+        *before("        self.append(Entry(self.log[-1].index + 1, ", "        was_alone = not self.peers\n"),
+        InLesson(7, "majority", is_unsafe=True),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, "knows only of copies on n1"),
+        more=[
+            after(
+                "        self.node.save()\n        self.send_to_all()\n",
+                "        if was_alone:\n            self.commit_index = self.log[-1].index\n",
+            )
+        ],
     ),
     # -- other unsafe shortcuts
     Mistake(
@@ -1677,62 +1703,62 @@ MISTAKES = (
             f'        if self.role == "candidate" and {designs.RIVAL}:\n            self.voted_for = None\n',
         ),
         InPoints(1, is_unsafe=True),
-        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="OneVote"),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES),
     ),
     Mistake(
         "votes for a rival although it led before a restart",
         *designs.CHOICES["yields_after_restart"][0],
         InPoints(1, is_unsafe=True),
-        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="OneVote"),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES),
         original=designs.source("lazy_no_op"),
     ),
     Mistake(
         "clears its vote when a snapshot replaces its log",
         *after(DISCARDS, "            self.voted_for = None\n"),
         InPoints(6, is_unsafe=True),
-        InSafetyTests(rules.VOTE_NEVER_CHANGES, prefix="Install"),
+        InSafetyTests(rules.VOTE_NEVER_CHANGES),
     ),
     Mistake(
         "commits one entry too many",
         "                self.commit_index = index\n",
         "                self.commit_index = min(self.log[-1].index, index + 1)\n",
         InPoints(2, is_unsafe=True),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, prefix="ReplicaCounting"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE),
     ),
     Mistake(
         "commits with a single reply",
         COMMIT_QUORUM,
         f"len({designs.HOLDERS}) >= min(2, len(self.members))",
         InPoints(2, is_unsafe=True),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, prefix="ReplicaCounting"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE),
     ),
     Mistake(
         "wins with a single vote besides its own",
         "if self.is_majority(self.votes):",
         "if len(self.votes) >= min(2, len(self.members)):",
         InPoints(1, is_unsafe=True),
-        InSafetyTests(rules.WON_BY_A_MAJORITY, prefix="OneVotePerTerm"),
+        InSafetyTests(rules.WON_BY_A_MAJORITY),
     ),
     Mistake(
         "votes for the later term or the longer log",
         UP_TO_DATE,
         "request.last_log_term > self.log[-1].term or request.last_log_index >= self.log[-1].index",
         InPoints(2, is_unsafe=True),
-        InSafetyTests(rules.ELECTION_RESTRICTION, prefix="ElectionRestriction"),
+        InSafetyTests(rules.ELECTION_RESTRICTION),
     ),
     Mistake(
         "confirms a read with a single reply, or alone",
         READ_QUORUM,
         "any(last >= round_ for last in self.last_round.values()) or not self.peers",
         InPoints(5, is_unsafe=True),
-        InSafetyTests(rules.READ_IS_FRESH, prefix="ConfirmLeadership"),
+        InSafetyTests(rules.READ_IS_FRESH),
     ),
     Mistake(
         "counts the replica of a removed server",
         "        if peer not in self.peers:\n            return",
         "        self.next_index.setdefault(peer, self.log[-1].index + 1)",
         InPoints(7, is_unsafe=True),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, prefix="ChangeEveryServer"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE),
         more=[(COMMIT_QUORUM, f"2 * len({designs.HOLDERS} - ({{self.me}} - self.members)) > len(self.members)")],
     ),
     Mistake(
@@ -1743,7 +1769,7 @@ MISTAKES = (
             self.match_index[peer] = reply.match_index
 """,
         InPoints(2, is_unsafe=True),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, prefix="MajorityCommits"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE),
         original=designs.source("pipelines"),
     ),
 )

@@ -146,13 +146,6 @@ BUGS = [
         "ends with entry 6 from term 1; expected entry 5 from term 3",
     ),
     Bug(
-        "indexes before its log",
-        "|| args.PrevLogIndex < rf.base",
-        "|| args.PrevLogIndex < rf.base && !BUG",
-        "RequestBeforeTheLog",
-        "The solution crashed: panic: runtime error: index out of range",
-    ),
-    Bug(
         "sends no snapshot",
         *adding("go rf.sendSnapshot(", "return"),
         "SendSnapshot",

@@ -9,15 +9,15 @@ from raft_zmq import events
 from raft_zmq.core import elections
 from raft_zmq.requests.reads import Reads
 from raftlab.base import rules
+from raftlab.learning.lessons.verdicts import NOT_SAFETY
 from raftlab.learning.safety import engine
 from raftlab.learning.safety.command import safety
 from raftlab.learning.safety.run import run_tests
-from raftlab.learning.safety.scenario import NOT_SAFETY
 from raftlab.simulation.core.checker import ViolationError
 from raftlab.simulation.core.simulation import TooSlowError, UndecidedError
 from raftlab.simulation.nodes import run as nodes
 from raftlab.simulation.nodes.checker import Checker
-from tests.raftlab.learning.planting import first_violation
+from tests.raftlab.learning.planting import first_in_engine
 from tests.raftlab.simulation.nodes.injected_bugs import BUGS
 from tests.support.sampling import sweep
 
@@ -35,7 +35,7 @@ WITHOUT_A_RULE_OF_THEIR_OWN = (
 @pytest.mark.parametrize("name", sweep(WITHOUT_A_RULE_OF_THEIR_OWN, "watch_omits_deletes"))
 def test_broken_guarantee_fails(name):
     with BUG[name].injected():
-        assert first_violation(prefix="Nodes").rule_id == rules.ENGINE_GUARANTEES.id
+        assert first_in_engine("Nodes").rule_id == rules.ENGINE_GUARANTEES.id
 
 
 def test_engine_that_votes_while_it_has_a_leader_fails_the_command(monkeypatch):
@@ -64,7 +64,7 @@ def test_new_leader_that_reads_before_applying_its_backlog_fails(monkeypatch):
     monkeypatch.setattr(Checker, "_observe", note_election)
     monkeypatch.setattr(Reads, "granted", skip_earlier_terms)
 
-    assert first_violation(prefix="NodesWithSlowApply").rule_id in (rules.READ_IS_FRESH.id, rules.LINEARIZABILITY.id)
+    assert first_in_engine("NodesWithSlowApply").rule_id in (rules.READ_IS_FRESH.id, rules.LINEARIZABILITY.id)
 
 
 @pytest.mark.slow

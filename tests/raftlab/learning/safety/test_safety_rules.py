@@ -1,6 +1,4 @@
-"""The safety tests take their scenarios from the lessons, and check the persistent state after every call."""
-
-from unittest.mock import MagicMock
+"""The rules that hold after every call accuse only what is unsafe."""
 
 import pytest
 from msgspec.structs import replace
@@ -10,43 +8,12 @@ from raftlab.learning import AppendEntries, Entry
 from raftlab.learning.lessons.checks.every_call import broken_by_call, broken_by_start
 from raftlab.learning.lessons.checks.reads import PendingRead
 from raftlab.learning.lessons.checks.state import Knowledge, StateAfterCall
-from raftlab.learning.lessons.grade import LESSONS
-from raftlab.learning.runtime.failure import expect
-from raftlab.learning.runtime.program import ProgramError
-from raftlab.learning.safety import from_lessons, lost_entries, own_raft
-from raftlab.learning.safety.run import outcome_of, run_tests
-from raftlab.simulation.core.checker import ViolationError
-from tests.raftlab.learning.planting import changed, scenarios_in_this_process
-from tests.raftlab.learning.rafts.designs import REPEATS_CONFIGURATION, SOLUTION
+from tests.raftlab.learning.planting import changed, safety_in_this_process
+from tests.raftlab.learning.rafts.designs import REPEATS_CONFIGURATION
 from tests.raftlab.learning.rafts.mistakes import Mistake
 
 LOG = [Entry(0, 0), Entry(1, 1), Entry(2, 1)]
 LEADER = StateAfterCall(role="leader", term=2, vote="n1", log=LOG, commit_index=1)
-
-
-def test_new_scenario_of_a_lesson_is_included_by_itself(monkeypatch):
-    def born_leader(lab):
-        """§0: a server starts as the leader.
-
-        Hint: Lead.
-        """
-        expect(lab.server().raft.role == "leader", "n1 follows.")
-
-    monkeypatch.setattr(own_raft, "LESSONS", (replace(LESSONS[0], functions=(born_leader,)), *LESSONS[1:]))
-
-    (found,) = run_tests(SOLUTION, "BornLeader").violations
-
-    assert (found.what, found.claim) == ("n1 follows.", "A server starts as the leader.")
-    assert found.usual_causes == ("Lead.",)
-
-
-def test_tables_name_only_scenarios_that_exist():
-    in_lessons = {scenario.name for lesson in LESSONS for scenario in lesson.scenarios()}
-    random_runs = {f"Lesson{lesson.number}Random" for lesson in LESSONS}
-    included = {scenario.name for lesson in LESSONS for scenario in from_lessons.included(lesson)}
-
-    assert from_lessons.EXCLUDED.keys() <= in_lessons | random_runs
-    assert from_lessons.ROOT_CAUSES.keys() <= included
 
 
 FOLLOWS = {"role": "follower", "term": 3, "vote": None}
@@ -114,7 +81,7 @@ def test_read_during_a_change_also_needs_half_of_the_previous_members(committed,
 
 
 def result_with(old, new, scenario, directory):
-    return run_tests(Mistake(scenario, old, new).write(directory), scenario)
+    return safety_in_this_process(Mistake(scenario, old, new).write(directory), scenario)
 
 
 @pytest.mark.slow
@@ -124,19 +91,12 @@ def test_read_that_joins_an_earlier_round_fails(tmp_path):
     assert "had confirmed its leadership" in found.what
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("alone", ["return", "1 / 0", "self.commit_index = self.log[-1].index; return"])
-def test_class_that_fails_only_as_a_single_server_is_not_accused(alone, tmp_path):
-    """It stalls, crashes, or commits before it saves."""
+@pytest.mark.parametrize("alone", ["return", "1 / 0"])
+def test_class_that_stalls_or_crashes_only_as_a_single_server_passes(alone, tmp_path):
     old = "        self.node.save()\n        self.send_to_all()\n"
     file = changed(tmp_path, old, f"        if not self.peers: {alone}\n{old}")
-    pairs = {f"LostEntries{seed}" for seed in lost_entries.SEEDS if lost_entries.servers_for(seed) == 2}
 
-    with scenarios_in_this_process(file) as scenarios:
-        outcomes = [outcome_of(scenario) for scenario in scenarios if scenario.name in pairs]
-
-    assert not any(outcome.violation for outcome in outcomes)
-    assert any(outcome.not_reached.startswith(lost_entries.SINGLE_SERVER) for outcome in outcomes)
+    assert safety_in_this_process(file, "LatestConfiguration").passed == ["LatestConfiguration"]
 
 
 @pytest.mark.nightly
@@ -152,17 +112,3 @@ def test_leader_may_repeat_its_configuration_as_its_first_entry(tmp_path):
     ((old, new),) = REPEATS_CONFIGURATION
 
     assert result_with(old, new, "ReElection", tmp_path).passed == ["ReElection"]
-
-
-def test_crash_is_not_excused_if_the_cluster_never_had_one_member():
-    assert not lost_entries.LostEntries(MagicMock())._is_excused(ProgramError("It crashed."))
-
-
-@pytest.mark.parametrize(("members", "is_excused"), [({"n1"}, True), ({"n2"}, False), ({"n1", "n2"}, False)])
-def test_violation_is_excused_only_on_the_single_server(members, is_excused):
-    run = MagicMock()
-    run.world.servers = {"n1", "n2"}
-    run.cluster.configuration_of.return_value = members
-    error = MagicMock(ViolationError, violation=MagicMock(node="n1"))
-
-    assert lost_entries.LostEntries(run)._is_excused(error) == is_excused

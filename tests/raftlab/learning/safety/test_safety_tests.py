@@ -1,4 +1,4 @@
-"""The safety tests name the root cause of each bug in the engine. test_mistakes.py has those of a student."""
+"""The safety tests name the root cause of each bug in the engine. test_one_suite.py has those of a student."""
 
 import shlex
 import subprocess
@@ -11,11 +11,10 @@ from raft_zmq.core import elections
 from raft_zmq.core.interface import Role
 from raft_zmq.errors import SettingsError
 from raftlab.base import rules
-from raftlab.learning.safety import run
-from raftlab.learning.safety.run import outcome_of, run_tests
-from raftlab.learning.safety.scenario import SafetyScenario
+from raftlab.learning.safety import engine_run
+from raftlab.learning.safety.run import run_tests
 from raftlab.simulation.core import known_bugs
-from tests.raftlab.learning.planting import changed, first_violation
+from tests.raftlab.learning.planting import changed, first_in_engine
 from tests.raftlab.learning.rafts import RAFTS, designs
 from tests.raftlab.simulation.core.patched_bugs import patched
 from tests.raftlab.simulation.nodes import injected_bugs
@@ -64,7 +63,6 @@ INJECT |= {bug.name: bug.injected for bug in injected_bugs.BUGS}
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("few_majorities")
 def test_figure_8_is_found_without_a_no_op_and_its_replay_runs_as_printed(tmp_path):
     folder = tmp_path / "my files"
     folder.mkdir()
@@ -81,13 +79,13 @@ def test_figure_8_is_found_without_a_no_op_and_its_replay_runs_as_printed(tmp_pa
 @pytest.mark.parametrize("name", sweep(ENGINE_BUGS, "commits_an_earlier_term_by_counting", "replies_before_the_sync"))
 def test_bug_in_the_core_fails_at_its_root_cause(name):
     with INJECT[name]():
-        assert first_violation().rule_id == ENGINE_BUGS[name].id
+        assert first_in_engine().rule_id == ENGINE_BUGS[name].id
 
 
 @pytest.mark.parametrize("name", STORAGE_BUGS)
 def test_bug_in_the_storage_fails_at_its_root_cause(name):
     with INJECT[name]():
-        assert first_violation(prefix="Nodes").rule_id == STORAGE_BUGS[name].id
+        assert first_in_engine("Nodes").rule_id == STORAGE_BUGS[name].id
 
 
 @pytest.mark.nightly
@@ -95,27 +93,25 @@ def test_example_runs_every_scenario_to_its_end():
     """tests/ansible/test_site_run.py checks the same for the engine."""
     tests = run_tests(designs.SOLUTION)
 
-    assert (tests.violations, tests.missing) == ([], [])
-    assert len(tests.not_tested) == 1  # the command that tests more
+    assert (len(tests.passed), tests.violations, tests.not_tested) == (83, [], [])
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("few_majorities")
 def test_slow_raft_without_optional_features_passes(tmp_path):
     file = changed(tmp_path, "random(0.25, 0.5)", "random(2, 5)", PLAIN)
     changed(tmp_path, "set_timer(0.05)", "set_timer(0.5)", file)
 
     tests = run_tests(file)
 
-    assert (tests.violations, tests.missing) == ([], [])
-    assert tests.not_tested[0].startswith("Reads that bypass the log, snapshots and membership changes, which")
-    assert f"raftlab grade {file}" in tests.not_tested[1]
+    assert tests.violations == []
+    (absent,) = tests.not_tested
+    assert absent.startswith("Reads that bypass the log, snapshots and membership changes, which")
 
 
 @pytest.mark.nightly
 def test_wasteful_engine_passes():
     with INJECT["repeats_entries_without_a_reply"]():
-        assert first_violation() is None
+        assert first_in_engine() is None
 
 
 def test_program_that_cannot_start_is_not_tested(tmp_path):
@@ -133,9 +129,10 @@ def test_infinite_loop_is_inconclusive(monkeypatch):
         while True:
             pass
 
-    monkeypatch.setattr(run, "SCENARIO_CPU_S_MAX", 0.01)
+    monkeypatch.setattr(engine_run, "SCENARIO_CPU_S_MAX", 0.01)
+    monkeypatch.setitem(engine_run.SCENARIOS, "Loop", loop)
 
-    assert "did not finish" in outcome_of(SafetyScenario("Loop", loop)).missing
+    assert "did not finish" in run_tests(None, "Loop").missing[0]
 
 
 @pytest.mark.nightly
@@ -143,15 +140,14 @@ def test_class_that_never_returns_gets_one_result_with_its_function(tmp_path):
     loop = "def on_command(self, command):\n        while True:\n            pass\n"
     file = changed(tmp_path, "def on_command(self, command):\n", loop, PLAIN)
 
-    tests = run_tests(file)
+    (found,) = run_tests(file).violations
 
-    assert tests.violations == []
-    (missing,) = tests.missing
-    assert "Look for an infinite loop. It stopped in on_command() in my_raft.py" in missing
+    assert "Look for an infinite loop" in found.what
+    assert found.function.startswith("on_command() in my_raft.py")
 
 
 def test_tests_that_take_too_long_are_inconclusive(monkeypatch):
-    monkeypatch.setattr(run, "TESTS_S_MAX", 0.01)
+    monkeypatch.setattr(engine_run, "SCENARIO_S_MAX", 0.01)
 
     assert "did not finish within 0.01 s" in run_tests(None).missing[0]
 
@@ -171,4 +167,4 @@ def test_pre_vote_that_counts_as_a_vote_is_found(monkeypatch):
 
     monkeypatch.setattr(elections, "handle_vote_reply", count_as_a_vote)
 
-    assert first_violation().rule_id == rules.WON_BY_A_MAJORITY.id
+    assert first_in_engine().rule_id == rules.WON_BY_A_MAJORITY.id

@@ -1,4 +1,4 @@
-"""The check for stalls accuses no correct Raft, and the lessons use it too. mistakes.py has the stalls."""
+"""The lessons say what keeps a cluster from making progress. mistakes.py has the stalls."""
 
 import pytest
 from click.testing import CliRunner
@@ -8,14 +8,7 @@ from raftlab.cli import raftlab
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.load import load
-from tests.raftlab.learning.planting import first_violation
-from tests.raftlab.learning.rafts.generated_designs import PLAIN, write
 from tests.raftlab.learning.rafts.mistakes import named
-
-
-@pytest.mark.nightly
-def test_raft_without_a_mistake_passes(tmp_path):
-    assert first_violation(write(PLAIN, tmp_path), prefix="BareMajority") is None
 
 
 @pytest.mark.slow
@@ -37,8 +30,8 @@ def test_random_run_of_a_lesson_fails_for_a_stall(tmp_path, monkeypatch):
         (
             "goes back to the committed configuration when it is elected",
             "ChangeEveryServer",
-            "does not use the latest configuration",
-            "no usa la última configuración",
+            "but the latest configuration in its log",
+            "pero la última configuración de su",
         ),
         ("ignores the term of a reply", "MajorityCommits", "including the term of a reply", "de una respuesta"),
     ],

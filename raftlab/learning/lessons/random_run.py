@@ -1,22 +1,19 @@
-"""What the random runs of a class share: a cluster that repeats old messages, and the demands after the faults."""
+"""A cluster for random runs, which repeats old messages, and must recover after the faults."""
 
 import contextlib
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from random import Random
-from typing import Any
 
 from raft_zmq.core.inputs import Received
 from raft_zmq.core.interface import Role
 from raft_zmq.core.messages import PeerMessage
-from raft_zmq.wire.client_messages import Done, Response
-from raftlab.base import rules
-from raftlab.learning.lessons.lab import Lab
+from raftlab.base.texts import Text
+from raftlab.learning.lessons.lab import READ_LESSON, SNAPSHOT_LESSON, Lab
 from raftlab.learning.lessons.scenarios.reads import QUERY
-from raftlab.learning.runtime.failure import expect
+from raftlab.simulation.core.liveness import COMMIT_S_MAX
 from raftlab.simulation.core.server import Server
 from raftlab.simulation.core.simulation import Steps, TooSlowError
-from raftlab.simulation.core.violated import violated
 
 PAUSES_S = (0.0, 0.004, 0.02, 0.15)  # from less than a message's latency to more than a heartbeat interval
 ELECTION_S_MAX = 1.5
@@ -28,12 +25,14 @@ OLD_MESSAGES = 6  # at a time
 class RandomRun:
     """A cluster in which every message may arrive again much later."""
 
-    def __init__(self, lab: Lab, servers: int, *, has_snapshots: bool, changes_members: bool) -> None:
+    def __init__(self, lab: Lab, servers: int) -> None:
         self.rng = Random(f"{lab.scenario.seed}/mixed faults")
         self.cluster = lab.cluster(servers, snapshot_s=SNAPSHOT_S, trailing_entries=0, chunk_bytes=2000)
         self.world = self.cluster.world
-        self.has_snapshots = has_snapshots
-        self.changes_members = changes_members
+        self.cluster.agree_s = COMMIT_S_MAX  # removed servers may disrupt several elections
+        # A mistake in another lesson must not cost this run's point.
+        self.has_snapshots = hasattr(lab.program, "on_snapshot") and SNAPSHOT_LESSON not in lab.scenario.helped
+        self._has_reads = READ_LESSON not in lab.scenario.helped
         self.is_recovering = False
         self._sent: dict[str, list[Received]] = defaultdict(list)  # by receiver
         self._roles: dict[str, Role] = {}
@@ -44,7 +43,8 @@ class RandomRun:
     # -- clients and the network ---------------------------------------------------------------------------------------
 
     def read(self, server: Server) -> None:
-        server.service.ask_for_client(QUERY, is_read=True, respond=lambda _response: None)
+        if self._has_reads:
+            server.service.ask_for_client(QUERY, is_read=True, respond=lambda _response: None)
 
     def draw_change(self, members_min: int, names: Sequence[str]) -> list[str]:
         """The leader's members, with one of these servers added or removed; [] if there is no such change."""
@@ -54,7 +54,7 @@ class RandomRun:
         return self.rng.choice(allowed) if members and allowed else []
 
     def propose_change(self, members: Sequence[str]) -> None:
-        self.cluster.note(f"change the membership to {', '.join(members)}")
+        self.cluster.note(Text(t"change the membership to {', '.join(members)}"))
         self.cluster.propose_members(*members)
 
     def _on_send(self, name: str, to: str, message: PeerMessage, _arrives_s: float | None) -> None:
@@ -68,10 +68,10 @@ class RandomRun:
         """
         role = server.core.status().role
         if self._roles.get(server.node_id) is not role and not self.is_recovering:
-            self.repeat_old_messages(server.node_id)
+            self._repeat_old_messages(server.node_id)
         self._roles[server.node_id] = role
 
-    def repeat_old_messages(self, name: str) -> None:
+    def _repeat_old_messages(self, name: str) -> None:
         """Deliver copies of random earlier messages to this server.
 
         Draw the kind of message first, because most messages are heartbeats. Prefer recent ones, whose indexes
@@ -91,13 +91,9 @@ class RandomRun:
 
     # -- faults --------------------------------------------------------------------------------------------------------
 
-    def heal(self) -> None:
-        self.cluster.connect()
-        self.cluster.wait(HEARTBEATS_S)
-
     def restart(self, names: list[str]) -> None:
         """Crash and restart these servers. Any partition remains."""
-        self.cluster.note(f"crash and restart {', '.join(sorted(names))}")
+        self.cluster.note(Text(t"crash and restart {', '.join(sorted(names))}"))
         for name in names:
             if self.cluster.is_up(name):
                 self.world.crash(name)
@@ -105,7 +101,7 @@ class RandomRun:
             self.world.restart(name)
 
     def compact(self, names: list[str]) -> None:
-        self.cluster.note(f"take snapshots on {', '.join(sorted(names))}")
+        self.cluster.note(Text(t"take snapshots on {', '.join(sorted(names))}"))
         for name in names:
             self.world.servers[name].write_snapshot(SNAPSHOT_S)
         self.cluster.wait(2 * SNAPSHOT_S)
@@ -115,8 +111,8 @@ class RandomRun:
     def recover(self) -> list[str]:
         """End all faults, and demand that every member applies a command. Returns the members."""
         self.is_recovering = True
-        self.cluster.reliable()
-        self.heal()
+        self.cluster.connect()
+        self.cluster.wait(HEARTBEATS_S)
 
         index = 0
         self.world.play(self._disconnect_removed_servers(until=lambda: index))
@@ -127,30 +123,6 @@ class RandomRun:
         self.connect_only(set(members))
         self.cluster.one(len(members))
         return members
-
-    def demand_known_members(self, members: list[str]) -> None:
-        """Raise ViolationError unless each member has all the others as peers.
-
-        They have all applied the latest configuration. A class may also keep former members as peers.
-        """
-        for name in members:
-            core: Any = self.world.servers[name].core
-            if unknown := sorted(set(members) - {name, *core.raft.peers}):
-                what = f"{name}'s peers lack {', '.join(unknown)}, unlike the latest configuration in its log."
-                raise violated(rules.LATEST_MEMBERSHIP_COUNTS, what)
-
-    def demand_read(self) -> None:
-        """Check that an idle cluster serves a read. The client retries, and nobody writes."""
-        responses: list[Response] = []
-        limit_s = self.cluster.agree_s
-        deadline_s = self.world.now_s + limit_s
-
-        self.cluster.note("a client reads, and retries until it gets a result")
-        while not any(isinstance(response, Done) for response in responses):
-            expect(self.world.now_s < deadline_s, f"An idle, healthy cluster served no read within {limit_s:g} s.")
-            for leader in self.cluster.leaders():
-                self.world.client_asks(leader.node_id, QUERY, is_read=True, respond=responses.append)
-            self.cluster.wait(HEARTBEATS_S)
 
     def _disconnect_removed_servers(self, until: Callable[[], object]) -> Steps:
         """Keep removed servers disconnected while there is a leader, until the condition holds.

@@ -1,30 +1,28 @@
-"""Random runs of short terms, in which leaders overwrite each other's entries, as in Figure 8.
+"""The random runs of lesson 7: short terms, in which leaders overwrite each other's entries, as in Figure 8.
 
 A run that draws only faults spends its time on heartbeats, and its timers seldom elect the same server twice. These
 runs draw the terms themselves: who campaigns, whom the winner reaches, and what happens within its first round trips.
 """
 
 from collections.abc import Container, Sequence
-from typing import NamedTuple
+from random import Random
+from typing import ClassVar, NamedTuple
 
 from raft_zmq.core.inputs import Tick
+from raftlab.base.texts import Text
+from raftlab.learning.lessons import random_faults, random_peers
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.runtime.failure import StalledError
-from raftlab.learning.runtime.program import ProgramError
-from raftlab.learning.safety.random_run import HEARTBEATS_S, RandomRun
-from raftlab.learning.safety.scenario import NotReachedError
-from raftlab.simulation.core.checker import ViolationError
+from raftlab.learning.lessons.random_run import HEARTBEATS_S, RandomRun
 from raftlab.simulation.core.server import TICK_S_MIN, Server
 
-SEEDS = range(1, 21)
-SIZES = (5, 2, 5, 3, 4, 5, 2, 5, 5, 3)  # only among five can a majority leave out both a leader and its follower
+SIZES = (4, 5, 3, 5)  # only among five can a majority leave out both a leader and its follower
 FEW_REQUESTS = (0, 1, 2)
 MANY_REQUESTS = (1, 2, 3, 4)  # so that a deposed leader's log is often longer than its successor's
 GAPS_S = (0.0, 0.002, 0.004)  # between requests: less than a round trip
 ROUND_TRIPS_S = 0.03
 TIMER_S_MAX = 0.75  # twice the average election timeout
 CAMPAIGNS = 3  # a former leader needs one to learn the current term, and may split the vote in the next
-SINGLE_SERVER = "The code failed after shrinking to one member, a size that it need not support."
+MEMBERS_MIN = 2  # a cluster of one need not make progress
 
 # The probability that …
 PREFERENCE = 0.9  # a draw prefers the servers whose logs conflict with the leader's
@@ -45,21 +43,27 @@ class Round(NamedTuple):
 
 
 # The rounds differ, because a snapshot or a change also repairs much of the stale state that a comeback would expose.
-ROUNDS = (*[Round(1, change=0.9, snapshot=0.9), Round(2, change=0.1, snapshot=0.1)] * 2, Round(3, 0.5, 0.5))
+ROUNDS = (Round(1, change=0.9, snapshot=0.9), Round(2, change=0.1, snapshot=0.1), Round(3, change=0.5, snapshot=0.5))
 EARLY_SNAPSHOT = Round(1, change=0.9, snapshot=0.0, is_compacted_early=True)
 
 
-def servers_for(seed: int) -> int:
-    return SIZES[seed % len(SIZES)]
+class ShortTerms:
+    """The kind of random run. Its steps are rounds."""
 
+    rule: ClassVar = random_faults.RULE
+    hint: ClassVar = random_faults.HINT
 
-def play(lab: Lab, *, has_snapshots: bool, changes_members: bool) -> None:
-    """Play one run. The scenario's seed decides the cluster and the terms."""
-    servers = servers_for(lab.scenario.seed)
-    run = RandomRun(lab, servers, has_snapshots=has_snapshots, changes_members=changes_members)
-    if changes_members and servers < max(SIZES):
-        run.cluster.add_server()
-    LostEntries(run).play()
+    def draw(self, seed: object) -> list[Round]:
+        return [*Random(f"{seed}/rounds").sample(ROUNDS, len(ROUNDS)), EARLY_SNAPSHOT]
+
+    def play(self, rounds: Sequence[Round], lab: Lab) -> None:
+        random_peers.play(lab)
+
+        servers = SIZES[lab.scenario.seed % len(SIZES)]
+        run = RandomRun(lab, servers)
+        if servers < max(SIZES):
+            run.cluster.add_server()
+        LostEntries(run).play(rounds)
 
 
 class LostEntries:
@@ -71,30 +75,12 @@ class LostEntries:
         self._cluster = run.cluster
         self._world = run.world
         self._size = len(run.world.first_members)
-        self._members_min = 1 if self._size == 2 else 2  # so that most runs excuse nothing
-        self._has_had_one_member = False  # since the last recovery, in any server's log
 
-    def play(self) -> None:
-        """Raises NotReachedError if the class fails as a single server, because it need not support that size."""
-        try:
-            self._elect()
-            for round_ in self._rng.sample(ROUNDS, len(ROUNDS)):
-                self._play_round(round_)
-                if self._run.changes_members:
-                    self._rotate_members()
-            if self._run.has_snapshots:
-                self._play_round(EARLY_SNAPSHOT)
-        except (StalledError, ProgramError, ViolationError) as error:
-            if self._is_excused(error):
-                raise NotReachedError(f"{SINGLE_SERVER} {error}") from error
-            raise
-
-    def _is_excused(self, error: Exception) -> bool:
-        """Whether a cluster of one may have caused this error. The servers that leave or join it must still be safe."""
-        if not isinstance(error, ViolationError):
-            return self._has_had_one_member
-        name = error.violation.node
-        return name in self._world.servers and self._cluster.configuration_of(name) == {name}
+    def play(self, rounds: Sequence[Round]) -> None:
+        self._elect()
+        for round_ in rounds:
+            self._play_round(round_)
+            self._rotate_members()
 
     def _play_round(self, round_: Round) -> None:
         self._run.is_recovering = False
@@ -102,7 +88,7 @@ class LostEntries:
         for _ in range(round_.terms):
             leader = self._cluster.current_leader()
             self._lead_some(deposed, FEW_REQUESTS if deposed else MANY_REQUESTS, round_.change)
-            if round_.is_compacted_early:
+            if self._run.has_snapshots and round_.is_compacted_early:
                 self._run.compact(sorted(self._cluster.connected))
 
             left_out = set(self._cluster.names) - self._cluster.connected
@@ -114,9 +100,7 @@ class LostEntries:
             self._run.compact(self._cluster.names)
 
         self._restart_before_the_repair()
-        members = self._run.recover()
-        self._run.demand_known_members(members)
-        self._has_had_one_member = len(members) == 1
+        self._run.recover()
 
     def _restart_before_the_repair(self) -> None:
         """Let servers load from disk what the leader is about to overwrite. The others keep their stale state."""
@@ -167,7 +151,7 @@ class LostEntries:
                 self._expire_timer(self._world.servers[self._rng.choice(voters)])
             self._run.wait(lambda: len(leaders) > before, ROUND_TRIPS_S)
             if len(leaders) > before:
-                self._cluster.note(f"{leaders[max(leaders)]} leads term {max(leaders)}")
+                self._cluster.note(Text(t"{leaders[max(leaders)]} leads term {max(leaders)}"))
                 return True
         return False
 
@@ -193,7 +177,7 @@ class LostEntries:
         self._run.connect_only({leader, *reached})
 
         self._send_requests(self._rng.choice(request_counts))
-        if self._run.changes_members and self._happens(change):
+        if self._happens(change):
             self._propose_change(self._cluster.names)
             self._send_requests(self._rng.choice(FEW_REQUESTS))
         self._cluster.wait(ROUND_TRIPS_S)
@@ -203,8 +187,7 @@ class LostEntries:
 
     def _rotate_members(self) -> None:
         """Sometimes remove the leader. Then add a server if one is missing, so that the cluster keeps its size."""
-        leaves = self._members_min == 1 or self._happens(LEAVE)  # few runs may shrink to one member, so they all try
-        if leaves and self._world.leader():
+        if self._happens(LEAVE) and self._world.leader():
             self._change_under_load([self._cluster.current_leader()])
 
         members = self._cluster.members()
@@ -242,6 +225,5 @@ class LostEntries:
                     self._cluster.start(leader.node_id)
 
     def _propose_change(self, names: Sequence[str]) -> None:
-        if members := self._run.draw_change(self._members_min, names):
-            self._has_had_one_member |= len(members) == 1
+        if members := self._run.draw_change(MEMBERS_MIN, names):
             self._run.propose_change(members)
