@@ -13,8 +13,9 @@ from tests.support.waiting import TIMEOUT_S, wait_until
 pytestmark = pytest.mark.processes
 
 
+PHONE = {"width": 320, "height": 640}
 ROWS = """Object.fromEntries([...document.querySelectorAll('#nodes tr')].map(({className, cells}) =>
-  [cells[0].textContent, [className, cells[1].className, cells[1].textContent, cells[6].textContent]]))"""
+  [cells[0].textContent, [className, cells[1].className, cells[1].textContent, cells[2].textContent]]))"""
 
 
 def test_cluster_page_describes_the_present(start_cluster):
@@ -40,7 +41,7 @@ def test_dead_leader_is_shown_as_ready_on_no_page(start_cluster):
     cluster = start_cluster()
 
     def visit(name):
-        tab = browser.new_page()
+        tab = browser.new_page(viewport=PHONE)
         tab.goto(f"http://{HOST}:{cluster.node(name).http_port}/")
         wait_until(lambda: tab.evaluate(ROWS), f"the page of {name}")
         return tab
@@ -63,6 +64,14 @@ def test_dead_leader_is_shown_as_ready_on_no_page(start_cluster):
         assert rows[leader] == ["silent", "", "was leader", "unknown"]
         assert rows[follower] == ["silent", "", "was follower", "unknown"]
 
-        *role, state = visit(follower).evaluate(ROWS)[leader]
+        tab = visit(follower)
+        *role, state = tab.evaluate(ROWS)[leader]
         assert role == ["silent", "", "was leader"]
         assert state.startswith("no response")
+        box = tab.get_by_role("cell", name="no response").bounding_box()
+        assert box["x"] + box["width"] <= PHONE["width"]
+
+        advice = (
+            "show({members: [], health: ['Run `raftctl <b>recover`.']}), document.querySelector('#health p').innerHTML"
+        )
+        assert tab.evaluate(advice) == "Run <code>raftctl &lt;b&gt;recover</code>."
