@@ -39,14 +39,18 @@ PAUSE_S = 5.0  # maximum gap between steps
 LATE_S = 1.0  # a step can start this much later than planned
 
 
-def smallest(experiment: Experiment, platform: Platform) -> list[str]:
-    """Describe a minimal set of steps that fails the same expectation. This reruns the experiment on the platform."""
+def smallest(experiment: Experiment, platform: Platform, begun: int) -> list[str]:
+    """Describe a minimal set of steps that fails the same expectation. This reruns the experiment on the platform.
+
+    Only the steps that had begun count, because later ones would explain another run. `begun` is their number.
+    """
+    numbers = [moment.number for moment in schedule(experiment.steps) if moment.begins][:begun]
     failed = _first_failed(experiment, platform, experiment.steps)
 
     def fails(steps: Sequence[Step]) -> bool:
         return _first_failed(experiment, platform, steps) == failed
 
-    return in_words(fewest_steps(experiment.steps, fails))
+    return in_words(fewest_steps([experiment.steps[number] for number in sorted(numbers)], fails))
 
 
 def fewest_steps(steps: Sequence[Step], fails: Callable[[Sequence[Step]], bool]) -> Sequence[Step]:

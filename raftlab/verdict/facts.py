@@ -124,17 +124,12 @@ class Histories(msgspec.Struct, dict=True):
 
     def count_checked_writes(self) -> int:
         """Return the number of acknowledged writes with a later read of their key."""
-        writes = [operation for operation in self.operations if operation.is_write and operation.result == "ok"]
-        return len(writes) - self.count_unread(writes)
-
-    def count_unread(self, writes: list[Operation]) -> int:
-        """Return how many of these writes have no later read of their key."""
         last_reads = {
             operation.key: operation.call
             for operation in self.operations
             if operation.op == "get" and operation.result == "ok"
         }
-        return sum((write.return_ or 0) >= last_reads.get(write.key, 0) for write in writes)
+        return sum((write.return_ or 0) < last_reads.get(write.key, 0) for write in self.acknowledged_writes)
 
 
 class Fault(msgspec.Struct, frozen=True):

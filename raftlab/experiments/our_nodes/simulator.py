@@ -106,6 +106,6 @@ class Simulator(Platform):
         faults = self.faults  # `smallest` replaces both
         violation = next((result.violation for result in results if result.violation), None)
         explained = violation and explain(violation, world)
-        fewest = smallest(self.experiment, self) if verdict(results) == "failed" else None
+        fewest = smallest(self.experiment, self, len(faults)) if verdict(results) == "failed" else None
         write_run(self.folder, world, explained, fewest)
         run_folder.write_faults(self.folder, faults, BEGIN_S)

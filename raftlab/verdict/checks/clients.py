@@ -90,7 +90,7 @@ def acknowledged_writes(run: Run) -> Checked:
 def _unread(histories: Histories) -> list[str]:
     """A sentence about the acknowledged writes that no read of their key follows, if there are any."""
     writes = histories.acknowledged_writes
-    unread = histories.count_unread(writes)
+    unread = len(writes) - histories.count_checked_writes()
     return [f"The loss of {unread} of {len(writes)} acknowledged writes, because no read followed."] if unread else []
 
 
@@ -128,9 +128,9 @@ def _after_losing_disks(run: Run, result: Checked, emptied: EmptyMajority) -> Ch
         return replace(result, violations=[_with_empty_disks(found, emptied) for found in result.violations])
 
     to_utc = times.to_utc(run)
-    done = [operation for operation in run.histories.operations if operation.result == "ok"]
-    writes = [write for write in done if write.is_write and to_utc(write.return_ or write.call) < emptied.ts]
-    read_keys = {read.key for read in done if read.op == "get" and to_utc(read.call) > emptied.ts}
+    writes = [write for write in run.histories.acknowledged_writes if to_utc(write.return_ or write.call) < emptied.ts]
+    reads = (operation for operation in run.histories.operations if operation.op == "get" and operation.result == "ok")
+    read_keys = {read.key for read in reads if to_utc(read.call) > emptied.ts}
     unread = [write for write in writes if write.key not in read_keys]
     if not unread:
         return result

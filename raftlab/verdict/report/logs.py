@@ -1,9 +1,10 @@
 """The nodes' Raft logs, aligned by index as in Figure 7."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from raftlab.verdict.facts import RecentLog
+from raftlab.verdict.report.states import NodeState
 
 COLUMNS = 12
 
@@ -41,8 +42,11 @@ def describe_state(role: str, term: int) -> str:
     return f"{role.replace('_', '-')}, term {term}" if term else role
 
 
-def side_by_side(logs: Sequence[RecentLog]) -> Table | None:
-    """Return the entries around the first conflict, or else around the commit index. None if all logs are empty."""
+def side_by_side(logs: Sequence[RecentLog], states: Mapping[str, NodeState]) -> Table | None:
+    """Return the entries around the first conflict, or else around the commit index. None if all logs are empty.
+
+    `states` are those of the timeline, by node.
+    """
     entries = [{index: (term, command) for index, term, command in log.entries} for log in logs]
     known = sorted(set().union(*entries))
     if not known:
@@ -56,5 +60,13 @@ def side_by_side(logs: Sequence[RecentLog]) -> Table | None:
     for log, own in zip(logs, entries, strict=True):
         cells = [LogCell(*own[index], index <= log.commit_index) if index in own else None for index in indexes]
         ends = f", log ends at {max(own)}" if own and max(own) < first else ""
-        rows.append(LogRow(log.node, describe_state(log.role, log.term) + ends, cells))
+        rows.append(LogRow(log.node, _describe_node(log, states.get(log.node)) + ends, cells))
     return Table("Logs at the violation", [range(index, index + 1) for index in indexes], rows)
+
+
+def _describe_node(log: RecentLog, logged: NodeState | None) -> str:
+    """The state that the node has logged. A node logs a term only after the sync, but acts on it before."""
+    if logged is None:
+        return describe_state(log.role, log.term)
+    syncing = f", syncing term {log.term}" if log.role != "down" and log.term > logged.term else ""
+    return describe_state(logged.role, logged.term) + syncing

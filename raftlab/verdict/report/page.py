@@ -71,7 +71,8 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
         style=style_sheet(),
         script=script,
         script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
-        in_run_time=lambda text: with_run_times(text, utc(zero_s), 0.0),
+        # People remember what they did by hand by the time of day.
+        in_run_time=lambda text: with_run_times(text, utc(zero_s), 0.0 if run.is_scripted else None),
         capitalized=capitalized,
         counted=counted,
         clock=clock,

@@ -187,7 +187,8 @@ class _Narrator:
         begin = min(self._at(chapter.begin), *times)
         end = max(*times, min(max(times) + AFTERMATH_S, self._timeline.end))
 
-        simulated = side_by_side(self._run.simulated.logs if self._run.simulated else ())
+        states = {lane.name: lane.state_at(at) for lane in self._timeline.nodes}
+        simulated = side_by_side(self._run.simulated.logs if self._run.simulated else (), states)
         table = simulated or reported_logs.at_violation(self._run, self._verdict, violation)
         return story._replace(
             action=self._in_run_time(chapter.action),

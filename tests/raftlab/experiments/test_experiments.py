@@ -221,7 +221,7 @@ def test_late_acknowledgment_does_not_end_a_write_gap():
 def test_smallest_set_counts_equal_faults(monkeypatch):
     figure_8 = catalog.read(catalog.find("figure-8"))
     monkeypatch.setattr("raftlab.experiments.minimize._first_failed", lambda *given: len(given[-1]) > 1)
-    assert smallest(figure_8, Simulator()) == ["partition of a minority (2 times)"]
+    assert smallest(figure_8, Simulator(), len(figure_8.steps)) == ["partition of a minority (2 times)"]
 
 
 def test_json_says_why_nothing_ran(tmp_path, monkeypatch):

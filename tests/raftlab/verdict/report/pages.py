@@ -9,6 +9,11 @@ def text_of(page: str, section: str) -> str:
     return _plain(_section(page, section))
 
 
+def whole_text(page: str) -> str:
+    """The text of the page, including the parts that are folded or hidden."""
+    return _plain(re.sub(r"<(script|style).*?</\1>", "", page, flags=re.DOTALL))
+
+
 def stories_of(page: str) -> dict[str, str]:
     """The text of each story, by its entry in the list, such as "✓ Slow syncs"."""
     found = re.findall(r'<label for="choice.*?>(.*?)</label>\s*(<section.*?</section>)', page, re.DOTALL)

@@ -155,14 +155,14 @@ def test_logs_are_shown_around_a_conflict_or_the_commit_index() -> None:
         entries = tuple((index, term, "put") for index, term in enumerate(terms, first_index))
         return RecentLog(node, "follower", 2, commit_index, first_index, entries)
 
-    table = side_by_side([log("n1", 1, 29, [1] * 60), log("n2", 20, 30, [1] * 10 + [2])])
+    table = side_by_side([log("n1", 1, 29, [1] * 60), log("n2", 20, 30, [1] * 10 + [2])], {})
     first, second = (row.cells for row in table.rows)
     assert [column.start for column in table.columns[4:9]] == [28, 29, 30, 31, 32]
     assert first[5:8] == [LogCell(1, "put", True), LogCell(1, "put", False), LogCell(1, "put", False)]
     assert second[5:8] == [LogCell(1, "put", True), LogCell(2, "put", True), None]
-    lagging = side_by_side([log("n1", 200, 219, [1] * 40), log("n2", 1, 9, [1] * 9)])
+    lagging = side_by_side([log("n1", 200, 219, [1] * 40), log("n2", 1, 9, [1] * 9)], {})
     assert range(219, 220) in lagging.columns
-    assert side_by_side([log("n1", 1, 0, [])]) is None
+    assert side_by_side([log("n1", 1, 0, [])], {}) is None
 
 
 def test_run_time_over_midnight() -> None:
