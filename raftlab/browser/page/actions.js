@@ -15,11 +15,10 @@ function either(isFirst, first, second, isEnabled = true) {
 const single = (label, action = label) => either(true, [label, action], [label]);
 
 /** The text before the buttons, and the buttons. Those that come and go are last. */
-function possible(selected, states, cut, actions) {
+function possible(selected, states, { cut, drops }) {
   const state = states.get(selected);
   if (!state) {
-    const losing = actions.filter(([, name]) => name === "lose_messages").length % 2;
-    const losses = either(!losing, ["lose_messages"], ["lose_no_messages", "lose_messages"]);
+    const losses = either(!drops, ["lose_messages"], ["lose_no_messages", "lose_messages"]);
     return [say("select_server"), losses, ...(cut.length ? [single("heal_all", "heal")] : [])];
   }
   const links = countCut(cut, selected);
@@ -37,8 +36,8 @@ function possible(selected, states, cut, actions) {
 }
 
 /** Show the buttons. `act` is called with an action and its servers; without it, they are disabled. */
-export function showActions(element, { selected, states, cut, actions, message }, act) {
-  const items = message ? [message] : possible(selected, states, cut, actions);
+export function showActions(element, { selected, states, network, message }, act) {
+  const items = message ? [message] : possible(selected, states, network);
   if (!changes(element, JSON.stringify(items), Boolean(act))) return;
   refill(element, ...items.map((item) => (typeof item === "string" ? text(item) : button(item, act))));
 }

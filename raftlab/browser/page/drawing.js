@@ -1,6 +1,7 @@
 // Draws the servers and the links between them. moving.js draws the animations.
 
 import { Moving, RING, SERVER } from "./moving.js";
+import { isCut } from "./recording.js";
 import { say } from "./texts.js";
 
 const SVG = "http://www.w3.org/2000/svg";
@@ -39,6 +40,20 @@ function shownRole({ up, paused, stale, role }) {
   return stale ? "stale_leader" : role;
 }
 
+/** A link that is cut in only one direction has an arrow toward the server that receives nothing. */
+function showLink({ visible, hit, title, first, second }, cut, selected) {
+  const [forward, backward] = [isCut(cut, first, second), isCut(cut, second, first)];
+  const isOneWay = forward !== backward;
+  const [sender, receiver] = forward ? [first, second] : [second, first];
+  const text = isOneWay ? say("heal_one_way", { sender, receiver }) : say(forward ? "heal_link" : "cut_link", { first, second });
+  const direction = forward ? "to-second" : "to-first";
+  set(visible, "class", `link${forward || backward ? " cut" : ""}${isOneWay ? ` ${direction}` : ""}`);
+  set(hit, "aria-label", text);
+  // Tab stops only at the selected server's links, because there are too many in total.
+  set(hit, "tabindex", [first, second].includes(selected) ? "0" : "-1");
+  setText(title, text);
+}
+
 export class Drawing {
   /** `element` has an <svg>, and a <canvas> over it. `onServer(name)` and `onLink(first, second)` are called for clicks. */
   constructor(element, onServer, onLink) {
@@ -50,7 +65,7 @@ export class Drawing {
     this.onLink = onLink;
     /** @type {Map<string, {x: number, y: number, parts: Object<string, SVGElement>}>} */
     this.servers = new Map();
-    this.lines = new Map();
+    this.lines = [];
   }
 
   /** Draw a moment. @param {import("./recording.js").Recording} recording */
@@ -58,24 +73,16 @@ export class Drawing {
     const states = recording.serversAt(time);
     if (states.size !== this.servers.size) this.#place([...states.keys()].sort());
     for (const [name, state] of states) this.#server(name, state, shownRole(state), name === selected);
-    const cut = new Set(recording.cutAt(time).map((link) => link.join()));
-    for (const [ends, line] of this.lines) {
-      const isCut = cut.has(ends);
-      const text = say(isCut ? "heal_link" : "cut_link", line.parts);
-      set(line.visible, "class", isCut ? "link cut" : "link");
-      set(line.hit, "aria-label", text);
-      // Tab stops only at the selected server's links, because there are too many in total.
-      set(line.hit, "tabindex", ends.split(",").includes(selected) ? "0" : "-1");
-      setText(line.title, text);
-    }
-    this.moving.show(this.servers, states, recording.messagesAt(time), time);
+    const { cut } = recording.networkAt(time);
+    for (const line of this.lines) showLink(line, cut, selected);
+    this.moving.show(this.servers, states, recording.messagesAt(time), cut, time);
   }
 
   #place(names) {
     this.links.replaceChildren();
     this.nodes.replaceChildren();
     this.servers.clear();
-    this.lines.clear();
+    this.lines = [];
     names.forEach((name, number) => {
       const angle = (2 * Math.PI * number) / names.length - Math.PI / 2;
       const x = CENTER + RADIUS * Math.cos(angle);
@@ -96,7 +103,7 @@ export class Drawing {
     const hit = create("line", { ...ends, class: "hit", role: "button" }, this.links);
     const title = create("title", {}, hit);
     onPress(hit, () => this.onLink(first, second));
-    this.lines.set(`${first},${second}`, { visible, hit, title, parts: { first, second } });
+    this.lines.push({ visible, hit, title, first, second });
   }
 
   #node(name, x, y) {

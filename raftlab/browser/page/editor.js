@@ -3,7 +3,7 @@
 import { defaultKeymap, history, historyKeymap, indentWithTab } from "@codemirror/commands";
 import { python } from "@codemirror/lang-python";
 import { bracketMatching, HighlightStyle, indentOnInput, indentUnit, syntaxHighlighting } from "@codemirror/language";
-import { EditorState, StateEffect, StateField } from "@codemirror/state";
+import { EditorState, StateEffect, StateField, Transaction } from "@codemirror/state";
 import { Decoration, drawSelection, EditorView, highlightActiveLine, keymap, lineNumbers } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { say } from "./texts.js";
@@ -64,9 +64,12 @@ export function createEditor(parent, text, onChange) {
       ],
     }),
   });
+  const replace = (value, annotations) => view.dispatch({ changes: difference(view.state.doc.toString(), value), annotations });
   return {
     text: () => view.state.doc.toString(),
-    setText: (value) => view.dispatch({ changes: difference(view.state.doc.toString(), value) }),
+    setText: (value) => replace(value),
+    /** Show text that was typed elsewhere. Undoing here must not take it back. */
+    follow: (value) => replace(value, Transaction.addToHistory.of(false)),
     /** Highlight a line with an error; 0 clears the highlight. */
     mark: (line) => view.dispatch({ effects: markLine.of(line) }),
     scrollToMark() {

@@ -19,6 +19,7 @@ export const ENGLISH = {
   try_course: "Now you have seen why a leader needs a majority. The course has more questions like this.",
   not_loaded: "Python could not start: {error}. Reload the page, or use a newer browser.",
   bad_address: "This link is damaged ({error}), so you are seeing a different run.",
+  ask_new_run: "This starts a new run. Discard your actions in the current one?",
   simulating: "Simulating …",
 
   select_server: "Select a server, or a link between two servers.",
@@ -39,6 +40,7 @@ export const ENGLISH = {
   heal_all: "Reconnect all",
   cut_link: "Cut the link between {first} and {second}",
   heal_link: "Reconnect {first} and {second}",
+  heal_one_way: "Messages from {sender} do not reach {receiver}. Reconnect them",
 
   play: "▶ Play",
   stop: "❚❚ Pause",
@@ -69,6 +71,8 @@ export const ENGLISH = {
   role_leader: "leader",
   role_stale_leader: "stale leader",
   role_follower: "follower",
+  role_learner: "learner",
+  role_removed: "removed",
   role_candidate: "candidate",
   role_pre_candidate: "candidate",
   role_down: "down",
@@ -85,7 +89,8 @@ export const ENGLISH = {
   entry_open: "term {term}, not known to be committed {text}",
   events: "What happened",
   legend: "What do the symbols mean?",
-  leader_legend: "A solid circle is the leader. A striped circle is a stale leader: it does not know yet that a later term has a leader.",
+  leader_legend: "A solid circle is the leader. A striped circle is a stale leader: it does not know yet that a later term has a leader. A learner has no vote yet, because it is new or has lost its disk.",
+  link_legend: "A dashed link is cut. If it has an arrow, only the messages in that direction are dropped.",
   message_legend:
     "Outer ring: time left on the election timer. Messages: ♥ heartbeat, + entry, ? vote request, ✓ yes, ✗ no. Pale messages are dropped.",
 
@@ -111,7 +116,11 @@ export const ENGLISH = {
   majority_cut:
     "No server can reach {majority} of {count} servers, including itself, so no leader is elected and nothing is committed (§5.2).",
   older_log:
-    "Who can win the next election? {able}. Who cannot? {unable}, because a majority has more up-to-date logs and rejects such a candidate (§5.4.1).",
+    "Who can win the next election? {able}. Who cannot? {behind}, because servers with more up-to-date logs reject such a candidate, and the rest are not a majority (§5.4.1).",
+  cut_off: "Nor can {servers}, for lack of a connection to a majority.",
+  one_way: "A link that works in only one direction does not count.",
+  no_vote: "This leaves out {servers}, because a server that has lost its disk has no vote.",
+  joint: "The membership is changing, so both the old and the new voters need a majority (§6).",
   violation: "A Raft rule was violated: {what}",
   after_cause: "The bug has violated a rule. The run continues until the damage is visible.",
   after_violation: "The run ends here. Go back with |◀ to see what led to it.",
@@ -164,6 +173,7 @@ export const ENGLISH = {
   save_file: "Save as my_raft.py",
   template: "Start over",
   versions: "Earlier versions",
+  restore: "Restore",
   open_file: "Open a file",
   several_files: "Cannot open several files. Your Raft must be in one file.",
   file_too_large: "Cannot open {name}: it is larger than {limit} kB. Choose the Python file with your class.",

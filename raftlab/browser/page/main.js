@@ -3,12 +3,12 @@
 import { showActions } from "./actions.js";
 import { Course } from "./course.js";
 import { Drawing } from "./drawing.js";
-import { proposal } from "./guide.js";
 import { loaded } from "./interpreter.js";
 import { Own } from "./own.js";
 import { changes, seconds, setLabel, showEvents, showLogs, showServer, showVerdict, showViolation } from "./panels.js";
 import { Player } from "./player.js";
 import { EndedError } from "./python.js";
+import { isCut } from "./recording.js";
 import { Runs } from "./runs.js";
 import { addToHistory, clearAddress, fromAddress, hasRun, putIntoAddress, save, tabFromAddress, taskFromAddress } from "./sharing.js";
 import { Simulation } from "./simulation.js";
@@ -27,6 +27,12 @@ const FAULT_S_MAX = 10; // an experiment's first fault starts within this time
 const NEWS = 5; // number of recent events searched for a commit to announce
 const RUN = "run"; // storage key for the run to restore after a reload
 
+/**
+ * What it takes to simulate a run up to `until`, and to show it at `time`. `raft` is the visitor's class, as in simulation.js.
+ * @typedef {{plan: object, until?: number, time?: number, raft?: object | null, hasActed?: boolean}} Run
+ */
+const FIRST_RUN = { plan: {}, until: FIRST_S, time: FIRST_S };
+
 const moves = !matchMedia("(prefers-reduced-motion: reduce)").matches; // otherwise, playback never starts automatically
 
 const find = (id) => document.getElementById(id);
@@ -40,19 +46,22 @@ const course = new Course(find("course"), { call: callNew, play: (play) => (play
 export const own = new Own(
   elements({
     editor: "editor", results: "results", grade: "grade", stop: "stop", run: "run-own", save: "save-file", open: "open-file", file: "file",
-    template: "template", versions: "versions", notice: "own-notice", guide: "guide-text", documentation: "documentation",
+    template: "template", versions: "versions", restore: "restore", notice: "own-notice", guide: "guide-text",
+    documentation: "documentation",
   }),
   async (source) => {
+    if (!visitorsRun().raft && !mayReplaceRun()) return; // a run of the class is there to be repeated with new code
     await runRaft(source);
     chooseTab("cluster");
   },
 );
 const runs = new Runs(
   elements({ bugs: "bugs", experiment: "experiment", clients: "clients", restart: "restart", save: "save-experiment" }),
-  (...run) => {
+  (plan, until, time) => {
+    if (!mayReplaceRun()) return runs.show(simulation.plan);
     clearAddress(); // the URL describes a different run
     window.scrollTo(0, 0); // on a small screen, the choices are below the cluster
-    return restart(...run);
+    return restart({ plan, until, time, raft: simulation.ownRaft });
   },
 );
 const tabs = new Tabs([...document.querySelectorAll("[data-tab]")], chooseTab);
@@ -60,6 +69,10 @@ const spoken = new Spoken(find("spoken"));
 let selected = "";
 let notice = ""; // until the visitor does something else
 let waiting = ""; // message shown until Python has simulated the run
+let hasActed = false; // in the run that Python has
+/** The visitor's run while Python does not have it: during the course, and until it has been simulated. @type {Run | null} */
+let setAside = ofThisTab(RUN) ?? FIRST_RUN;
+let isLentToCourse = false; // whether the course has replaced the visitor's run
 let lastFrame = performance.now();
 
 /** Whether the course is waiting for an answer. */
@@ -69,23 +82,22 @@ const asks = () => tabs.open === "course" && course.asks();
 
 /** Call Python, and report any failure of the visitor's class. */
 async function call(method, ...values) {
+  const source = simulation.ownRaft?.source;
   try {
     return await simulation.call(method, ...values);
   } catch (error) {
-    if (error instanceof EndedError && !simulation.python.hasEnded) await explainEnd(error);
+    if (error instanceof EndedError && !simulation.python.hasEnded) await explainEnd(error, source);
     throw error;
   } finally {
-    if (simulation.failure) own.explain(simulation.failure, simulation.line);
+    if (simulation.failure) own.explain(simulation.failure, simulation.line, simulation.ownRaft.source);
   }
 }
 
-async function explainEnd({ message, line }) {
-  own.explain(message, line);
-  notice = message;
+async function explainEnd({ message, line }, source) {
+  own.explain(message, line, source);
   course.close();
-  await simulation.call("start", "{}", FIRST_S);
-  player.time = player.end;
-  runs.show(simulation.plan);
+  await restart(FIRST_RUN);
+  notice = message;
 }
 
 /** Make a call that may replace the run, and show its end. */
@@ -97,14 +109,30 @@ async function callNew(method, ...values) {
 
 /** Show the run that Python has now, at this time. */
 function showRun(time) {
-  player.time = time;
+  player.begin(time);
   selected = notice = waiting = "";
+  hasActed = false;
   runs.show(simulation.plan);
 }
 
-/** Simulate a new run up to `until`, and play it from `from` (default: shortly before a violation). */
-async function restart(plan, until = 0, from = 0) {
+/** @returns {Run} */
+function visitorsRun() {
+  const { plan, ownRaft: raft } = simulation;
+  return setAside ?? (isUntouched({ plan, raft }) ? FIRST_RUN : { plan, until: player.end, time: player.time, raft, hasActed });
+}
+
+const isUntouched = ({ plan, raft }) => !raft && !Object.keys(plan).length;
+const serversOf = (plan) => plan.experiment?.nodes ?? plan.servers;
+const mayReplaceRun = () => !visitorsRun().hasActed || confirm(say("ask_new_run"));
+
+/** Simulate a run, and show it. Without a time, it starts shortly before its first fault or its violation. */
+async function restart(run, isResumed = false) {
+  const { plan, until = 0, raft } = run;
+  setAside = run;
+  isLentToCourse = false;
   notice = say("simulating");
+  if ((raft ?? null) !== simulation.ownRaft && (await simulation.useRaft(raft?.source ?? "", raft?.everywhere)).isOutdated) return;
+  let from = run.time ?? 0;
   let update = await call("start", JSON.stringify(plan), until);
   const skipsToFault = plan.experiment?.steps?.length && !until;
   const firstFault = () => recording.events.find(({ name }) => name === "step_begins");
@@ -114,22 +142,44 @@ async function restart(plan, until = 0, from = 0) {
   if (update.isOutdated) return;
   if (skipsToFault) from = Math.max(0, (firstFault()?.at ?? 0) - LEAD_S);
   if (recording.violation && !from) from = Math.max(0, player.end - BEFORE_VIOLATION_S);
-  showRun(moves ? Math.min(from, player.end) : player.end);
-  player.isPlaying = moves;
+  showRun(moves || isResumed ? Math.min(from, player.end) : player.end);
+  setAside = null;
+  hasActed = Boolean(run.hasActed);
+  player.isPlaying = moves && (!isResumed || isUntouched(run));
 }
 
 /** Start a new run with the visitor's class on one server, or on all; "" is the built-in Raft. */
 async function runRaft(source, everywhere = false) {
   clearAddress();
-  await simulation.useRaft(source, everywhere);
+  if ((await simulation.useRaft(source, everywhere)).isOutdated) return;
   showRun(player.end);
+  setAside = null;
+  isLentToCourse = false;
   player.isPlaying = moves;
+}
+
+/** Show the visitor's run again, as it was before the course or a reload. */
+async function resumeRun() {
+  if (isUntouched(setAside) && !simulation.isLive && !simulation.calls) return playRecorded();
+  showStart(say("again_loading"), serversOf(setAside.plan));
+  await restart(setAside, true);
+}
+
+/** Play the recorded run until Python can continue it. */
+async function playRecorded() {
+  setAside = null;
+  if (!(await simulation.loadRecorded())) return;
+  player.time = FIRST_S;
+  player.isPlaying = moves;
+  await simulation.python.ready;
+  if (!simulation.isLive && !simulation.calls) await call("advance", player.time);
 }
 
 // -- what the visitor does --------------------------------------------------------------------------------------------
 
 async function act(name, ...servers) {
   clearAddress();
+  hasActed = true;
   notice = simulation.isLive ? "" : say("act_later");
   try {
     await player.hold((now) => call("act", now, name, ...servers));
@@ -144,9 +194,9 @@ function select(server) {
 }
 
 function toggleLink(first, second) {
-  if (asks()) return;
-  const isCut = recording.cutAt(player.time).some((link) => link.join() === `${first},${second}`);
-  act(isCut ? "heal" : "cut", first, second);
+  if (asks() || waiting) return;
+  const { cut } = recording.networkAt(player.time);
+  act(isCut(cut, first, second) || isCut(cut, second, first) ? "heal" : "cut", first, second);
 }
 
 function share() {
@@ -161,6 +211,8 @@ async function copyAddress() {
   } catch {
     notice = `${say("share_by_hand")} ${location.href}`;
   }
+  setText("notice", notice);
+  find("notice").scrollIntoView({ block: "nearest" }); // on a small screen, it is far from the button
 }
 
 // -- tabs -------------------------------------------------------------------------------------------------------------
@@ -180,11 +232,14 @@ function openTab(name) {
   find("runs").hidden = name === "course";
   notice = "";
   if (name === "own") own.open();
-  if (name === "cluster") course.close(); // the visitor may change its cluster
+  if (name === "cluster") course.close();
+  if (name === "cluster" && isLentToCourse && !hasRun()) resumeRun().catch(notLoaded);
   if (name === "course" && !course.task) openTask();
 }
 
 function openTask(number = course.number) {
+  setAside = visitorsRun();
+  isLentToCourse = true;
   if (!simulation.isLive) showStart(say("task_loading", { number: number + 1 }));
   return course.open(number).catch(notLoaded);
 }
@@ -203,11 +258,10 @@ function followAddress() {
 async function openShared() {
   try {
     const { plan, until } = fromAddress();
-    if (simulation.ownRaft) await simulation.useRaft(""); // the visitor's class would produce a different run
-    if (!simulation.isLive) showStart(say("shared_loading"), plan.experiment?.nodes ?? plan.servers);
-    await restart(plan, until, Math.max(0, (plan.actions?.at(-1)?.[0] ?? 0) - LEAD_S));
+    showStart(say("shared_loading"), serversOf(plan));
+    await restart({ plan, until, time: Math.max(0, (plan.actions?.at(-1)?.[0] ?? 0) - LEAD_S) });
   } catch (error) {
-    await restart({}, FIRST_S, FIRST_S); // the link may have been truncated
+    await restart(FIRST_RUN); // the link may have been truncated
     notice = say("bad_address", { error: error.message });
   }
 }
@@ -216,9 +270,9 @@ async function openShared() {
 function showStart(sentence, servers = 5) {
   waiting = sentence;
   player.isPlaying = false;
-  player.time = 0;
   recording.clear();
   recording.showStart(servers);
+  player.begin(0);
 }
 
 // -- display ----------------------------------------------------------------------------------------------------------
@@ -234,19 +288,15 @@ function frame(now) {
 function show() {
   const { time } = player;
   const states = recording.serversAt(time);
-  const cut = recording.cutAt(time);
-  const actions = simulation.plan.actions ?? [];
   const broken = time >= player.end ? recording.violation : null;
   drawing.show(recording, time, selected);
   showLogs(find("logs"), states, selected);
   showServer(find("server"), selected, states.get(selected));
   showEvents(find("events"), recording, time, (at) => player.goTo(at));
-  const { cause } = recording;
-  const isCaused = cause && time >= cause.at;
-  showViolation(find("violation"), isCaused ? cause.violation : broken);
+  showViolation(find("violation"), recording.causeAt(time) ?? broken);
   showVerdict(find("verdict"), recording.verdictAt(time));
   const message = waiting || (asks() ? say("answer_first") : "");
-  showActions(find("actions"), { selected, states, cut, actions, message }, broken ? null : act);
+  showActions(find("actions"), { selected, states, network: recording.networkAt(time), message }, broken ? null : act);
   const sentence = story(broken);
   setText("story", sentence);
   spoken.show(sentence, recording.eventsAt(time, NEWS));
@@ -254,7 +304,7 @@ function show() {
   find("built-in").hidden = !simulation.ownRaft;
   find("everywhere").hidden = !simulation.ownRaft || simulation.ownRaft.everywhere;
   find("share").hidden = Boolean(simulation.ownRaft); // a link cannot carry the class
-  setText("notice", notice || hint(states, cut, actions, broken));
+  setText("notice", notice || hint(broken));
   find("loading").hidden = simulation.isLive;
   find("loading").value = loaded();
   const [label, other] = player.isPlaying ? ["stop", "play"] : ["play", "stop"];
@@ -274,24 +324,25 @@ function showTime() {
 function story(broken) {
   if (waiting) return waiting;
   if (simulation.failure && broken) return say("class_failed", { what: translated(broken.what) });
-  if (broken && recording.cause) return translated(broken.what);
+  if (broken && recording.causeAt(player.time)) return translated(broken.what);
   if (broken) return say("violation", { what: translated(broken.what) });
   if (asks()) return say("predict");
-  const now = recording.storyAt(player.time);
-  return now ? say(now.name, now.parts) : "";
+  return inWords(recording.storyAt(player.time));
 }
 
+const inWords = (sentences) => sentences.map(([name, parts]) => say(name, parts)).join(" ");
+
 /** What the visitor should know or try now. */
-function hint(states, cut, actions, broken) {
+function hint(broken) {
   if (!simulation.isLive) return say("loading");
-  if (simulation.ownRaft && simulation.ownRaft.source !== own.editor.text()) return say("own_raft_outdated");
+  if (simulation.ownRaft && own.editor && simulation.ownRaft.source !== own.editor.text()) return say("own_raft_outdated");
   if (broken) return say("after_violation");
-  if (player.time >= recording.cause?.at) return say("after_cause");
+  if (recording.causeAt(player.time)) return say("after_cause");
   if (recording.experimentEnd === player.time) return say("after_verdict");
   if (player.isInPast && !player.isPlaying) return say("earlier");
   if (tabs.open === "course") return player.isPlaying || asks() ? "" : say("press_play");
   if (simulation.ownRaft) return say(simulation.ownRaft.everywhere ? "own_raft_everywhere" : "own_raft");
-  return runs.describe(simulation.plan) || proposal(states, cut, actions);
+  return runs.describe(simulation.plan) || inWords(recording.proposalAt(player.time));
 }
 
 function setText(id, text) {
@@ -316,7 +367,8 @@ find("language").addEventListener("change", async () => {
   translateAll();
 });
 document.addEventListener("keydown", (event) => {
-  if (event.target.closest("input, select, button, textarea, [role=button], [contenteditable]")) return;
+  const isForControl = event.target.tabIndex >= 0 || event.defaultPrevented;
+  if (isForControl || event.altKey || event.ctrlKey || event.metaKey || find("controls").hidden) return;
   const keys = {
     " ": () => (player.isPlaying = !player.isPlaying),
     ArrowLeft: () => player.step(-1),
@@ -326,10 +378,7 @@ document.addEventListener("keydown", (event) => {
 });
 document.addEventListener("click", ignoreSecondClick, { capture: true });
 addEventListener("hashchange", followAddress);
-addEventListener("pagehide", () => {
-  if (simulation.ownRaft) storeForThisTab(RUN, null); // without the class, its plan would give another run
-  else if (simulation.isLive) storeForThisTab(RUN, { plan: simulation.plan, until: player.end, time: player.time });
-});
+addEventListener("pagehide", () => storeForThisTab(RUN, visitorsRun()));
 
 /** A double click counts once. Its second half would undo the first, or press whatever has taken the button's place. */
 function ignoreSecondClick(event) {
@@ -350,29 +399,13 @@ function notLoaded(error) {
   notice = say("not_loaded", { error: error.message });
 }
 
-/** Continue the run that this browser tab had before a reload, or the recorded one. */
-async function continueRun() {
-  const { plan = {}, until, time } = ofThisTab(RUN) ?? {};
-  if (!Object.keys(plan).length) {
-    if (!(await simulation.loadRecorded())) return;
-    player.time = FIRST_S;
-    player.isPlaying = moves;
-    await simulation.python.ready;
-    if (!simulation.isLive && !simulation.calls) await call("advance", player.time);
-    return;
-  }
-  showStart(say("again_loading"), plan.experiment?.nodes ?? plan.servers);
-  await restart(plan, until, time);
-  player.isPlaying = false;
-}
-
 await textsReady;
 find("language").value = currentLanguage();
 translate(document);
 const choices = runs.load();
 followAddress();
 requestAnimationFrame(frame);
-if (!hasRun() && !taskFromAddress()) continueRun().catch(notLoaded);
+if (!hasRun() && !taskFromAddress()) resumeRun().catch(notLoaded);
 await choices;
 await simulation.python.ready.catch(notLoaded);
 navigator.serviceWorker?.register("offline.js").catch(() => {}); // the browser may forbid it

@@ -3,6 +3,7 @@
 // A canvas is much cheaper per frame than DOM elements, which need layout and repainting.
 
 import { changes } from "./panels.js";
+import { isCut } from "./recording.js";
 
 export const SERVER = 70; // radius
 export const RING = SERVER + 7;
@@ -45,13 +46,17 @@ export class Moving {
   }
 
   /** Draw a moment, unless the canvas shows it already. `places` has the center of each server. */
-  show(places, states, messages, time) {
-    if (!changes(this, time, this.cleared, dark.matches, ...states.values(), ...messages)) return;
+  show(places, states, messages, cut, time) {
+    if (!changes(this, time, this.cleared, dark.matches, cut, ...states.values(), ...messages)) return;
     this.context.clearRect(...this.area);
     for (const [name, { up, paused, timer }] of states) {
       if (up && !paused && timer) this.#timer(places.get(name), (timer[1] - time) / TIMER_S);
     }
-    for (const message of messages) this.#message(message, places.get(message.from), places.get(message.to), time);
+    for (const message of messages) {
+      const { from, to, received } = message;
+      const isDropped = received === null || isCut(cut, from, to); // a cut also drops what is in flight
+      this.#message(message, places.get(from), places.get(to), time, isDropped);
+    }
   }
 
   /** A ring that shrinks. */
@@ -61,7 +66,7 @@ export class Moving {
     this.#stroke("soft", 4);
   }
 
-  #message({ sent, received, kind }, from, to, time) {
+  #message({ sent, received, kind }, from, to, time, isDropped) {
     const { context } = this;
     const share = (time - sent) / ((received ?? sent + LOST_S) - sent);
     // From edge to edge, and a little to the right, so that messages in both directions pass each other.
@@ -70,7 +75,7 @@ export class Moving {
     const way = SERVER + MESSAGE + share * (length - 2 * (SERVER + MESSAGE));
     const [x, y] = [from.x + dx * way - dy * 9, from.y + dy * way + dx * 9];
     const isAppend = kind === "append";
-    context.globalAlpha = received === null ? 0.45 : 1;
+    context.globalAlpha = isDropped ? 0.45 : 1;
     this.#circle(x, y, MESSAGE);
     context.fillStyle = color(isAppend ? "term3" : "card");
     context.fill();

@@ -3,8 +3,9 @@
 import { Draft } from "./draft.js";
 import { load } from "./loading.js";
 import { onDroppedFiles, readCode } from "./opening.js";
+import { refill } from "./panels.js";
 import { Python } from "./python.js";
-import { addResult, mistakeLine, problemReport, showReport } from "./report.js";
+import { addResult, describeReport, mistakeLine, problemReport } from "./report.js";
 import { save } from "./sharing.js";
 import { onOtherTab, store, storedJson } from "./storage.js";
 import { currentLanguage, say } from "./texts.js";
@@ -15,9 +16,11 @@ const REPORT = "report";
 export class Own {
   #draft = null;
   #template = "";
-  #showsOutdated = false;
+  #showsCurrent = false; // whether a shown report is about the code in the editor
   #listed = []; // the versions in the list, which other tabs may have changed since
-  #inCluster = { source: "", problem: "" }; // the code that the cluster runs, and its failure that was last shown
+  /** Why the class has failed in the cluster. It is shown before the grade. @type {import("./report.js").Report | null} */
+  #failure = null;
+  #explained = ""; // the last failure, which the cluster repeats
 
   /** @param {(source: string) => Promise<void>} runInCluster */
   constructor(elements, runInCluster) {
@@ -34,7 +37,8 @@ export class Own {
     elements.open.addEventListener("click", () => elements.file.click());
     elements.file.addEventListener("change", () => this.#openFile([...elements.file.files]));
     elements.template.addEventListener("click", () => this.#replace(this.#template, say("ask_start_over")));
-    elements.versions.addEventListener("change", () => this.#replace(this.#listed[elements.versions.value - 1].text));
+    elements.versions.addEventListener("change", () => (elements.restore.disabled = !this.#chosenVersion()));
+    elements.restore.addEventListener("click", () => this.#restore());
   }
 
   /** Load the editor with the code and results from the last visit. */
@@ -56,22 +60,24 @@ export class Own {
     onOtherTab(() => this.#follow());
     onDroppedFiles(elements.editor.parentElement, (files) => this.#openFile(files));
     addEventListener("beforeunload", (event) => this.#draft.isUnsaved && event.preventDefault());
-    this.#showReport(this.report ?? storedJson(REPORT));
+    this.report = storedJson(REPORT);
+    this.#showNews();
   }
 
   #changed(text) {
     this.#draft.save(text);
     this.#notify();
-    if (this.#isOutdated() !== this.#showsOutdated) this.#showResults(); // not at each key, which would close the hint
+    const hasReport = this.#reports().some(({ source }) => source === text);
+    if (hasReport || this.#showsCurrent) this.#showResults(); // not at each key, which would close the hint
   }
 
-  #isOutdated() {
-    return this.report?.source !== this.editor?.text();
+  #reports() {
+    return [this.#failure, this.report].filter(Boolean);
   }
 
   #follow() {
     const text = this.#draft.follow(this.editor.text());
-    if (text !== this.editor.text()) this.editor.setText(text);
+    if (text !== this.editor.text()) this.editor.follow(text);
     this.#showVersions();
   }
 
@@ -103,27 +109,40 @@ export class Own {
     this.#showVersions();
   }
 
+  #chosenVersion() {
+    return this.#listed[this.elements.versions.value - 1];
+  }
+
+  /** This has a button of its own, because the arrow keys choose each item of a closed list. */
+  #restore() {
+    const { text } = this.#chosenVersion();
+    this.elements.versions.value = "";
+    this.#replace(text);
+    this.elements.versions.focus(); // the button is disabled now
+  }
+
   async run() {
-    const before = this.#inCluster;
     const source = this.editor.text();
-    this.#inCluster = { source, problem: "" };
+    this.#failure = null;
+    this.#explained = "";
     this.elements.run.disabled = true;
-    this.#showReport(null);
     try {
       await this.runInCluster(source);
     } catch ({ message, line }) {
-      this.#inCluster = before;
-      this.#showReport(problemReport(message, line, source));
+      this.#failure = problemReport(message, line, source);
     } finally {
       this.elements.run.disabled = false;
     }
+    this.#showNews();
   }
 
   async grade() {
     const source = this.editor.text();
     const report = { source };
     let isLoaded = false;
-    this.#showReport(report);
+    this.report = report;
+    this.#failure = null;
+    this.#showNews();
     this.#showGrading(true);
     try {
       if (!this.python || this.python.hasEnded) this.python = new Python("grader", () => true);
@@ -133,7 +152,6 @@ export class Own {
       this.#notify();
       this.python.onProgress = (result) => {
         addResult(report, JSON.parse(result));
-        this.report = report;
         this.#showResults();
       };
       const unusable = JSON.parse(await this.python.call("grade", source));
@@ -148,7 +166,7 @@ export class Own {
     }
     keepGraded(source, report.isDone ? report.total : {});
     store(REPORT, JSON.stringify(report));
-    this.#showReport(report);
+    this.#showNews();
     this.elements.results.scrollIntoView({ block: "nearest" }); // on a phone, they are below the editor
   }
 
@@ -161,18 +179,18 @@ export class Own {
     else results.removeAttribute("aria-busy");
   }
 
-  /** Show a problem that the class had in the cluster. The cluster repeats it, which must not hide a newer result. */
-  explain(problem, line) {
-    const described = JSON.stringify([problem, line]);
-    if (described === this.#inCluster.problem) return;
-    this.#inCluster.problem = described;
-    this.#showReport(problemReport(problem, line, this.#inCluster.source));
+  /** Show a problem that the class had in the cluster. It must not return after a newer result. */
+  explain(problem, line, source) {
+    const described = JSON.stringify([problem, line, source]);
+    if (described === this.#explained) return;
+    this.#explained = described;
+    this.#failure = problemReport(problem, line, source);
+    if (this.editor) this.#showNews();
   }
 
-  #showReport(report) {
-    this.report = report;
+  #showNews() {
     this.show();
-    this.editor?.scrollToMark();
+    this.editor.scrollToMark();
   }
 
   /** Show the guide in the current language. */
@@ -192,21 +210,24 @@ export class Own {
   }
 
   #showResults() {
-    const { report, editor, python } = this;
-    const isOutdated = this.#isOutdated();
-    this.#showsOutdated = isOutdated;
+    const { editor, python } = this;
+    const reports = this.#reports();
+    const current = reports.filter(({ source }) => source === editor.text());
+    this.#showsCurrent = current.length > 0;
     const openRun = python && !python.hasEnded ? (page) => this.#openRun(page) : null;
-    editor?.mark(report && !isOutdated ? mistakeLine(report) : 0);
-    if (report) showReport(this.elements.results, report, isOutdated, openRun);
-    else this.elements.results.textContent = say("own_intro");
+    editor.mark(current.length ? mistakeLine(current[0]) : 0);
+    const parts = reports.map((report) => describeReport(report, !current.includes(report), openRun));
+    refill(this.elements.results, ...(parts.length ? parts : [say("own_intro")]));
   }
 
   #showVersions() {
-    const { versions: list } = this.elements;
+    const { versions: list, restore } = this.elements;
+    const chosen = this.#chosenVersion()?.text;
     this.#listed = versions();
-    const options = this.#listed.map((version, number) => new Option(describe(version), number + 1));
+    const options = this.#listed.map((version, number) => new Option(describe(version), number + 1, false, version.text === chosen));
     list.replaceChildren(new Option(say("versions"), ""), ...options);
-    list.hidden = !options.length;
+    list.hidden = restore.hidden = !options.length;
+    restore.disabled = !this.#chosenVersion();
   }
 
   async #openRun(path) {

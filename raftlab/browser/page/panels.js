@@ -6,7 +6,7 @@ const CELL_PX = 41;
 const NAME_PX = 46;
 const COMMITTED_MIN = 3; // columns with committed entries
 const SHADES = 3; // for terms, in palette.css
-const CLOCK = /^00:(\d\d):([\d.]+)/; // an event's timestamp in the explanation of a violation
+const CLOCK = /^(\d\d):(\d\d):([\d.]+)/; // an event's timestamp in the explanation of a violation
 const EVENTS_SHOWN = 7;
 
 const shown = new WeakMap(); // by element
@@ -126,7 +126,7 @@ export function showViolation(element, violation) {
   if (element.hidden || !changes(element, violation)) return;
   const make = (name, text) => Object.assign(document.createElement(name), { textContent: text });
   const why = document.createElement("ul");
-  const inSeconds = (clock) => clock.replace(CLOCK, (_, minutes, rest) => seconds(60 * minutes + Number(rest)));
+  const inSeconds = (clock) => clock.replace(CLOCK, (_, hours, minutes, rest) => seconds(3600 * hours + 60 * minutes + Number(rest)));
   const line = ({ text, parts }) => translated({ text, parts: { ...parts, time: inSeconds(parts.time) } });
   why.append(...violation.why.map((each) => make("li", line(each))));
   const what = Object.assign(make("p", translated(violation.what)), { className: "what" });

@@ -8,6 +8,7 @@ export class Player {
   #actions = 0; // actions that Python has not performed yet
   #asked = 0; // the time up to which Python is simulating
   #ahead = 0; // how far the simulation runs ahead of live playback
+  #present = 0; // the latest moment that the visitor has reached, or that the run came with
 
   /**
    * @param {import("./simulation.js").Simulation} simulation
@@ -28,21 +29,29 @@ export class Player {
 
   /** Whether the visitor is looking at an earlier moment. */
   get isInPast() {
-    return this.end - this.time > SAME_S;
+    return this.#present - this.time > SAME_S;
+  }
+
+  /** Show a new run at this time. */
+  begin(time) {
+    this.time = time;
+    this.#present = this.end;
   }
 
   /** Pause playback while an action is performed. @param {(time: number) => Promise} act */
   async hold(act) {
     // To act in the past, Python has to simulate the whole run again.
-    const isPresent = !this.isInPast || (this.isPlaying && this.end - this.time <= this.#ahead + SAME_S);
-    const now = isPresent ? Math.max(this.end, this.#asked) : this.time;
+    const isAtEnd = this.end - this.time <= (this.isPlaying ? this.#ahead : 0) + SAME_S;
+    const now = isAtEnd ? Math.max(this.end, this.#asked) : this.time;
     this.#actions += 1;
     await act(now).finally(() => (this.#actions -= 1));
     this.time = Math.min(Math.max(this.time, now), this.end);
+    this.#present = this.time;
   }
 
   /** Advance playback, unless it is paused. */
   pass(seconds) {
+    this.#present = Math.max(this.#present, this.time);
     if (!this.isPlaying || this.#actions) return;
     const next = this.time + seconds;
     if (next > this.end && this.mayContinue() && !this.simulation.calls) {

@@ -6,10 +6,13 @@
  *   followers?: [string, number, number][]}} ServerState
  * @typedef {{sent: number, received: number | null, from: string, to: string, kind: string, entries: number}} Message
  * @typedef {{at: number, server: string, name: string, text: object}} Event `text` is a sentence after the name of the server
+ * @typedef {{cut: [string, string][], drops: boolean}} Network `cut` has a link for each direction: sender and receiver
+ * @typedef {[string, object][]} Sentences Each is a key in english.js, with the values for its placeholders
  * @typedef {{at_s: number, status: string, results: {kind: string, value: string, status: string}[]}} Verdict
  */
 
-const FLIGHT_S = 0.05; // maximum time in flight
+const LOST_S = 0.025; // how long a dropped message is shown
+const NO_FAULTS = { cut: [], drops: false };
 const KEPT = ["did", "rule_broken"];
 const KEPT_MAX = 30;
 
@@ -26,11 +29,13 @@ export class Recording {
     this.messages = [];
     /** @type {Event[]} */
     this.events = [];
+    this.flightMax = LOST_S; // the longest time that a message takes
+    /** Each of these lists has pairs of a time and what holds from then on. */
     this.stories = [];
-    this.cuts = [];
+    this.proposals = [];
+    this.networks = [];
+    this.causes = []; // an injected bug's violations
     this.violation = null;
-    /** An injected bug's first violation. @type {{at: number, violation: object} | null} */
-    this.cause = null;
     /** How an experiment has turned out. @type {Verdict[]} */
     this.verdicts = [];
   }
@@ -50,15 +55,16 @@ export class Recording {
     }
     for (const [sent, received, from, to, kind, entries] of records.messages) {
       this.messages.push({ sent, received, from, to, kind, entries });
+      this.flightMax = Math.max(this.flightMax, (received ?? sent) - sent);
     }
     for (const [at, server, name, text] of records.events) {
       if (at > 0) this.events.push({ at, server, name, text }); // at 0, all servers start
     }
-    for (const [at, [name, parts]] of records.stories) this.stories.push({ at, name, parts: parts ?? {} });
-    for (const [at, links] of records.cuts) this.cuts.push({ at, links });
+    for (const name of ["stories", "proposals", "networks", "causes"]) {
+      for (const change of records[name]) this[name].push(change);
+    }
     this.end = records.now_s;
     this.violation = records.violation;
-    if (records.cause) this.cause = { at: records.cause[0], violation: records.cause[1] };
     this.verdicts.push(...records.verdicts);
   }
 
@@ -85,8 +91,8 @@ export class Recording {
   /** Messages in flight. @returns {Message[]} */
   messagesAt(time) {
     const last = countUntil(this.messages, time, "sent");
-    const first = countUntil(this.messages, time - FLIGHT_S, "sent");
-    return this.messages.slice(first, last).filter((message) => (message.received ?? message.sent + FLIGHT_S / 2) > time);
+    const first = countUntil(this.messages, time - this.flightMax, "sent");
+    return this.messages.slice(first, last).filter((message) => (message.received ?? message.sent + LOST_S) > time);
   }
 
   /** The newest events up to this time, the last one first. @returns {Event[]} */
@@ -102,17 +108,29 @@ export class Recording {
     return [...this.eventsAt(time, count), ...earlier.slice(-KEPT_MAX).reverse()];
   }
 
+  /** @returns {Sentences} */
   storyAt(time) {
-    return this.stories[countUntil(this.stories, time) - 1] ?? null;
+    return valueAt(this.stories, time) ?? [];
   }
 
-  cutAt(time) {
-    return this.cuts[countUntil(this.cuts, time) - 1]?.links ?? [];
+  /** @returns {Sentences} */
+  proposalAt(time) {
+    return valueAt(this.proposals, time) ?? [];
+  }
+
+  /** @returns {Network} */
+  networkAt(time) {
+    return valueAt(this.networks, time) ?? NO_FAULTS;
+  }
+
+  /** An injected bug's latest violation, if there has been one. */
+  causeAt(time) {
+    return valueAt(this.causes, time);
   }
 
   /** The time of the event before (-1) or after (1) this time, or null. */
   neighbor(time, direction) {
-    const times = [...new Set([...this.events, ...this.stories].map((each) => each.at))].sort((a, b) => a - b);
+    const times = [...this.events.map(({ at }) => at), ...this.stories.map(([at]) => at)].sort((a, b) => a - b);
     const found = direction < 0 ? times.filter((at) => at < time - 1e-9).at(-1) : times.find((at) => at > time + 1e-9);
     return found ?? null;
   }
@@ -121,6 +139,11 @@ export class Recording {
 /** The number of servers that a server cannot communicate with. `cut` has a link for each direction. */
 export const countCut = (cut, server) =>
   new Set(cut.filter((link) => link.includes(server)).map(([from, to]) => (from === server ? to : from))).size;
+
+/** Whether messages from one server do not reach another. */
+export const isCut = (cut, sender, receiver) => cut.some(([from, to]) => from === sender && to === receiver);
+
+const valueAt = (changes, time) => changes[countUntil(changes, time, 0) - 1]?.[1];
 
 /** The number of items up to this time. They must be sorted by time. */
 function countUntil(items, time, field = "at") {

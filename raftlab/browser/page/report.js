@@ -1,6 +1,5 @@
 // Shows the lesson results for the visitor's class.
 
-import { refill } from "./panels.js";
 import { showLinked } from "./paper.js";
 import { say, translated } from "./texts.js";
 
@@ -33,7 +32,7 @@ export function addResult(report, { result: { failure, printed, scenario }, mark
  * @param {boolean} isOutdated Whether the editor has other code than the one that was graded
  * @param {((page: string) => void) | null} openRun Shows the whole run of a failed cluster, if it still exists
  */
-export function showReport(element, report, isOutdated, openRun) {
+export function describeReport(report, isOutdated, openRun) {
   const parts = isOutdated ? [make("p", "outdated", say("outdated"))] : [];
   if (report.passed?.length) parts.push(make("p", "passed", say(report.passed.length > 1 ? "lessons_passed" : "lesson_passed", { numbers: report.passed })));
   if (report.isDone && report.total) parts.push(make("p", "total", say("points", report.total)));
@@ -41,7 +40,9 @@ export function showReport(element, report, isOutdated, openRun) {
   if (report.code) parts.push(make("p", "code", say("line", report)));
   if (report.failed) parts.push(heading(report), ...explain(report.failed, openRun));
   if (report.printed) parts.push(make("h3", "", say("printed", { scenario: report.printedIn })), make("p", "output", report.printed.join("\n")));
-  refill(element, ...parts, ...(report.marks ?? []).map(lesson));
+  const element = make("div", "report");
+  element.append(...parts, ...(report.marks ?? []).map(lesson));
+  return element;
 }
 
 /** The lesson of the first failure. */

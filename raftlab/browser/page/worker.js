@@ -19,7 +19,7 @@ let complete = null;
 async function withModules() {
   const alive = setInterval(() => postMessage({ line: 0 }), ALIVE_MS); // a slow download is not an infinite loop
   try {
-    complete ??= started.then(addModules).then(nameLines);
+    complete ??= started.then(addModules).then(prepareForClass);
     return await complete;
   } catch (error) {
     complete = null; // the network may return
@@ -29,8 +29,9 @@ async function withModules() {
   }
 }
 
-/** Report the running line of the visitor's class, in case it never ends. */
-function nameLines(python) {
+/** Give the visitor's class an empty input, as `raftlab grade` does, and report its running line in case it never ends. */
+function prepareForClass(python) {
+  python.setStdin({ stdin: () => null });
   python.pyimport("raftlab.learning.runtime.endless").on_line = (line) => postMessage({ line });
   return python;
 }

@@ -9,8 +9,6 @@ from msgspec import Meta
 from raftlab.experiments.plan.experiment_format import Experiment
 
 SERVERS_MAX = 7
-ACTIONS_MAX = 500
-TIME_S_MAX = 600.0
 
 Name = Annotated[str, Meta(pattern=r"^n[1-9]$")]
 ActionName = Literal[
@@ -33,7 +31,7 @@ ActionName = Literal[
 class VisitorAction(msgspec.Struct, frozen=True, array_like=True):
     """An action on the cluster at a given time."""
 
-    at_s: Annotated[float, Meta(ge=0, le=TIME_S_MAX)]
+    at_s: Annotated[float, Meta(ge=0)]
     name: ActionName
     servers: Annotated[tuple[Name, ...], Meta(max_length=SERVERS_MAX)] = ()
 
@@ -57,7 +55,7 @@ class PlaygroundPlan(msgspec.Struct, frozen=True, forbid_unknown_fields=True, om
     clients: Annotated[int, Meta(ge=0, le=4)] = 0
     bug: str = ""
     experiment: Experiment | None = None
-    actions: Annotated[tuple[VisitorAction, ...], Meta(max_length=ACTIONS_MAX)] = ()
+    actions: tuple[VisitorAction, ...] = ()
 
     def __post_init__(self) -> None:
         if self.bug:

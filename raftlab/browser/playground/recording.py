@@ -14,7 +14,8 @@ import msgspec
 
 from raft_zmq.core.inputs import Tick
 from raft_zmq.core.interface import RaftFactory, Role
-from raft_zmq.core.membership import Member
+from raft_zmq.core.interface import Status as CoreStatus
+from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import AppendEntries, AppendReply, EntryKind, PeerMessage, VoteReply, VoteRequest
 from raft_zmq.core.messages import Entry as LogEntry
 from raft_zmq.core.raft import Raft
@@ -25,9 +26,11 @@ from raft_zmq.wire.descriptions import describe
 from raftlab.base.texts import Text, said
 from raftlab.browser.playground import own_raft
 from raftlab.browser.playground.happened import done
-from raftlab.browser.playground.harm import FirstViolation, Harm, HarmError
+from raftlab.browser.playground.harm import FirstInvariant, Harm, HarmError
+from raftlab.browser.playground.moment import Moment, Sentences, has_vote, log_of
 from raftlab.browser.playground.plan import ActionName, PlaygroundPlan, VisitorAction, find_bug
-from raftlab.browser.playground.story import StorySentence, is_stale, tell
+from raftlab.browser.playground.proposals import Proposals
+from raftlab.browser.playground.story import is_stale, tell
 from raftlab.experiments.judging.expectations import Observed, Status
 from raftlab.experiments.judging.judge import check, verdict
 from raftlab.experiments.our_nodes.simulated_faults import SimulatedFaults, evidence_of
@@ -86,7 +89,7 @@ class ServerState(msgspec.Struct, frozen=True, omit_defaults=True):
     """The server state that the page shows. `timer` holds the start and expiry of its election timer."""
 
     up: bool
-    role: str
+    role: str  # a follower without a vote is a "learner", or "removed"
     term: int
     voted_for: str = ""
     stale: bool = False  # whether it leads although a later term has had a leader
@@ -97,6 +100,13 @@ class ServerState(msgspec.Struct, frozen=True, omit_defaults=True):
     first_index: int = 1  # of `log`
     log: tuple[DisplayedEntry, ...] = ()
     followers: tuple[tuple[str, int, int], ...] = ()  # leaders only: name, next index, match index
+
+
+class NetworkState(msgspec.Struct, frozen=True):
+    """The links that are cut, each as sender and receiver, and whether the visitor has made all links drop messages."""
+
+    cut: tuple[Link, ...] = ()
+    drops: bool = False
 
 
 class ExperimentOutcome(msgspec.Struct, frozen=True):
@@ -114,13 +124,12 @@ class Records(msgspec.Struct):
     states: list[tuple[float, str, ServerState]] = []
     messages: list[tuple[float, float | None, str, str, str, int]] = []  # sent, received, from, to, kind, entries
     events: list[tuple[float, str, str, Text]] = []  # time, server, name, sentence after the name of the server
-    stories: list[tuple[float, StorySentence]] = []
-    cuts: list[tuple[float, list[tuple[str, str]]]] = []  # all links that are cut from then on
+    stories: list[tuple[float, Sentences]] = []
+    proposals: list[tuple[float, Sentences]] = []
+    networks: list[tuple[float, NetworkState]] = []
     violation: Violation | None = None  # the violation that ended the run
-    cause: tuple[float, Violation] | None = None  # an injected bug's first violation; the run continues
-    verdicts: list[
-        ExperimentOutcome
-    ] = []  # at the end of an experiment, and at its first violation, even after the end
+    causes: list[tuple[float, Violation]] = []  # an injected bug's violations, after which the run continues
+    verdicts: list[ExperimentOutcome] = []  # at an experiment's end, and at its first violation, even a later one
 
 
 def _options(plan: PlaygroundPlan) -> Options:
@@ -141,23 +150,27 @@ class Playground:
         self.leaders: list[str] = []  # at each action, "" if there was none
         self.world = World(plan.seed, _options(plan), make_raft, find_bug(plan.bug).inject if plan.bug else no_bug)
         self._faults = SimulatedFaults(self.world)
-        self._harm, self._first = Harm(self.world), FirstViolation()
-        self.cause: Violation | None = None
+        self._harm, self._checker = Harm(self.world), FirstInvariant()
+        self.causes: list[tuple[float, Violation]] = []
         self.violation: Violation | None = None
         self.raised: BaseException | None = None  # an exception from the visitor's class
         self._records = Records()
         self._shown: dict[str, ServerState] = {}
         self._commit_indexes: dict[str, int] = {}  # after each server's last round
         self._timers: dict[str, tuple[float, float]] = {}
-        self._links: list[Link] = []  # currently cut
+        self._network = NetworkState()
         self._leader_term = 0  # the highest term that has had a leader
-        self._story: StorySentence | None = None
+        self._membership = Membership()  # as in `Moment`
+        self._former_members: set[str] = set()
+        self._proposals = Proposals()
+        self._story: Sentences = ()
+        self._proposal: Sentences = ()
         self._traced = 0
         self._acted: VisitorAction | None = None  # in progress
         self._texts: dict[bytes, str] = {}  # display text, by command
         self.world.network.on_send = self._sent
         if plan.bug:
-            self.world.checker = self._first
+            self.world.checker = self._checker
         self._guard(self.world.start)
         if self.violation is not None and make_raft is not Raft:
             raise SettingsError(self.violation.what) from self.raised  # the class cannot even start
@@ -200,13 +213,17 @@ class Playground:
             run()
         except ViolationError as error:
             self.violation = explain(error.violation, self.world)
-        except (InvariantError, HarmError) as error:
+        except InvariantError as error:
             self.violation = Violation(what=said(error))
+        except HarmError as error:
+            self.violation = Violation(what=said(error))
+            earlier = [cause for at_s, cause in self.causes if at_s <= error.caused_by_s]
+            self._records.causes += [(self.now_s, cause) for cause in earlier[-1:]]  # shown beside the harm
         except Exception as error:
-            if self.make_raft is Raft and self.cause is None:  # after a violation, the core may fail in any way
+            if self.make_raft is Raft and not self.causes:  # after a violation, the core may fail in any way
                 raise
             self.violation, self.raised = Violation(what=own_raft.describe(error)), error
-        if self.violation is not None and self.cause is None:
+        if self.violation is not None and not self.causes:
             self._fail_experiment()
 
     def _fail_experiment(self) -> None:
@@ -364,10 +381,10 @@ class Playground:
     def _changed(self) -> None:
         for server in self.world.servers.values():
             self._server_changed(server)
-        links = sorted(self._faults.links())
-        if links != self._links:
-            self._links = links
-            self._records.cuts.append((self.now_s, links))
+        network = NetworkState(tuple(sorted(self._faults.links())), drops=self.world.network.conditions.loss > 0)
+        if network != self._network:
+            self._network = network
+            self._records.networks.append((self.now_s, network))
         self._tell()
 
     def _run(self, experiment: Experiment) -> Iterator[float]:
@@ -395,7 +412,7 @@ class Playground:
             results = check(experiment, Observed(evidence_of(self.world), faults, began_s, self.now_s), TIME_FACTOR)
             if verdict(results) == "passed" or self.now_s > until_s:
                 break
-        if self.cause is None:
+        if not self.causes:
             recorded = [result.recorded() for result in results]
             self._records.verdicts.append(ExperimentOutcome(self.now_s, verdict(results), recorded))
 
@@ -420,18 +437,28 @@ class Playground:
         self._tell()
 
     def _note_cause(self, _server: Server) -> None:
-        if self._first.violation is not None and self.cause is None:
-            self.cause = explain(self._first.violation, self.world)
-            self._records.cause = self.now_s, self.cause
-            self._note("", "rule_broken", Text(t"A Raft rule was violated: {self.cause.what}"))
+        latest = self._checker.latest
+        if latest is None or (self.causes and self.causes[-1][1].what == latest.what):
+            return
+        if not self.causes:
+            self._note("", "rule_broken", Text(t"A Raft rule was violated: {latest.what}"))
             self._fail_experiment()
+        self.causes.append((self.now_s, explain(latest, self.world)))
+        self._records.causes.append(self.causes[-1])
 
     def _tell(self) -> None:
-        story = tell(self.world, self._faults.links(), self._leader_term)
+        moment = Moment(self.world, self._faults.links())
+        story = tell(moment, self._leader_term)
+        proposal = self._proposals.at(moment, has_acted=bool(self.plan.actions))
+        if (story, proposal, moment.membership) == (self._story, self._proposal, self._membership):
+            return
         if story != self._story:
-            self._story = story
             self._records.stories.append((self.now_s, story))
-            self._changed()  # the sentence may name a server that is in the middle of a round
+        if proposal != self._proposal:
+            self._records.proposals.append((self.now_s, proposal))
+        self._former_members.update(self._membership.node_ids())
+        self._story, self._proposal, self._membership = story, proposal, moment.membership
+        self._changed()  # these concern other servers too, which may be in the middle of a round
 
     def _note_commits(self, server: Server) -> None:
         """Record which of the visitor's commands a leader has committed in this round."""
@@ -452,26 +479,33 @@ class Playground:
         self._traced = len(self.world.trace)
 
     def _state(self, server: Server) -> ServerState:
-        status, log = server.core.status(), server.core.log
+        status, log = server.core.status(), log_of(server)
         committed = status.commit_index - COMMITTED_SHOWN
         first = max(log.first_index, min(committed, log.last_index - ENTRIES_SHOWN) + 1)
-        if not server.up:
-            # A server that is down shows the state on its disk.
-            status = msgspec.structs.replace(status, role=Role.FOLLOWER, commit_index=0, followers=())
+        if server.up:
+            entries = server.core.log.entries(first, log.last_index)
+        else:
+            status, entries = _on_disk(server), server.disk.log.entries[first - log.first_index :]
         return ServerState(
             up=server.up,
-            role=status.role.value,
+            role=self._role(server, status.role),
             term=status.term,
             voted_for=status.voted_for,
             stale=is_stale(status, self._leader_term),
-            paused=server.paused_until_s > self.now_s,
+            paused=server.up and server.paused_until_s > self.now_s,
             slow=server.sync_s[1] > 0,
             timer=self._timer(server) if server.up and status.role is not Role.LEADER else None,
             commit_index=status.commit_index,
             first_index=first,
-            log=tuple(DisplayedEntry(entry.term, self.text(entry)) for entry in log.entries(first, log.last_index)),
+            log=tuple(DisplayedEntry(entry.term, self.text(entry)) for entry in entries),
             followers=tuple((peer.node_id, peer.next_index, peer.match_index) for peer in status.followers),
         )
+
+    def _role(self, server: Server, role: Role) -> str:
+        if role is not Role.FOLLOWER or not self._membership.voters or has_vote(self._membership, server):
+            return role.value
+        has_left = server.node_id in self._former_members and not self._membership.member(server.node_id)
+        return "removed" if has_left else "learner"
 
     def text(self, entry: LogEntry) -> str:
         """An entry's display text; "" for a leader's no-op."""
@@ -491,6 +525,13 @@ class Playground:
         kind, entries = _kind(message)
         if kind:
             self._records.messages.append((self.now_s, arrives_s, sender, to, kind, entries))
+
+
+def _on_disk(server: Server) -> CoreStatus:
+    """The status of a server that is down, which has only what its disk has kept."""
+    kept = server.disk.hard_state
+    status = msgspec.structs.replace(server.core.status(), term=kept.current_term, voted_for=kept.voted_for)
+    return msgspec.structs.replace(status, role=Role.FOLLOWER, commit_index=0, followers=())
 
 
 def _words(step: Step) -> dict[str, str]:

@@ -13,7 +13,7 @@ from typing import Any, ClassVar, Literal, assert_never
 
 import msgspec
 
-from raftlab.base.texts import Text, said
+from raftlab.base.texts import Text, changed, said
 from raftlab.learning import Configuration, Entry, Message
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.attributes import NAMES, Attributes, has_all_attributes, role_name
@@ -31,6 +31,10 @@ from raftlab.learning.runtime.program import (
 from raftlab.learning.runtime.watch import LineTracer, lines_of, student_lines
 
 MISSING = object()
+# A float would seed with its hash, which differs in the browser's 32-bit Python. This is the hash of a 64-bit one.
+SEED_SCALE = 2**61
+MESSAGE_LENGTH_MAX = 500
+NO_INPUT = Text("Your code cannot read input, because a server has no terminal. Remove the call of input().")
 EventType = Literal["start", "timer", "message", "command", "read", "snapshot"]
 CALLS: dict[EventType, str] = {
     "start": "__init__(me, peers, node, current_term, voted_for, log)",
@@ -79,8 +83,15 @@ def raised(error: BaseException, student_class: type, file: str, call: str) -> R
         return Raised(Text(t"The node calls {call}. {said(error)}."), [code.co_firstlineno] if code else [])
     lines, place = student_lines(((frame.f_code.co_filename, line) for frame, line in frames), file)
     hint = next(text for kind, text in HINTS.items() if isinstance(error, kind))
-    problem = Text(t"Your class raised {type(error).__name__}: {said(error)}")
+    problem = readable(error, Text(t"Your class raised {type(error).__name__}: {said(error)}"))
     return Raised(Text(t"{problem}{place}") if place else problem, lines, hint)
+
+
+def readable(error: BaseException, description: str) -> str:
+    """Shorten the description of a student's exception, or replace it if it hides the reason."""
+    if isinstance(error, EOFError) and str(error) == "EOF when reading a line":
+        return NO_INPUT
+    return changed(description, lambda part: f"{part[:MESSAGE_LENGTH_MAX]}…" if part[MESSAGE_LENGTH_MAX:] else part)
 
 
 class GuestEvent(msgspec.Struct, omit_defaults=True):
@@ -143,8 +154,9 @@ class Guest:
         match kind:
             case "start":
                 self._check_methods()
-                self._random.seed(event["random"])
-                random.seed(event["random"])  # keeps runs deterministic even if the class ignores node.random
+                seed = int(event["random"] * SEED_SCALE)
+                self._random.seed(seed)
+                random.seed(seed)  # keeps runs deterministic even if the class ignores node.random
                 self._log = list(event["log"])
                 self._raft.__init__(
                     event["me"],

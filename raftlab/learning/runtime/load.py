@@ -21,6 +21,7 @@ from raft_zmq.text_file import read_text
 from raftlab.base.texts import Text, said
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.bootstrap import factory
+from raftlab.learning.runtime.guest import readable
 from raftlab.learning.runtime.languages import LANGUAGES, built
 from raftlab.learning.runtime.module_sets import IMPORTS, PACKAGE, CoreWithModules, ModuleSet
 from raftlab.learning.runtime.processes import ProgramHost
@@ -149,7 +150,8 @@ def _check_encoding(file: Path) -> None:
 
 def describe(error: BaseException, file: Path) -> str:
     """Describe the exception, with the innermost line of the student's file in its traceback."""
-    problem = said(error) if isinstance(error, ProgramError) else traceback.format_exception_only(error)[-1].strip()
+    last_line = traceback.format_exception_only(error)[-1].strip()
+    problem = said(error) if isinstance(error, ProgramError) else readable(error, last_line)
     lines, place = lines_before(error, file)
     problem = Text(t"{problem}{place}") if place else problem
     return Text(t"{file}, line {lines[0]}: {problem}") if lines else problem

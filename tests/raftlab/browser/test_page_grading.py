@@ -4,6 +4,7 @@ Both run the same lessons, and differ only in how they load and call a class. Th
 written, and only the example runs all lessons.
 """
 
+import io
 import json
 
 import pytest
@@ -96,6 +97,24 @@ def test_page_gives_the_points_of_the_command(source, lessons):
     command = json.loads(result.stdout)
     assert page["total"] == {"points": command["mark"], "possible": 10}
     assert [each["failed"] for each in page["marks"]] == [each["failed"] for each in command["lessons"]]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "code", ["{}\n" + EXAMPLE, changed((FIRST_LINE, "        {}\n" + FIRST_LINE))], ids=["import", "call"]
+)
+@pytest.mark.parametrize(
+    ("line", "said"), [("input()", "a server has no terminal"), ("raise ValueError('x' * 10**5)", "xxx…")]
+)
+def test_exception_is_explained_briefly(code, line, said, monkeypatch):
+    monkeypatch.setattr("sys.stdin", io.StringIO())  # as worker.js arranges
+    grading.COURSE.write_text(as_line(Course(LESSONS[:1])))
+    reports = []
+    reports.append(grading.Grader().grade(code.replace("{}\n", f"{line}\n", 1), reports.append))
+    command = CliRunner().invoke(grade, ["my_raft.py", "--course", "course.json"], catch_exceptions=False)
+    for output in (reports[0], " ".join(command.output.split())):
+        assert said in output
+        assert "x" * 1000 not in output.replace(" ", "")
 
 
 def test_servers_of_the_simulated_cluster_share_no_variable():

@@ -14,8 +14,9 @@ from raftlab.base.texts import Text, from_json
 from raftlab.browser.bridge import Bridge
 from raftlab.browser.choices import TITLES, choices
 from raftlab.browser.grading import Grader
-from raftlab.browser.playground import own_raft, story
+from raftlab.browser.playground import own_raft, proposals, story
 from raftlab.browser.playground.experiment_file import experiment_file
+from raftlab.browser.playground.moment import Sentence
 from raftlab.browser.playground.plan import PlaygroundPlan, VisitorAction
 from raftlab.browser.playground.recording import ExperimentOutcome, Playground, Records, ServerState
 from raftlab.browser.playground.run import QuestionRun
@@ -91,6 +92,12 @@ def test_shared_links_of_earlier_versions_give_the_same_run():
     assert found == ["fe6f68ff79b0fca2", "bcf66b94a80c0135", "34ab37dba497b154"]
 
 
+@pytest.mark.parametrize(("at_s", "count"), [(601.0, 1), (0.0, 501)], ids=["late", "many"])
+def test_plan_of_any_run_can_be_opened_again(at_s, count):
+    plan = PlaygroundPlan(actions=(VisitorAction(at_s, "heal"),) * count)
+    assert msgspec.json.decode(msgspec.json.encode(plan), type=PlaygroundPlan) == plan
+
+
 def test_an_earlier_action_replaces_what_followed():
     bridge = Bridge()
     bridge.act(0.5, "cut", "n5")
@@ -119,9 +126,21 @@ def test_injected_bug_runs_until_its_harm_is_visible(bug):
     records = playground.take_records()
     playground.advance(30.0)
     assert records.violation.what.startswith(HARMS[bug.name])
-    broken_s, cause = records.cause
+    broken_s, cause = records.causes[0]
     assert cause.section
     assert broken_s <= records.now_s == playground.now_s < 5.0
+
+
+@pytest.mark.parametrize("writes", [1, 3])
+def test_lost_write_is_shown_with_the_violation_that_let_it_commit(writes):
+    """The bug violates its rule at every entry, before and after the one that is lost first."""
+    plan = next(bug.plan for bug in BUGS if bug.name == "replies_before_the_sync")
+    actions = [each for action in plan.actions for each in [action] * (writes if action.name == "write" else 1)]
+    playground = Playground(msgspec.structs.replace(plan, actions=tuple(actions)))
+    playground.advance(5.0)
+    records = playground.take_records()
+    assert "w1 was committed as entry 2" in records.violation.what
+    assert "acknowledged entry 2," in records.causes[-1][1].what
 
 
 @pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
@@ -129,7 +148,7 @@ def test_same_actions_are_harmless_without_the_bug(bug):
     """This other bug changes only pre-votes, which the page does not use. It turns the checks for harm on."""
     playground = Playground(msgspec.structs.replace(bug.plan, bug="pre_vote_changes_the_term"))
     playground.advance(5.0)
-    assert (playground.cause, playground.violation) == (None, None)
+    assert (playground.causes, playground.violation) == ([], None)
 
 
 PLANS = [PlaygroundPlan(), *(bug.plan for bug in BUGS)]
@@ -183,7 +202,7 @@ def test_isolated_leader_is_current_although_the_stale_one_reaches_a_majority():
     run.cluster.act("cut", new)
     records = run.cluster.take_records()
     states = {server: state for _, server, state in records.states}
-    _, told = records.stories[-1]
+    _, (told,) = records.stories[-1]
     assert (told.name, told.parts["leader"]) == ("leader_alone", new)
     assert (states[old].stale, states[new].stale) == (True, False)
 
@@ -192,7 +211,7 @@ def drawn_role(state: ServerState) -> str:
     return "stopped" if state.paused or not state.up else "stale" if state.stale else state.role
 
 
-def roles_in(told: story.StorySentence) -> dict[str, str]:
+def roles_in(told: Sentence) -> dict[str, str]:
     """The role that a sentence gives to each server that it names."""
     is_about_stale = told.name in ("stale_leader", "old_leader", "old_leader_loses")
     roles = {"leader": "stale" if is_about_stale else "leader", "new": "leader", "candidate": "candidate"}
@@ -210,7 +229,7 @@ def test_sentence_and_picture_agree_at_every_moment(seed):
     records = playground.take_records()
     for now_s in {at_s for at_s, *_ in (*records.states, *records.stories)}:
         drawn = {server: drawn_role(state) for at_s, server, state in records.states if at_s <= now_s}
-        told = [told for at_s, told in records.stories if at_s <= now_s][-1]
+        told = [told for at_s, (told, *_) in records.stories if at_s <= now_s][-1]
         assert roles_in(told).items() <= drawn.items(), now_s
         assert "leader" in told.parts or not {"leader", "stale"} & set(drawn.values()), now_s
 
@@ -243,7 +262,7 @@ def test_violation_fails_an_experiment_for_good():
     playground = Playground(PlaygroundPlan(bug="replies_before_the_sync", experiment=read(find("leader-isolated"))))
     playground.advance(20.0)
     records = playground.take_records()
-    assert records.verdicts == [ExperimentOutcome(records.cause[0], "failed")]
+    assert records.verdicts == [ExperimentOutcome(records.causes[0][0], "failed")]
 
 
 def test_violation_after_the_end_replaces_the_verdict():
@@ -263,7 +282,7 @@ def test_visitor_repairs_what_an_experiment_cuts():
     playground.advance(2.0)
     playground.act("heal")
     playground.advance(3.0)
-    assert [bool(links) for _, links in playground.take_records().cuts] == [True, False]
+    assert [bool(network.cut) for _, network in playground.take_records().networks] == [True, False]
 
 
 def test_experiment_breaks_its_target():
@@ -272,10 +291,10 @@ def test_experiment_breaks_its_target():
     records = playground.take_records()
     steps = [(server, name) for _, server, name, _ in records.events if name.startswith("step_")]
     assert [name for _, name in steps] == ["step_begins", "step_ends"]
-    cut, healed = (links for _, links in records.cuts)
+    cut, healed = (network.cut for _, network in records.networks)
     assert {name for link in cut for name in link} == set(playground.world.servers)
     assert all(steps[0][0] in link for link in cut)
-    assert healed == []
+    assert healed == ()
     assert {entry.text for _, _, state in records.states for entry in state.log} > {""}, "clients write"
 
 
@@ -356,14 +375,14 @@ def test_story_of_lost_disks(lost, expected):
     for name in list(playground.world.servers)[:lost]:
         playground.act("lose_disk", name)
     playground.advance(5.0)
-    assert playground.take_records().stories[-1][1].name == expected
+    assert playground.take_records().stories[-1][1][0].name == expected
 
 
 def test_story_counts_only_the_replicas_of_voters():
     """A leader that removes itself has the entry, but is no longer one of the servers that decide."""
     playground = Playground(PlaygroundPlan(experiment=read(find("leader-removed"))))
     playground.advance(2.0)
-    counted = [told.parts for _, told in playground.take_records().stories if "holders" in told.parts]
+    counted = [told.parts for _, (told, *_) in playground.take_records().stories if "holders" in told.parts]
     assert max(parts["holders"] for parts in counted if parts["count"] == 4) == 4
 
 
@@ -446,5 +465,6 @@ def line_of(text: str, source: str) -> int:
 
 def test_stories_have_a_text():
     names = set(re.findall(r"^  (\w+):", (PAGE / "english.js").read_text(encoding="utf-8"), re.MULTILINE))
-    stories = set(re.findall(r'Story\("(\w+)"', Path(story.__file__).read_text(encoding="utf-8")))
-    assert stories | {"earlier_term", "replicating"} <= names
+    source = "".join(Path(module.__file__).read_text(encoding="utf-8") for module in (story, proposals))
+    used = set(re.findall(r'(?:Sentence\(|moment, |return )"(\w+)"', source))
+    assert {"steady", "leader_alone", "try_wait"} < used <= names

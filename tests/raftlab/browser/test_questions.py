@@ -5,10 +5,10 @@ from click.testing import CliRunner
 
 from raftlab.base.texts import LANGUAGES, translate
 from raftlab.browser.playground.code_line import CodeLine
+from raftlab.browser.playground.moment import Moment
 from raftlab.browser.playground.questions import draw
 from raftlab.browser.playground.run import QuestionRun
 from raftlab.browser.playground.situations import IsCommitted, MayBeLost, QuizQuestion, TwoLogs, WhoCanWin, WhoVotes
-from raftlab.browser.playground.story import may_win
 from raftlab.cli import raftlab
 from tests.raftlab.learning.rafts.designs import ONE_ENTRY, ONLY_HEARTBEATS
 from tests.raftlab.learning.rafts.mistakes import SOLUTION
@@ -34,7 +34,7 @@ def text_of(variant: str) -> str:
 def expected(question: QuizQuestion) -> set[str]:
     """The answer by the rules of the paper, without trying."""
     run, parts = question.run, question.parts
-    winners = [name for name in run.running() if may_win(run.cluster.world, (), run.server(name))]
+    winners = [name for name in run.running() if Moment(run.cluster.world, ()).may_win(run.server(name))]
     match question:
         case WhoCanWin():
             return set(winners)

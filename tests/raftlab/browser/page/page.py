@@ -110,6 +110,20 @@ class Page:
         """Choose an item of a list."""
         self.tab.locator(selector).select_option(value, force=True)
 
+    def restore(self, number: int) -> None:
+        """Go back to an earlier version of the code. The newest is number 1."""
+        self.choose("#versions", str(number))
+        self.click("#restore")
+
+    @contextmanager
+    def declining(self) -> Iterator[None]:
+        """Meanwhile, the visitor answers each question with no."""
+        self.evaluate("void ([window.agree, window.confirm] = [confirm, () => false])")
+        try:
+            yield
+        finally:
+            self.evaluate("void (window.confirm = agree)")
+
     def inject(self, bug: str) -> None:
         """Start a run with this bug."""
         self.click(f"[data-bug={bug}][aria-pressed=false]")
@@ -185,6 +199,7 @@ def new_visitor(browser: Browser, server: HTTPServer, height: int = 1000, *, sti
     motion = "reduce" if still else "no-preference"
     with browser.new_context(viewport={"width": WIDTH, "height": height}, reduced_motion=motion) as context:
         context.set_default_timeout(TIMEOUT_S * 1000)
+        context.on("dialog", lambda question: question.accept())
         page = Page(context.new_page(), server)
         page.problems = watch(context, lambda address: address.startswith(page.folder))
         yield page

@@ -3,6 +3,7 @@
 import pytest
 
 from raftlab.browser.playground.plan import PlaygroundPlan, VisitorAction
+from raftlab.experiments.plan.catalog import find, read
 from tests.raftlab.browser.page.page import MAIN, Page, native
 from tests.support.sampling import sweep
 
@@ -12,6 +13,14 @@ LAST_ENTRY = "document.querySelector('#logs tbody tr:last-child td:nth-of-type(2
 LISTEN = """window.heard = [];
 new MutationObserver(([{ target }]) => heard.push({ text: target.textContent, at: performance.now() }))
   .observe(document.querySelector('#spoken'), { childList: true });"""
+
+ARROW_TARGETS = """[...document.querySelectorAll('.link.cut')].map((line) => {
+  const end = getComputedStyle(line).markerEnd === 'none' ? 1 : 2;
+  const [x, y] = ['x', 'y'].map((axis) => line.getAttribute(axis + end));
+  const distance = ({ transform }) => Math.hypot(transform.baseVal[0].matrix.e - x, transform.baseVal[0].matrix.f - y);
+  const [nearest] = [...document.querySelectorAll('.server')].sort((a, b) => distance(a) - distance(b));
+  return nearest.querySelector('.name').textContent;
+})"""
 
 
 @pytest.mark.parametrize("seed", sweep(range(10), 0))
@@ -56,6 +65,47 @@ def test_stale_leader_differs_from_the_current_one(page: Page) -> None:
         page.go_to(at_s)
         assert (page.text(".server.leader .name"), page.text(".server.stale_leader .name")) == (leader, stale)
     assert page.text(".server.stale_leader").endswith("stale leader")
+
+
+def test_one_way_cuts_have_arrows_toward_the_server_that_receives_nothing(page: Page) -> None:
+    page.open(PlaygroundPlan(experiment=read(find("leader-cannot-hear"))), 1.8)
+    page.go_to(1.8)
+    deaf = page.text(".server.leader .name, .server.stale_leader .name")
+    others = page.evaluate("document.querySelectorAll('.server').length") - 1
+    assert page.evaluate(ARROW_TARGETS) == [deaf] * others
+    page.click(".link.cut + .hit")
+    page.wait(f"document.querySelectorAll('.link.cut').length === {others - 1}")
+
+
+def test_buttons_and_hints_are_those_of_the_moment_shown(page: Page) -> None:
+    actions = VisitorAction(1.0, "cut", ("n5",)), VisitorAction(1.1, "lose_messages")
+    page.open(PlaygroundPlan(actions=actions), 1.2)
+    assert page.text("[data-action=lose_messages]") == "Stop dropping"
+    page.go_to(0.9)
+    assert page.text("[data-action=lose_messages]") == "Drop messages"
+    assert "earlier moment" in page.text("#notice")
+    page.choose("#speed", "0.02")
+    page.click("#play")
+    page.shows("#notice", "select the leader n5")
+    page.click("#play")
+    page.choose("#speed", "0.1")
+
+
+def test_pause_and_a_step_forward_stay_in_the_present(page: Page) -> None:
+    """The simulation is always a little ahead of both."""
+    page.open(PlaygroundPlan(clients=1), 0.95)
+    for control in ("#play", "#play", "#forward") * 3:
+        page.click(control)
+        page.settle()
+        assert "earlier moment" not in page.text("#notice")
+
+
+def test_space_on_the_legend_only_opens_it(page: Page) -> None:
+    page.open(PlaygroundPlan(), 0.95)
+    for _ in range(2):
+        page.press("#legend summary")
+        page.settle()
+        assert "Play" in page.text("#play")
 
 
 def test_link_is_cut_with_the_keyboard(page: Page) -> None:
@@ -115,7 +165,8 @@ def test_injected_bug_is_explained(page: Page) -> None:
 def test_violation_card_says_what_happened_and_fails_the_experiment(page: Page) -> None:
     page.open(PlaygroundPlan(), 0.9)
     page.inject("replies_before_the_sync")
-    page.shows("#violation", "n2 acknowledged entry 1, but its synced log ends at entry 0")
+    page.shows("#story", "w1 was committed as entry 2")
+    page.shows("#violation", "acknowledged entry 2, but its synced log ends at entry 1")
     page.choose("#experiment", "leader-isolated")
     page.settle()
     page.go_to(9.0)

@@ -1,13 +1,17 @@
 """Write and grade a Raft in the browser."""
 
+import json
+from pathlib import Path
 from typing import Any
 
 import pytest
+from click.testing import CliRunner
 
 from raftlab.browser.playground.plan import PlaygroundPlan
+from raftlab.cli.grade import grade
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.runtime.limits import PRINTED_LINES_MAX
-from tests.raftlab.browser.page.page import Page
+from tests.raftlab.browser.page.page import MAIN, Page
 from tests.raftlab.learning.rafts.mistakes import MISTAKES, SOLUTION
 from tests.support.sampling import nightly, sweep
 
@@ -18,6 +22,7 @@ pytestmark = [
 ]
 
 EXPLAINED = [mistake for mistake in MISTAKES if mistake.lesson == 1][:3]
+FAULTY = [next(mistake for mistake in MISTAKES if mistake.lesson == lesson) for lesson in (1, 2, 3)]
 WITH_REPORT = next(mistake for mistake in MISTAKES if mistake.name == "sends heartbeats too rarely")
 FIRST_LINE = "        self.role = "  # of the constructor in the solution
 
@@ -42,6 +47,38 @@ def test_mistake_is_explained_with_its_line(page: Page, mistake: Any) -> None:
     assert "line " in found
     assert "Log replication (not attempted)" in found
     page.wait_for(".cm-line.mistake")
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        pytest.param(elections_only(FAULTY[0].source()), id="elections"),
+        *(nightly(mistake.source(), id=mistake.name) for mistake in FAULTY),
+    ],
+)
+def test_each_scenario_ends_as_with_the_command(page: Page, source: str, tmp_path: Path) -> None:
+    """The page's Python has 32 bits. A correct solution passes with any random numbers, and would hide a difference."""
+    file = tmp_path / "my_raft.py"
+    file.write_text(source)
+    command = CliRunner().invoke(grade, [str(file), "--json"], catch_exceptions=False)
+    expected = [(each["points"], each["failed"]) for each in json.loads(command.stdout)["lessons"]]
+
+    page.grade(source)
+    marks = page.evaluate(f"{MAIN}.then(({{own}}) => own.report.marks)")
+    assert [(each["points"], each["failed"]) for each in marks] == expected
+
+
+def test_grade_outlives_a_run_in_the_cluster(page: Page) -> None:
+    page.grade(SOLUTION.read_text().replace("self.votes = {self.me}", "input()"))
+    total = page.text("#results .total")
+    assert "a server has no terminal" in page.text("#results .problem")
+    page.click("#run-own")
+    page.click("#everywhere:not([hidden])")
+    page.shows("#notice", "All servers run your Raft")
+    page.click("#forward")
+    page.shows("#story", "Your class failed")
+    page.click("[data-tab=own]")
+    assert page.text("#results .report + .report .total") == total
 
 
 def test_passed_lesson_comes_before_the_next_one(page: Page) -> None:
@@ -158,17 +195,17 @@ def test_failure_during_playback_marks_its_line_until_the_code_changes(page: Pag
     page.shows("#notice", "earlier version of your code")
 
 
-def test_reload_does_not_replay_a_run_of_the_class_without_it(page: Page) -> None:
+def test_reload_replays_a_run_with_the_class(page: Page) -> None:
     page.write(SOLUTION.read_text())
     page.click("#run-own")
     page.shows("#notice", "n1 runs your Raft")
     page.click(".server")
     page.click("[data-action=kill]")
     page.wait_for(".server.down")
+    digest = page.python("digest")
     page.reload()
-    page.wait_for_python()
-    page.settle()
-    assert not page.text(".server.down")
+    page.shows("#notice", "n1 runs your Raft")
+    assert page.python("digest") == digest
 
 
 def test_shared_run_has_the_built_in_raft(page: Page) -> None:

@@ -118,4 +118,21 @@ def test_phone_shows_the_first_question_with_the_timers(reader: Page) -> None:
 @pytest.mark.parametrize("number", sweep([7, 10], 10), ids=["who can win", "Figure 8"])
 def test_phone_shows_the_question_with_the_logs(reader: Page, number: int) -> None:
     reader.follow(f"task={number}")
+    reader.click(".server")
     assert hidden(reader, ((390, 844),), "#course h2", "#course .choices", "#logs tbody tr:last-child th") == []
+
+
+def test_phone_shows_the_confirmation_of_share(reader: Page) -> None:
+    reader.resize(390, 844)
+    reader.open(PlaygroundPlan(), 0.95)
+    reader.tab.locator("#share").click()
+    reader.settle()
+    assert reader.is_in_view("#notice")
+
+
+def test_narrow_phone_never_scrolls_sideways(reader: Page) -> None:
+    reader.resize(320, 640)
+    for tab in ("course", "own", "cluster"):
+        reader.click(f"[data-tab={tab}]")
+        reader.settle()
+        assert reader.evaluate("document.documentElement.scrollWidth") == 320, tab

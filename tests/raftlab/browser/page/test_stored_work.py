@@ -105,10 +105,27 @@ def test_list_restores_the_version_that_it_names(tab: Page) -> None:
     tab.click("#template")
     with second_tab(tab) as second:
         second.evaluate(f"{VERSIONS}.then(({{keepBackup}}) => keepBackup('newer'))")  # no event tells its own tab
-        second.choose("#versions", "1")
+        second.restore(1)
         assert second.evaluate(EDITOR) == "mine"
         tab.wait(f"{EDITOR}.then((text) => text === 'mine')")
         tab.wait("document.querySelector('#versions').length === 3")  # its title, and both versions
+
+
+def test_arrow_key_on_the_closed_list_replaces_no_code(tab: Page) -> None:
+    tab.click("#template")
+    tab.write("newer")
+    tab.tab.locator("#versions").press("ArrowDown")
+    assert tab.evaluate(EDITOR) == "newer"
+    tab.press("#restore")
+    assert tab.evaluate(EDITOR) == "mine"
+
+
+def test_undo_leaves_what_another_tab_has_typed(tab: Page) -> None:
+    with second_tab(tab) as second:
+        second.write("mine and theirs")
+        tab.wait(f"{EDITOR}.then((text) => text.includes('theirs'))")
+    tab.tab.locator(".cm-content").press("ControlOrMeta+z")
+    assert "and theirs" in tab.evaluate(EDITOR)
 
 
 def test_code_of_a_tab_that_went_unnoticed_becomes_a_version(tab: Page) -> None:
@@ -171,7 +188,7 @@ def test_work_that_the_last_release_stored_loads(tab: Page) -> None:
         assert upgraded.evaluate(EDITOR) == RELEASED[f"{PREFIX}my_raft"]
         assert upgraded.text("#results .total").startswith("0 de ")
         assert upgraded.text("#results .outdated"), "the result does not say which code it belongs to"
-        upgraded.choose("#versions", "2")
+        upgraded.restore(2)
         assert upgraded.evaluate(EDITOR) == old_versions[1]
         upgraded.click("[data-tab=course]")
         upgraded.shows("#course option:checked", "✓")

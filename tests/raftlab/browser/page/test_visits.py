@@ -3,7 +3,7 @@
 import pytest
 
 from raftlab.browser.choices import FIRST, TITLES
-from raftlab.browser.playground.plan import PlaygroundPlan
+from raftlab.browser.playground.plan import PlaygroundPlan, VisitorAction
 from tests.raftlab.browser.page.page import EDITOR, Page
 from tests.raftlab.browser.page.server import FOLDERS, python_held_back
 
@@ -49,7 +49,7 @@ def test_text_outlives_the_data_of_the_browser(page: Page) -> None:
 def test_each_grading_keeps_a_version(page: Page) -> None:
     page.grade("this is no Python\n")
     page.write("something = 'else'\n")
-    page.choose("#versions", "1")
+    page.restore(1)
     page.wait(f"{EDITOR}.then((text) => text === 'this is no Python\\n')")
 
 
@@ -71,6 +71,39 @@ def test_back_button_returns_to_the_last_tab(page: Page) -> None:
     page.evaluate("document.querySelector('[data-tab=course]').focus()")
     page.tab.keyboard.press("ArrowRight")
     page.wait("!document.querySelector('#own').hidden && document.activeElement.dataset.tab === 'own'")
+
+
+def test_run_outlives_the_course(page: Page) -> None:
+    page.open(PlaygroundPlan(), 0.95)
+    page.click(".server.leader")
+    for action in ("cut", "write"):
+        page.click(f"[data-action={action}]")
+        page.settle()
+    before = page.python("digest"), page.text("#clock"), page.text("#events")
+    page.click("[data-tab=course]")
+    page.wait_for("#course [data-choice]")
+    page.evaluate("history.back()")
+    page.wait_for(".link.cut")
+    assert (page.python("digest"), page.text("#clock"), page.text("#events")) == before
+
+    with page.declining():
+        for control in ("[data-bug]", "#clients", "#restart"):
+            page.click(control)
+    page.settle()
+    assert page.python("digest") == before[0]
+    assert not page.evaluate("document.querySelector('#clients:checked, [data-bug][aria-pressed=true]')")
+
+
+@pytest.mark.nightly
+def test_long_run_outlives_a_reload_in_the_course(page: Page) -> None:
+    page.open(PlaygroundPlan(servers=1, actions=(VisitorAction(601.0, "kill", ("n1",)),)), 601.0)
+    digest = page.python("digest")
+    page.click("[data-tab=course]")
+    page.wait_for("#course [data-choice]")
+    page.reload()
+    page.click("[data-tab=cluster]")
+    page.wait_for(".server.down")
+    assert page.python("digest") == digest
 
 
 def test_reload_shows_the_same_part_with_the_last_result(page: Page) -> None:

@@ -29,7 +29,7 @@ RUN = f"""{MAIN}.then(async ({{ simulation }}) => ({{
   bugs: [...document.querySelectorAll('[data-bug][aria-pressed=true]')].map(({{ dataset }}) => dataset.bug),
   experiment: document.querySelector('#experiment').value,
   clients: document.querySelector('#clients').checked,
-  rule: simulation.recording.cause?.violation.rule_id,
+  rule: simulation.recording.causes[0]?.[1].rule_id,
   verdicts: simulation.recording.verdicts.map(({{ status }}) => status),
 }}))"""
 IS_READY = f"""{MAIN}.then(({{ simulation }}) =>
