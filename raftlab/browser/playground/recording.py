@@ -486,6 +486,7 @@ class Playground:
             entries = server.core.log.entries(first, log.last_index)
         else:
             status, entries = _on_disk(server), server.disk.log.entries[first - log.first_index :]
+        may_time_out = server.up and status.role is not Role.LEADER and has_vote(status.membership, server)
         return ServerState(
             up=server.up,
             role=self._role(server, status.role),
@@ -494,7 +495,7 @@ class Playground:
             stale=is_stale(status, self._leader_term),
             paused=server.up and server.paused_until_s > self.now_s,
             slow=server.sync_s[1] > 0,
-            timer=self._timer(server) if server.up and status.role is not Role.LEADER else None,
+            timer=self._timer(server) if may_time_out else None,
             commit_index=status.commit_index,
             first_index=first,
             log=tuple(DisplayedEntry(entry.term, self.text(entry)) for entry in entries),

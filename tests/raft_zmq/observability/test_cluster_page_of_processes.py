@@ -74,4 +74,4 @@ def test_dead_leader_is_shown_as_ready_on_no_page(start_cluster):
         advice = (
             "show({members: [], health: ['Run `raftctl <b>recover`.']}), document.querySelector('#health p').innerHTML"
         )
-        assert tab.evaluate(advice) == "Run <code>raftctl &lt;b&gt;recover</code>."
+        assert tab.evaluate(advice) == 'Run <code class="">raftctl &lt;b&gt;recover</code>.'

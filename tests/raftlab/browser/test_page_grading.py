@@ -100,17 +100,16 @@ def test_page_gives_the_points_of_the_command(source, lessons):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "code", ["{}\n" + EXAMPLE, changed((FIRST_LINE, "        {}\n" + FIRST_LINE))], ids=["import", "call"]
-)
+@pytest.mark.parametrize("is_in_class", [False, True], ids=["import", "call"])
 @pytest.mark.parametrize(
     ("line", "said"), [("input()", "a server has no terminal"), ("raise ValueError('x' * 10**5)", "xxx…")]
 )
-def test_exception_is_explained_briefly(code, line, said, monkeypatch):
+def test_exception_is_explained_briefly(is_in_class, line, said, monkeypatch):
     monkeypatch.setattr("sys.stdin", io.StringIO())  # as worker.js arranges
     grading.COURSE.write_text(as_line(Course(LESSONS[:1])))
+    source = changed((FIRST_LINE, f"        {line}\n{FIRST_LINE}")) if is_in_class else changed(before=f"{line}\n")
     reports = []
-    reports.append(grading.Grader().grade(code.replace("{}\n", f"{line}\n", 1), reports.append))
+    reports.append(grading.Grader().grade(source, reports.append))
     command = CliRunner().invoke(grade, ["my_raft.py", "--course", "course.json"], catch_exceptions=False)
     for output in (reports[0], " ".join(command.output.split())):
         assert said in output

@@ -16,7 +16,7 @@ ACTIONS = (
     *("cut", "cut", "cut", "heal", "heal", "kill", "kill", "start", "start", "start"),
     *("write", "write", "write", "pause", "resume", "resume", "lose_disk", "slow_disk"),
 )
-TELLING_SEEDS = (0, 1, 2)
+TELLING_SEEDS = (2, 34, 37)  # a lost write; a change of members; a cluster that cannot continue
 SETTLE_S = 6.0
 
 
@@ -68,13 +68,12 @@ def repair(run: QuestionRun) -> None:
 
 
 def commits_a_write(run: QuestionRun, leader: str) -> bool:
-    """Whether this server commits a new entry as the leader of its present term."""
-    term = run.server(leader).core.status().term
+    """Whether this server applies a new write."""
     run.write(leader)
-    index = run.server(leader).core.log.last_index
+    command = f"w{sum(action.name == 'write' for action in run.cluster.plan.actions)}"
     run.wait(SETTLE_S / 2)
-    committed = run.cluster.world.checker.seen.committed
-    return len(committed) >= index and committed[index - 1].leader_term == term
+    server = run.server(leader)
+    return command in map(run.cluster.text, server.core.log.entries(1, server.replica.last_applied))
 
 
 def is_deposed(run: QuestionRun, leader: str, term: int) -> bool:

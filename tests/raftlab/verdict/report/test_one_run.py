@@ -28,7 +28,7 @@ def folder(request, tmp_path_factory):
     parent = tmp_path_factory.mktemp("run")
     with pytest.MonkeyPatch.context() as monkeypatch:
         monkeypatch.chdir(parent)
-        monkeypatch.setattr(minimize, "_first_failed", lambda *given: len(given[-1]) > 2)  # instead of many runs
+        monkeypatch.setattr(minimize, "_first_failed", lambda *given: len(given[-1]))  # every step seems needed
         CliRunner().invoke(experiment, ["run", name, "--bug", bug], catch_exceptions=False)
     (report,) = parent.glob("artifacts/experiments/2*/report.html")
     return report.parent
@@ -52,7 +52,7 @@ def test_smallest_set_has_only_faults_that_began(folder):
         for fault in run.faults
     }
     named = {re.sub(r" \(\d+ times\)", "", fault) for fault in run.simulated.smallest_faults}
-    assert named <= began
+    assert named == began
 
 
 def test_logs_at_the_violation_have_the_states_of_the_picture(folder):
