@@ -131,7 +131,7 @@ async function restart(run, isResumed = false) {
   setAside = run;
   isLentToCourse = false;
   notice = say("simulating");
-  if ((raft ?? null) !== simulation.ownRaft && (await simulation.useRaft(raft?.source ?? "", raft?.everywhere)).isOutdated) return;
+  if ((raft || simulation.ownRaft) && (await simulation.useRaft(raft?.source ?? "", raft?.everywhere)).isOutdated) return;
   let from = run.time ?? 0;
   let update = await call("start", JSON.stringify(plan), until);
   const skipsToFault = plan.experiment?.steps?.length && !until;

@@ -84,7 +84,7 @@ def raised(error: BaseException, student_class: type, file: str, call: str) -> R
     lines, place = student_lines(((frame.f_code.co_filename, line) for frame, line in frames), file)
     hint = next(text for kind, text in HINTS.items() if isinstance(error, kind))
     problem = readable(error, Text(t"Your class raised {type(error).__name__}: {said(error)}"))
-    return Raised(Text(t"{problem}{place}") if place else problem, lines, hint)
+    return Raised(Text(t"{problem}{place}"), lines, hint)
 
 
 def readable(error: BaseException, description: str) -> str:
