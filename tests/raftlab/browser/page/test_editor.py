@@ -34,6 +34,17 @@ def elections_only(source: str) -> str:
     return source.replace("def on_snapshot", "def no_snapshot").replace("def on_read", "def no_read")
 
 
+def check_against_the_command(page: Page, folder: Path) -> None:
+    """The page's Python has 32 bits. Only a faulty solution shows a difference, such as other random numbers."""
+    report = page.evaluate(f"{MAIN}.then(({{own}}) => own.report)")
+    file = folder / "my_raft.py"
+    file.write_text(report["source"], encoding="utf-8")
+    command = json.loads(CliRunner().invoke(grade, [str(file), "--json"], catch_exceptions=False).stdout)
+    assert [(each["points"], each["failed"]) for each in report["marks"]] == [
+        (each["points"], each["failed"]) for each in command["lessons"]
+    ]
+
+
 def test_solution_passes_all_lessons(page: Page) -> None:
     page.evaluate("window.graded")
     points = sum(lesson.points for lesson in LESSONS)
@@ -41,31 +52,20 @@ def test_solution_passes_all_lessons(page: Page) -> None:
 
 
 @pytest.mark.parametrize("mistake", sweep(EXPLAINED, EXPLAINED[0]), ids=lambda mistake: mistake.name)
-def test_mistake_is_explained_with_its_line(page: Page, mistake: Any) -> None:
+def test_mistake_is_explained_with_its_line(page: Page, mistake: Any, tmp_path: Path) -> None:
     found = page.grade(elections_only(mistake.source()))
     assert mistake.places[0].rule in found
     assert "line " in found
     assert "Log replication (not attempted)" in found
     page.wait_for(".cm-line.mistake")
+    check_against_the_command(page, tmp_path)
 
 
-@pytest.mark.parametrize(
-    "source",
-    [
-        pytest.param(elections_only(FAULTY[0].source()), id="elections"),
-        *(nightly(mistake.source(), id=mistake.name) for mistake in FAULTY),
-    ],
-)
-def test_each_scenario_ends_as_with_the_command(page: Page, source: str, tmp_path: Path) -> None:
-    """The page's Python has 32 bits. A correct solution passes with any random numbers, and would hide a difference."""
-    file = tmp_path / "my_raft.py"
-    file.write_text(source)
-    command = CliRunner().invoke(grade, [str(file), "--json"], catch_exceptions=False)
-    expected = [(each["points"], each["failed"]) for each in json.loads(command.stdout)["lessons"]]
-
-    page.grade(source)
-    marks = page.evaluate(f"{MAIN}.then(({{own}}) => own.report.marks)")
-    assert [(each["points"], each["failed"]) for each in marks] == expected
+@pytest.mark.nightly
+@pytest.mark.parametrize("mistake", FAULTY, ids=lambda mistake: mistake.name)
+def test_each_scenario_of_all_lessons_ends_as_with_the_command(page: Page, mistake: Any, tmp_path: Path) -> None:
+    page.grade(mistake.source())
+    check_against_the_command(page, tmp_path)
 
 
 def test_grade_outlives_a_run_in_the_cluster(page: Page) -> None:
