@@ -89,7 +89,7 @@ def raised(error: BaseException, student_class: type, file: str, call: str) -> R
 
 def readable(error: BaseException, description: str) -> str:
     """Shorten the description of a student's exception, or replace it if it hides the reason."""
-    if isinstance(error, EOFError) and str(error) == "EOF when reading a line":
+    if isinstance(error, EOFError) and str(error).startswith("EOF"):  # pickle has another message
         return NO_INPUT
     return changed(description, lambda part: f"{part[:MESSAGE_LENGTH_MAX]}…" if part[MESSAGE_LENGTH_MAX:] else part)
 
