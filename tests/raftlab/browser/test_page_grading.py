@@ -14,7 +14,6 @@ from raftlab.browser import grading
 from raftlab.browser.bridge import Bridge
 from raftlab.browser.playground import own_raft
 from raftlab.classroom.course_file import as_line
-from raftlab.cli import raftlab
 from raftlab.cli.grade import grade
 from raftlab.learning.lessons.grade import LESSONS
 from raftlab.learning.lessons.syllabus import Course
@@ -111,8 +110,8 @@ def test_exception_is_explained_briefly(is_in_class, line, said, monkeypatch):
     source = changed((FIRST_LINE, f"        {line}\n{FIRST_LINE}")) if is_in_class else changed(before=f"{line}\n")
     reports = []
     reports.append(grading.Grader().grade(source, reports.append))
-    command = CliRunner().invoke(raftlab, ["grade", "my_raft.py", "--course", "course.json"], catch_exceptions=False)
-    for output in (reports[0], " ".join(command.output.split())):
+    command = CliRunner().invoke(grade, ["my_raft.py", "--course", "course.json"])
+    for output in (reports[0], " ".join([*command.output.split(), str(command.exception)])):
         assert said in output
         assert "x" * 1000 not in output.replace(" ", "")
 
