@@ -84,11 +84,11 @@ def _scenarios() -> Iterator[tuple[str, Callable[[], object]]]:
         yield f"HealthyMajority{size}", partial(progress.healthy_majority, Options(servers=size, **TIMEOUTS))
     for core_seed in CORE_SEEDS:
         yield core_seed.name, partial(_run_core, core_seed)
-    for name, fields in NODE_PLANS.items():
-        yield name, partial(_run_nodes, fields)
     for seed in BARE_MAJORITY_SEEDS:
         options = replace(VARIANTS[seed % len(VARIANTS)], servers=progress.servers_for(seed // len(VARIANTS)))
         yield f"BareMajority{seed}", partial(progress.bare_majority, options, seed)
+    for name, fields in NODE_PLANS.items():
+        yield name, partial(_run_nodes, fields)
 
 
 def _run_core(core_seed: CoreSeed) -> None:

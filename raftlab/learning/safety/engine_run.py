@@ -1,10 +1,10 @@
-"""Run the engine's scenarios in parallel and within time limits, because the user may have edited the engine."""
+"""Run the engine's scenarios in two processes and within a time limit, because the user may have edited the engine."""
 
 import contextlib
-import multiprocessing
 import signal
 import traceback
 from collections.abc import Iterator
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 import msgspec
@@ -20,9 +20,8 @@ from raftlab.simulation.core.simulation import TooSlowError, UndecidedError
 from raftlab.simulation.core.violated import violated
 from raftlab.verdict.explaining.usual_causes import causes_in_simulator
 
-JOBS = 2
+IN_WORKER = ("NodesWithIsolatedLeaders", "NodesWithSlowApply")  # about half of the time; this process runs the others
 SCENARIO_CPU_S_MAX = 20.0  # a scenario needs about a second
-SCENARIO_S_MAX = 300.0  # in real time
 
 
 class _OutOfTimeError(BaseException):
@@ -34,18 +33,17 @@ def outcomes(only: str) -> list[SafetyOutcome]:
     if only:
         return [outcome_of(only)] if only in SCENARIOS else []
 
-    found: list[SafetyOutcome] = []
-    with worker_context().Pool(JOBS, signal.signal, (signal.SIGINT, signal.SIG_IGN)) as pool:
-        pending = pool.imap(outcome_of, SCENARIOS)
+    worker = ProcessPoolExecutor(1, worker_context(), signal.signal, (signal.SIGINT, signal.SIG_IGN))
+    try:
+        pending = {name: worker.submit(outcome_of, name) for name in IN_WORKER}
+        found = []
         for name in SCENARIOS:
-            try:
-                found.append(pending.next(SCENARIO_S_MAX))
-            except multiprocessing.TimeoutError:
-                problem = f"{name} did not finish within {SCENARIO_S_MAX:g} s."
-                found.append(SafetyOutcome(name, missing=f"{problem} Use an idle machine, or look for slow code."))
+            found.append(pending[name].result() if name in pending else outcome_of(name))
             if found[-1].is_final:
                 break
-    return found
+        return found
+    finally:
+        worker.terminate_workers()
 
 
 def outcome_of(name: str) -> SafetyOutcome:

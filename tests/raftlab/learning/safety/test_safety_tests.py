@@ -146,12 +146,6 @@ def test_class_that_never_returns_gets_one_result_with_its_function(tmp_path):
     assert found.function.startswith("on_command() in my_raft.py")
 
 
-def test_tests_that_take_too_long_are_inconclusive(monkeypatch):
-    monkeypatch.setattr(engine_run, "SCENARIO_S_MAX", 0.01)
-
-    assert "did not finish within 0.01 s" in run_tests(None).missing[0]
-
-
 def test_unknown_scenario_is_rejected():
     with pytest.raises(SettingsError, match="no scenario 'Nothing'"):
         run_tests(None, "Nothing")
