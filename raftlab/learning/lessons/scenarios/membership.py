@@ -7,7 +7,7 @@ from raft_zmq.core.interface import Role
 from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, Configuration, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons import advice
-from raftlab.learning.lessons.cluster import LessonCluster
+from raftlab.learning.lessons.cluster import ELECTION_S, LessonCluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.scenarios.reads import QUERY
 from raftlab.learning.lessons.solo import HEARTBEAT_S, ME, REACTION_S, Solo, append
@@ -351,6 +351,7 @@ def _absent_server_meets_newcomer(lab: Lab) -> None:
     cluster.change(*sorted([absent, leader, new]))
 
     cluster.disconnect(replaced, leader)
+    cluster.wait(2 * ELECTION_S)  # so that the newcomer's term is ahead, even if the follower times out more often
     cluster.restart(absent)
     cluster.one(2)
 

@@ -280,6 +280,10 @@ CHOICES = {  # single choices of real Raft libraries
 """,
         ),
     ],
+    # The server with the lowest number usually times out first.
+    "priority_by_number": [
+        ("self.node.random(*ELECTION_TIMEOUT_S)", "self.node.random(0.2, 0.3) + 0.05 * int(self.me[-1])")
+    ],
     "skips_terms": [("        self.current_term += 1\n", "        self.current_term += 2\n")],
     # vesoft-inc/nebula#2419: a repeated request of the same candidate is refused.
     "refuses_repeated_request": [("self.voted_for in (None, candidate)", "self.voted_for is None")],
