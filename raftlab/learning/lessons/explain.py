@@ -11,7 +11,7 @@ from raft_zmq.errors import RaftLabError
 from raftlab.base.rules import PROMISE_IS_DURABLE, READ_IS_FRESH, Rule
 from raftlab.base.texts import Text, said
 from raftlab.learning.lessons import advice, run_page
-from raftlab.learning.lessons.checks.every_call import LESSON_OF
+from raftlab.learning.lessons.checks.every_call import CAUSES, LESSON_OF
 from raftlab.learning.lessons.cluster import LessonCluster
 from raftlab.learning.lessons.lab import Lab, LessonScenario
 from raftlab.learning.lessons.service_cluster import Services
@@ -208,6 +208,9 @@ def describe(error: Exception, scenario: LessonScenario, lab: Lab) -> Failure:
         case RuleBrokenError():
             failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
             failure.hint = error.hint or failure.hint
+            if isinstance(made, Solo) and (cause := made.violation) and cause.invariant in CAUSES:
+                failure.problem = Text(t"{said(cause)} {failure.problem}")
+                failure.hint = failure.hint if error.rule else cause.invariant.hint
             failure.unsafe = error.unsafe
             failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
             if isinstance(made, Solo) and error.unsafe and error.decided == "response":

@@ -62,6 +62,8 @@ LESSON_OF = {rule: lesson for lesson, taught in RULES.items() for rule in taught
 # The rules that a server also breaks if it has the wrong peers, or has kept a conflicting entry
 COUNTS = (elections.COUNTS_VOTES, commits.COUNTS_REPLICAS, commits.HALF_IS_TOO_FEW)
 MATCHES = (rules.LOG_MATCHING, logs.ACKNOWLEDGES_VERIFIED, rules.COMMITS_WHAT_WAS_COMMITTED)
+# The rules about a wrong state, which explains whatever the server does wrong next
+CAUSES = (members.USES_LATEST_CONFIGURATION, logs.DELETES_CONFLICT, logs.STORES_WHAT_WAS_SENT)
 
 
 class RuleCheckingServer(CheckedReads):

@@ -225,7 +225,7 @@ def start_election(lab: Lab) -> None:
         t"n1 sets its timer to {max(lab.milliseconds, default=0):.0f} s. node.set_timer takes seconds, "
         t"not milliseconds."
     )
-    expect_progress(not lab.milliseconds, wrong_unit, decided="timer")
+    expect(not lab.milliseconds, wrong_unit, decided="timer", stalls=True)  # only the lessons convert it
 
 
 def _sets_all_timers(server: Solo) -> None:

@@ -937,7 +937,7 @@ MISTAKES = (
         "        self.last_round[peer] = ",
         "        if reply.round < self.last_round.get(peer, 0):\n            return\n        self.last_round[peer] = ",
         InLesson(6, "acknowledged a snapshot", blames="on_message"),
-        stall("acknowledged the snapshot.*round 0"),
+        stall("installed the snapshot.*round is 0"),
     ),
     Mistake(
         "sends a snapshot only once",
@@ -1135,7 +1135,7 @@ MISTAKES = (
         "            whole, self.log = self.log, self.log[: self.commit_index - self.log[0].index + 1]\n"
         "            self.use_latest_configuration()\n            self.log = whole\n",
         InLesson(7, "§6"),
-        stall("does not use the latest configuration"),
+        stall("has the peers.*but the latest configuration"),
     ),
     # -- combinations of features, and the rules about messages
     Mistake(
@@ -1143,14 +1143,14 @@ MISTAKES = (
         " and up_to_date\n",
         " and up_to_date and candidate in self.members\n",
         InPoints(7),
-        stall("n4 is not in n1's latest configuration.*thesis 4.1"),
+        stall("Elections keep failing.*outside its configuration"),
     ),
     Mistake(
         "records a late reply from a removed server",
         "if peer not in self.peers:",
         "if peer not in self.peers and not reply.success:",
         InPoints(7),
-        stall("its entries do not reach"),
+        stall("does not resend the log"),
     ),
     Mistake(
         "sets no timer if it starts with a snapshot and no later entry",
@@ -1172,21 +1172,21 @@ MISTAKES = (
         "if self.term_at(last.index) == last.term:",
         'if self.term_at(last.index) == last.term and (self.role == "leader" or self.commit_index > last.index):',
         InPoints(6),
-        InSafetyTests(rules.SNAPSHOT_KEEPS_WHAT_MATCHES, "its log contained"),
+        InSafetyTests(rules.SNAPSHOT_KEEPS_WHAT_MATCHES, "does not cover entries"),
     ),
     Mistake(
         "rejects a leader outside its configuration",
         "if request.term < self.current_term:",
         "if request.term < self.current_term or (leader not in self.members and len(self.log) > 1):",
         InPoints(7),
-        stall("The 2 connected servers.*n4 is not in n1's latest"),
+        stall("The 2 connected servers.*outside its configuration"),
     ),
     Mistake(
         "serves no read until a client has written in its term",
         'self.append_as_leader(b"")',
         "self.send_to_all()",
         InPoints(5),
-        stall("served no read"),
+        stall("does not serve the read"),
     ),
     Mistake(
         "counts a snapshot as installed when it sends it",
@@ -1201,7 +1201,7 @@ MISTAKES = (
         "AppendReply(self.current_term, False, hint, request.round)",
         "AppendReply(self.current_term, True, self.log[-1].index, request.round)",
         InPoints(2),
-        InSafetyTests(rules.SAFETY_TESTS, "no request has verified"),
+        InSafetyTests(rules.SAFETY_TESTS, "has no entry 1"),
     ),
     Mistake(
         "retries a rejected request after it was deposed",
@@ -1217,21 +1217,21 @@ MISTAKES = (
         "            self.match_index = {}\n",
         "            self.match_index = {peer: min(at, self.log[-1].index) for peer, at in self.match_index.items()}\n",
         InPoints(2),
-        stall("keeps matchIndex"),
+        stall("Reset match_index"),
     ),
     Mistake(  # camunda/camunda#57393
         "keeps a configuration whose index is beyond the snapshot that replaces it",
         "last.index)\n        self.use_latest_configuration()",
         "last.index)\n        if self.configuration_index <= last.index:\n            self.use_latest_configuration()",
         InPoints(7, is_unsafe=True),
-        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, "peers lack"),
+        InSafetyTests(rules.LATEST_MEMBERSHIP_COUNTS, "After on_snapshot"),
     ),
     Mistake(
         "commits its whole log when its removal commits",
         "            self.become_follower()  # this",
         "            self.commit_index = self.log[-1].index\n            self.become_follower()  # this",
         InPoints(7),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE, "leaves the cluster"),
+        InSafetyTests(rules.COMMITTED_IS_DURABLE, "knows only of copies"),
     ),
     Mistake(
         "commits alone if there is one member, even if that is another server",
@@ -1363,7 +1363,7 @@ MISTAKES = (
         "max(wanted, self.match_index[peer] + 1)",
         "max(wanted, 1)",
         InPoints(2),
-        stall(r"n\d leads term \d+, but its entries do not reach n\d"),
+        stall("does not send the command"),
         original=PLAIN,
     ),
     Mistake(
@@ -1371,7 +1371,7 @@ MISTAKES = (
         'if self.role == "leader":\n            self.wait_for_leader()',
         'if self.role == "leader":\n            self.node.set_timer(3600)',
         InPoints(1),
-        stall("Elections keep failing|no server starts another election"),
+        stall("sets its timer to 3600 s"),
         original=PLAIN,
     ),
     Mistake(
@@ -1411,7 +1411,7 @@ MISTAKES = (
         "tuple(self.log[start:])",
         "tuple(self.log[start:]) if len(self.log) - start < 200 else ()",
         InPoints(2),
-        stall("its entries do not reach.*a follower that is far behind"),
+        stall("lacks 260 entries"),
     ),
     Mistake(
         "requests votes with last term 0 after a snapshot",
@@ -1425,7 +1425,7 @@ MISTAKES = (
         "previous.index, previous.term,",
         "previous.index, self.log[-1].term if self.rejected else previous.term,",
         InPoints(2),
-        stall("prevLogTerm is not the term of the entry at prevLogIndex"),
+        stall("sends prev_log_term"),
         more=(
             ("        self.me = me\n", "        self.me = me\n        self.rejected = False\n"),
             (
@@ -1447,7 +1447,7 @@ MISTAKES = (
         "others + (self.saved_index >= index)",
         "others + 1",
         InPoints(3),
-        InSafetyTests(rules.SAFETY_TESTS, "voters have synced it"),
+        InSafetyTests(rules.SAFETY_TESTS, "only n2 has persisted"),
         original=SAVES_LATE,
     ),
     Mistake(
@@ -1455,7 +1455,7 @@ MISTAKES = (
         " and reply.match_index <= self.saved_index:",
         ":",
         InPoints(3),
-        InSafetyTests(rules.PROMISE_IS_DURABLE, "its synced log ends at"),
+        InSafetyTests(rules.PROMISE_IS_DURABLE, "its on-disk log ends at"),
         original=SAVES_LATE,
     ),
     Mistake(
@@ -1482,7 +1482,7 @@ MISTAKES = (
         "self.voted_for = self.me",
         "self.voted_for = None",
         InPoints(1),
-        InSafetyTests(rules.SAFETY_TESTS, "without recording its own vote"),
+        InSafetyTests(rules.SAFETY_TESTS, "voted_for is None"),
         original=SAVES_LATE,
     ),
     Mistake(
@@ -1490,7 +1490,7 @@ MISTAKES = (
         "= [entry]",
         "= [Entry(entry.index, request.term, entry.command)]",
         InPoints(2),
-        InSafetyTests(rules.LOG_MATCHING, "gives an entry the term of the request"),
+        InSafetyTests(rules.LOG_MATCHING, "it was sent with term.*with its own term"),
         original=SAVES_LATE,
     ),
     Mistake(
