@@ -4,6 +4,7 @@ import inspect
 import linecache
 from collections.abc import Callable, Sequence
 from pathlib import Path
+from typing import Any
 
 import msgspec
 
@@ -206,22 +207,8 @@ def describe(error: Exception, scenario: LessonScenario, lab: Lab) -> Failure:
                 for line in error.lines[:1]
             ]
         case RuleBrokenError():
-            failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
-            failure.hint = error.hint or failure.hint
-            if isinstance(made, Solo) and (cause := made.violation) and cause.invariant in CAUSES:
-                failure.problem = Text(t"{said(cause)} {failure.problem}")
-                failure.hint = failure.hint if error.rule else cause.invariant.hint
-            failure.unsafe = error.unsafe
-            failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
-            if isinstance(made, Solo) and error.unsafe and error.decided == "response":
-                failure.invariant = READ_IS_FRESH.id  # so that later lessons do not deduct points for it again
-            lines = error.lines or program.record.lines.get(error.decided, [])
-            if isinstance(made, Solo | Services) and not lines and made.method in program.methods:
-                lines = [program.methods[made.method]]
-            if lines and not isinstance(made, Services):  # the line itself may only pass on an earlier decision
-                lines = [max((first for first in program.methods.values() if first <= lines[0]), default=0)]
-            if isinstance(made, Solo) and made.has_counted and error.decided in ("role", "commit_index"):
-                lines = []  # the count is private, so any method may have corrupted it
+            _describe_check(failure, error, made)
+            lines = _blame_check(error, made, program)
         case ViolationError() if isinstance(made, LessonCluster):
             failure.invariant = error.rule.id
             failure.in_call = error.rule in LESSON_OF
@@ -241,6 +228,30 @@ def describe(error: Exception, scenario: LessonScenario, lab: Lab) -> Failure:
 
     show_lines(failure, lines, str(program.path))
     return failure
+
+
+def _describe_check(failure: Failure, error: RuleBrokenError, made: object) -> None:
+    """Add the advice of a scenario's failed check, and the wrong state that has caused it."""
+    failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
+    failure.hint = error.hint or failure.hint
+    if isinstance(made, Solo) and (cause := made.violation) and cause.invariant in CAUSES:
+        failure.problem = Text(t"{said(cause)} {failure.problem}")
+        failure.hint = failure.hint if error.rule else cause.invariant.hint
+    failure.unsafe = error.unsafe
+    failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
+    if isinstance(made, Solo) and error.unsafe and error.decided == "response":
+        failure.invariant = READ_IS_FRESH.id  # so that later lessons do not deduct points for it again
+
+
+def _blame_check(error: RuleBrokenError, made: object, program: Any) -> Sequence[int]:
+    lines = error.lines or program.record.lines.get(error.decided, [])
+    if isinstance(made, Solo | Services) and not lines and made.method in program.methods:
+        lines = [program.methods[made.method]]
+    if lines and not isinstance(made, Services):  # the line itself may only pass on an earlier decision
+        lines = [max((first for first in program.methods.values() if first <= lines[0]), default=0)]
+    if isinstance(made, Solo) and made.has_counted and error.decided in ("role", "commit_index"):
+        lines = []  # the count is private, so any method may have corrupted it
+    return lines
 
 
 def _blame_busiest_sender(failure: Failure, lab: Lab) -> Sequence[int]:
