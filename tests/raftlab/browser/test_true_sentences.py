@@ -68,12 +68,14 @@ def repair(run: QuestionRun) -> None:
 
 
 def commits_a_write(run: QuestionRun, leader: str) -> bool:
-    """Whether this server applies a new write."""
+    """Whether a new write is committed in this leader's term. A successor may commit it later."""
+    term = run.server(leader).core.status().term
     run.write(leader)
     command = f"w{sum(action.name == 'write' for action in run.cluster.plan.actions)}"
     run.wait(SETTLE_S / 2)
-    server = run.server(leader)
-    return command in map(run.cluster.text, server.core.log.entries(1, server.replica.last_applied))
+    log, committed = run.server(leader).core.log, run.cluster.world.checker.seen.committed
+    entries = log.entries(1, min(log.last_index, len(committed)))
+    return any(run.cluster.text(each) == command and committed[each.index - 1].leader_term == term for each in entries)
 
 
 def is_deposed(run: QuestionRun, leader: str, term: int) -> bool:
