@@ -14,7 +14,7 @@ from raft_zmq.client.jobs import Borrow, Job, Scope, close_scopes, running_jobs
 from raft_zmq.client.lock import Lock
 from raft_zmq.client.outages import RETRY_S
 from raft_zmq.client.registration import Registrar, Registration
-from raft_zmq.client.steps import run, run_until
+from raft_zmq.client.steps import run
 from raft_zmq.client.store import Store
 from raft_zmq.errors import LockLostError, NotDoneError
 from raft_zmq.host import REAL_HOST
@@ -72,10 +72,10 @@ class RegistrationKeeper(_Claimant):
 
     def _work(self, store: Store) -> None:
         try:
-            run_until(self.stopped, store.engine, self._registrar.start(store))
+            self._until_stopped(store, self._registrar.start(store))
             self.ready.set()
             with suppress(NotDoneError):
-                run_until(self.stopped, store.engine, self._registrar.keep(store))
+                self._until_stopped(store, self._registrar.keep(store))
         finally:
             self._registrar.give_up()
             self._release(self._registrar.claim, store)
@@ -108,13 +108,13 @@ class LockKeeper(_Claimant):
             self._left.set()
 
     def _work(self, store: Store) -> None:
-        lock, engine = self._lock, store.engine
+        lock = self._lock
         try:
-            run_until(self.stopped, engine, locking.acquire(lock, store, self._wait_s, self._timeout_s))
+            self._until_stopped(store, locking.acquire(lock, store, self._wait_s, self._timeout_s))
             self.ready.set()
             with suppress(NotDoneError):
                 while lock.held:
-                    run_until(self.stopped, engine, locking.renew(lock, store))
+                    self._until_stopped(store, locking.renew(lock, store))
             self.stopped.wait()
             self._left.wait(locking.LEAVE_S)
         finally:
@@ -142,7 +142,7 @@ class _Releases(Job):
         with suppress(IndexError):  # none is left
             while True:
                 lock = self.scope.unreleased.popleft()
-                while run_until(self.stopped, store.engine, locking.release(lock, store, self._timeout_s)):
+                while self._until_stopped(store, locking.release(lock, store, self._timeout_s)):
                     self.stopped.wait(RETRY_S)
 
 

@@ -7,13 +7,16 @@ signal handler that closes the client therefore never interrupts a request halfw
 import os
 from collections import deque
 from collections.abc import Callable, Iterable
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, closing
+from math import inf
 
+from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.lock import Lock
-from raft_zmq.client.steps import CLOSED
+from raft_zmq.client.steps import CLOSED, Steps
 from raft_zmq.client.store import Store
 from raft_zmq.errors import NotDoneError
 from raft_zmq.host import Host
+from raft_zmq.mailbox import Mailbox
 
 Borrow = Callable[[], AbstractContextManager[Store]]
 
@@ -46,6 +49,7 @@ class Job:
         self.error: Exception | None = None
         self._process_id = os.getpid()
         self._worker_id: int | None = None
+        self._mailbox: Mailbox | None = None  # to end the thread's wait for a response
 
     @property
     def is_inherited(self) -> bool:
@@ -57,6 +61,11 @@ class Job:
 
     def stop(self) -> None:
         self.stopped.set()
+        self._wake()
+
+    def _wake(self) -> None:
+        if self._mailbox is not None:
+            self._mailbox.wake()
 
     def join(self) -> None:
         """Wait for the end, unless a finalizer or signal handler calls this in the job's own thread."""
@@ -68,7 +77,7 @@ class Job:
         running_jobs[self] = None  # before the check, so that a concurrent `close` cannot miss this job
         try:
             self.scope.check_open()
-            with self._borrow() as store:
+            with self._borrow() as store, closing(Mailbox(self.scope.host.socket_pair())) as self._mailbox:
                 self._work(store)
         except Exception as error:  # noqa: BLE001  # the caller raises it
             self.error = error
@@ -79,6 +88,35 @@ class Job:
 
     def _work(self, store: Store) -> None:
         raise NotImplementedError
+
+    def _until_stopped[T](self, store: Store, steps: Steps[T]) -> T:
+        """Execute the steps, and return their result. Once the job is stopped, abandon them and raise NotDoneError."""
+        try:
+            while not self.stopped.is_set:
+                step = next(steps)
+                if isinstance(step, Call):
+                    self._await_call(store, step)
+                else:
+                    self.stopped.wait(step)
+        except StopIteration as stop:
+            result: T = stop.value
+            return result
+        finally:
+            steps.close()
+        raise NotDoneError(CLOSED)
+
+    def _await_call(self, store: Store, call: Call) -> None:
+        store.engine.has_ended(call, 0.0)
+        while call.state is not CallState.ENDED and not self.stopped.is_set:
+            self._turn(store, inf)
+        store.engine.abandon(call)
+
+    def _turn(self, store: Store, timeout_s: float) -> None:
+        """Run a turn of the engine, which `_wake` ends. Check for its reason afterward."""
+        assert self._mailbox is not None
+        with store.engine.woken_by(self._mailbox.socket):
+            store.engine.turn(timeout_s)
+        self._mailbox.run_waiting()
 
 
 def close_scopes(scopes: Iterable[Scope]) -> None:

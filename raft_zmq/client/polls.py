@@ -5,7 +5,6 @@ A thread and a connection for each poll would cost the client and the node sever
 
 from collections import deque
 from collections.abc import Callable
-from contextlib import closing
 from math import inf
 from typing import Any
 
@@ -13,7 +12,6 @@ from raft_zmq.client.calls import Call
 from raft_zmq.client.jobs import Borrow, Job, Scope
 from raft_zmq.client.steps import Steps
 from raft_zmq.client.store import Store
-from raft_zmq.mailbox import Mailbox
 
 IDLE_S = 0.1  # without a poll, the thread ends after this long
 
@@ -41,7 +39,6 @@ class PollThread(Job):
     def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float) -> None:
         super().__init__(scope, borrow, timeout_s)
         self.has_ended = False
-        self._mailbox: Mailbox | None = None
         self._handed_over: deque[Poll] = deque()  # new or dropped
         self._running: dict[Poll, Steps[object]] = {}
         self._paused_until_s: dict[Poll, float] = {}
@@ -60,14 +57,6 @@ class PollThread(Job):
         if self.has_ended:  # checked last, so that either this thread or the ending one sees the poll
             self._finish(poll)
 
-    def stop(self) -> None:
-        super().stop()
-        self._wake()
-
-    def _wake(self) -> None:
-        if self._mailbox is not None:
-            self._mailbox.wake()
-
     def _run(self) -> None:
         super()._run()
         self._end()
@@ -84,26 +73,22 @@ class PollThread(Job):
         poll.done.set()
 
     def _work(self, store: Store) -> None:
-        with closing(Mailbox(self.scope.host.socket_pair())) as mailbox, store.engine.woken_by(mailbox.socket):
-            self._mailbox = mailbox
-            try:
-                self._run_until_idle(store, mailbox)
-            finally:
-                for poll in self._running:
-                    _abandon_call(store, poll)
+        try:
+            self._run_until_idle(store)
+        finally:
+            for poll in self._running:
+                _abandon_call(store, poll)
 
-    def _run_until_idle(self, store: Store, mailbox: Mailbox) -> None:
+    def _run_until_idle(self, store: Store) -> None:
         store.engine.turn(0)  # connections may have dropped while the store was idle
         idle_at_s = store.now_s() + IDLE_S
         while not self.stopped.is_set and (self._running or self._handed_over or store.now_s() < idle_at_s):
-            mailbox.run_waiting()
             self._advance_due(store)
-            is_busy = bool(self._running)
-            wake_at_s = min(self._paused_until_s.values(), default=inf) if is_busy else idle_at_s
-            if not self.stopped.is_set:  # its wakeup may just have been read
-                store.engine.turn(wake_at_s - store.now_s())
-            if is_busy:
+            if self._running:
+                self._turn(store, min(self._paused_until_s.values(), default=inf) - store.now_s())
                 idle_at_s = store.now_s() + IDLE_S
+            else:
+                self._turn(store, idle_at_s - store.now_s())
 
     def _advance_due(self, store: Store) -> None:
         while self._handed_over:

@@ -7,11 +7,8 @@ from collections.abc import Generator
 
 from raft_zmq.client.calls import Call
 from raft_zmq.client.engine import Engine
-from raft_zmq.errors import NotDoneError
-from raft_zmq.host import Latch
 
 CLOSED = "The client was closed."
-STOP_CHECK_S = 0.1  # how long a thread that waits for a response takes to notice that it was stopped
 
 
 type Steps[T] = Generator[Call | float, None, T]
@@ -34,25 +31,6 @@ def run[T](engine: Engine, steps: Steps[T]) -> T:
         raise
     finally:
         steps.close()
-
-
-def run_until[T](stopped: Latch, engine: Engine, steps: Steps[T]) -> T:
-    """Like `run`, but abandon the steps and raise NotDoneError once another thread sets `stopped`."""
-    try:
-        while not stopped.is_set:
-            step = next(steps)
-            if not isinstance(step, Call):
-                stopped.wait(step)
-                continue
-            while not engine.has_ended(step, STOP_CHECK_S):
-                if stopped.is_set:
-                    engine.abandon(step)
-    except StopIteration as stop:
-        result: T = stop.value
-        return result
-    finally:
-        steps.close()
-    raise NotDoneError(CLOSED)
 
 
 def body_of(call: Call) -> Steps[bytes]:

@@ -349,6 +349,15 @@ def test_threads_that_watch_share_their_connections(cluster):
     assert [reader.wait().value for reader in readers] == [b"1"] * 4
 
 
+def test_end_of_a_registration_does_not_wait_for_its_long_poll(cluster):
+    client = cluster.client()
+    with client.register(b"worker", b"here"):
+        cluster.run_for(0.02)
+        left_s = client.host.now_s()
+    assert client.host.now_s() - left_s < 0.03
+    assert client.get(b"worker") is None
+
+
 def test_waiter_writes_only_when_its_claim_needs_a_renewal(cluster, program):
     holder, waiter = program.claim(ttl_s=100), program.claim(ttl_s=100)
     counters = cluster["n1"].node.parts.measures.counters

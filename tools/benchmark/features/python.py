@@ -73,7 +73,7 @@ async def _register(client: Client, key: bytes, number: int) -> bytes:
 
 
 async def _claim(client: Client, key: bytes, _: int) -> bool:
-    lock = await client.claim(key)
+    lock = await client.claim(b"lock/" + key)
     renewed = await client.renew(lock.handle)
     await client.release(lock.handle)
     return renewed.held

@@ -256,7 +256,7 @@ FEATURES = [
     _beside(_register, "lock NAME --put KEY VALUE -- true", "etcdctl lock NAME true"),
     _beside(_register, "register KEY VALUE -- true", "etcdctl lock NAME true"),
     _beside(partial(_prints, rb"\S{16}"), "locks claim NAME --ttl-s 60", "etcdctl lease grant 60"),
-    _beside(partial(_prints, rb"new-|[0-9a-f]{16}"), "locks", "etcdctl lease list"),
+    _beside(partial(_prints, rb"new/|[0-9a-f]{16}"), "locks", "etcdctl lease list"),
     _beside(_log, "log --limit COUNT", "raftctl scan PREFIX", tenfold(1000), "lines"),
 ]
 

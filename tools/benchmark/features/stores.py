@@ -15,6 +15,7 @@ from raft_zmq import AsyncClient, ClientConfig
 from raft_zmq.client.config import load
 from raft_zmq.keys.key_folder import load_client_keys
 from raft_zmq.local.ports import HOST
+from tests.raft_zmq.keys import key_files
 from tools.benchmark.cluster import Cluster
 from tools.benchmark.etcd import Etcd, running_etcd
 from tools.benchmark.features.clients import TIMEOUT_S, Aetcd, Client
@@ -35,12 +36,17 @@ SMALL = Kind("small", b"v" * 100)
 LINES = Kind("multi-line", b'{"some": "setting"}\n' * 500)
 BINARY = Kind("binary", Random(1).randbytes(10_000))
 
+_CLIENTS = """
+admin: {role: admin}
+limited: {role: read-write, prefixes: [new/]}
+"""
+
 LOOP = asyncio.Runner()  # gRPC keeps using the first event loop of a process
 _numbers = itertools.count()
 
 
 def new_prefix() -> bytes:
-    return b"new-%d/" % next(_numbers)
+    return b"new/%d/" % next(_numbers)
 
 
 def pairs(prefix: bytes, keys: int, value: bytes = SMALL.value) -> dict[bytes, bytes]:
@@ -107,8 +113,7 @@ class Stores(ExitStack):
     def limited_config(self) -> ClientConfig:
         """The configuration of a client that may use only the keys of `new_prefix`."""
         keys = self.cluster.directory / "keys"
-        with (keys / "clients.yaml").open("a") as clients:
-            clients.write("\nlimited: {role: read-write, prefixes: [new-]}\n")
+        key_files.write(self.cluster, "clients.yaml", _CLIENTS)
         return msgspec.structs.replace(load(self.cluster.config_file), keys=load_client_keys(keys, "limited"))
 
     @cached_property
@@ -118,7 +123,7 @@ class Stores(ExitStack):
             lambda: AsyncClient(cluster.config_file, timeout_s=TIMEOUT_S),
             ["raftctl", f"--config={cluster.config_file}", f"--timeout-s={TIMEOUT_S}"],
             [cluster.pid(name) for name in cluster.names],
-            lambda: cluster.status(cluster.leader())["last_applied"],
+            lambda: self.ours.call(lambda client: client.get_many([b"any"])).revision,
         )
 
     @cached_property
