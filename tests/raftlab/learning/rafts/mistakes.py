@@ -1758,7 +1758,7 @@ MISTAKES = (
         "        if peer not in self.peers:\n            return",
         "        self.next_index.setdefault(peer, self.log[-1].index + 1)",
         InPoints(7, is_unsafe=True),
-        InSafetyTests(rules.COMMITTED_IS_DURABLE),
+        stall("does not resend the log"),
         more=[(COMMIT_QUORUM, f"2 * len({designs.HOLDERS} - ({{self.me}} - self.members)) > len(self.members)")],
     ),
     Mistake(
