@@ -22,7 +22,14 @@ def confine_process(folder: Path) -> None:
     tempfile.tempdir = str(folder)
     os.environ.update(dict.fromkeys(("TMPDIR", "GOTMPDIR"), str(folder)))  # for compilers
     if landlock.version():
+        os.environ["PATH"] = _without_snap_launcher(os.environ.get("PATH", ""))
         landlock.allow_writes_only_to([folder, Path(os.devnull), *_go_caches(folder)])
+
+
+def _without_snap_launcher(path: str) -> str:
+    """Find the compilers of snaps directly, because their launcher needs privileges that Landlock takes away."""
+    direct = [f"/snap/{name}/current/bin" for name in ("go", "node", "rustup")]
+    return os.pathsep.join(os.pathsep.join(direct) if each == "/snap/bin" else each for each in path.split(os.pathsep))
 
 
 def _go_caches(folder: Path) -> Iterator[Path]:

@@ -5,6 +5,7 @@ therefore match students on the column that contains most of our IDs or, failing
 """
 
 import html
+import math
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -57,8 +58,8 @@ def fill(
     students, are_groups = _students(submitted, sheet.people, sheet.target)
     if not students:
         raise SettingsError(f"{grades} lists none of the students in {marks}. {_why_unmatched(rows, sheet.people)}")
-    maximum = maximum or sheet.maximum
-    if not maximum and any(number(row[POSSIBLE]) for row in rows):
+    maximum = maximum or sheet.maximum or 0.0
+    if not 0 < maximum < math.inf and any(number(row[POSSIBLE]) for row in rows):
         raise SettingsError(
             f'Cannot scale the grades: found no maximum for the column "{sheet.header[sheet.target]}" in {grades}. '
             "Look up the assignment's maximum grade in your LMS, and pass it with --maximum."

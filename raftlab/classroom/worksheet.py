@@ -13,6 +13,7 @@ FEEDBACK = re.compile(r"feedback comments|comentarios de retroalimentación|feed
 MOODLE_MAXIMUM = re.compile(r"maximum grade|calificación máxima")
 # "Participant 48213" or "Teilnehmer/in48213": whether a space follows the word is up to the language pack.
 MOODLE_PARTICIPANT = re.compile(r"(?P<word>\D{3,})\d+")
+MOODLE_COLUMNS_BEFORE_GRADE = 3  # at least the participant, the name and the status
 MOODLE_GRADE = re.compile(r"\d+[.,]\d+")
 BLACKBOARD_MAXIMUM = re.compile(r"\[[^\]\d]*:[^\]\d]*([\d.,]+)([^\]]*)\]")  # Raft [Total Pts: 83 Score] |12345
 BLACKBOARD_POINTS = ("", "score", "points", "puntuación", "puntos")  # the units that we can fill in
@@ -90,13 +91,15 @@ class Worksheet:
 
         # In other languages, we know only that it is in the next column, so the sheet must be just as Moodle writes it.
         cells = [row[self.target + 1] for row in people if self.target + 1 < len(row)]
-        return cells if _are_participants(people) and all(map(MOODLE_GRADE.fullmatch, cells)) else []
+        has_layout = self.target >= MOODLE_COLUMNS_BEFORE_GRADE and _are_participants(people)
+        return cells if has_layout and all(map(MOODLE_GRADE.fullmatch, cells)) else []
 
 
 def _are_participants(people: Cells) -> bool:
-    """Whether each row starts with the same word and a number."""
+    """Whether each row starts with the same word and a number. In lower case, it is a user name."""
     matches = [MOODLE_PARTICIPANT.fullmatch(row[0].strip()) for row in people]
-    return all(matches) and len({found["word"] for found in matches if found}) == 1
+    words = {found["word"] for found in matches if found}
+    return all(matches) and len(words) == 1 and not words.pop().islower()
 
 
 def _resembles_header(row: Sequence[str], column: str) -> tuple[bool, int]:

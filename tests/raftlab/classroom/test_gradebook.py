@@ -216,6 +216,20 @@ def test_mark_is_converted_to_the_maximum_of_the_platform(file, column, line, tm
     assert "Grades out of 83 were scaled to the gradebook's maximum of 10." in output
 
 
+@pytest.mark.parametrize(
+    ("file", "options"),
+    [
+        ("User,Raft,Attendance\nStudent01,,5.00\n", []),
+        ("User,First,Last,Raft,Attendance\nstudent01,Ana,Li,,5.00\n", []),
+        ("User,Raft\nstudent01,\n", ["--maximum=nan"]),
+        ("User,Raft\nstudent01,\n", ["--maximum=inf"]),
+    ],
+)
+def test_what_only_resembles_a_maximum_scales_no_grade(file, options, tmp_path):
+    with pytest.raises(SettingsError, match="pass it with --maximum"):
+        copied(tmp_path, "Ana,80,83,x,student01\n", file, "Raft", *options)
+
+
 def test_mark_above_the_maximum_is_named(tmp_path):
     assert "Ana gets 90, which exceeds the maximum" in copied(tmp_path, "Ana,90,83,x,48213\n", MOODLE, "Grade")[1]
 
