@@ -7,7 +7,7 @@ signal handler that closes the client therefore never interrupts a request halfw
 import os
 from collections import deque
 from collections.abc import Callable, Iterable
-from contextlib import AbstractContextManager, closing
+from contextlib import AbstractContextManager, closing, nullcontext
 from math import inf
 
 from raft_zmq.client.calls import Call, CallState
@@ -17,6 +17,8 @@ from raft_zmq.client.store import Store
 from raft_zmq.errors import NotDoneError
 from raft_zmq.host import Host
 from raft_zmq.mailbox import Mailbox
+
+CHECK_S = 0.1  # how often a thread that cannot be woken looks for the reason
 
 Borrow = Callable[[], AbstractContextManager[Store]]
 
@@ -77,7 +79,7 @@ class Job:
         running_jobs[self] = None  # before the check, so that a concurrent `close` cannot miss this job
         try:
             self.scope.check_open()
-            with self._borrow() as store, closing(Mailbox(self.scope.host.socket_pair())) as self._mailbox:
+            with self._open_mailbox(), self._borrow() as store:
                 self._work(store)
         except Exception as error:  # noqa: BLE001  # the caller raises it
             self.error = error
@@ -85,6 +87,13 @@ class Job:
             running_jobs.pop(self, None)
             self.ready.set()
             self.done.set()
+
+    def _open_mailbox(self) -> AbstractContextManager[object]:
+        try:
+            self._mailbox = Mailbox(self.scope.host.socket_pair())
+        except OSError:  # too many open files, although the store's connections may work
+            return nullcontext()
+        return closing(self._mailbox)
 
     def _work(self, store: Store) -> None:
         raise NotImplementedError
@@ -113,7 +122,9 @@ class Job:
 
     def _turn(self, store: Store, timeout_s: float) -> None:
         """Run a turn of the engine, which `_wake` ends. Check for its reason afterward."""
-        assert self._mailbox is not None
+        if self._mailbox is None:
+            store.engine.turn(min(timeout_s, CHECK_S))
+            return
         with store.engine.woken_by(self._mailbox.socket):
             store.engine.turn(timeout_s)
         self._mailbox.run_waiting()

@@ -349,6 +349,16 @@ def test_threads_that_watch_share_their_connections(cluster):
     assert [reader.wait().value for reader in readers] == [b"1"] * 4
 
 
+def test_watch_needs_no_new_file_descriptor(cluster):
+    program = Blocking(cluster)
+    watch = program.watch()
+    cluster.run_for(1.0)
+    program.host.socket_pair = Mock(side_effect=OSError("Too many open files"))
+    reader = program.start(watch.next)
+    cluster.put(b"key", b"1")
+    assert reader.wait().value == b"1"
+
+
 def test_end_of_a_registration_does_not_wait_for_its_long_poll(cluster):
     client = cluster.client()
     with client.register(b"worker", b"here"):
