@@ -82,6 +82,10 @@ SNAPSHOT_REPLY = (
     "The node acknowledges a snapshot with an AppendReply whose round is 0. Do not ignore it as outdated: advance "
     "match_index and next_index.",
 )
+SERVES_OTHER_FOLLOWERS = (
+    "§5.3, §7: a follower that needs a snapshot must not delay the others.",
+    "After node.snapshot(peer), continue with the next peer. Do not wait for the reply.",
+)
 RESTORES_CONFIGURATION = (
     "§6: a server uses the latest configuration in its log, whether or not it is committed.",
     "At startup, search the whole log for the latest configuration, including the entries after commit_index.",

@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import RaftLabError
-from raftlab.base.rules import PROMISE_IS_DURABLE, READ_IS_FRESH, Rule
+from raftlab.base.rules import LOG_MATCHING, PROMISE_IS_DURABLE, READ_IS_FRESH, Rule
 from raftlab.base.texts import Text, said
 from raftlab.learning.lessons import advice, run_page
 from raftlab.learning.lessons.checks.every_call import CAUSES, LESSON_OF
@@ -207,7 +207,7 @@ def describe(error: Exception, scenario: LessonScenario, lab: Lab) -> Failure:
                 for line in error.lines[:1]
             ]
         case RuleBrokenError():
-            _describe_check(failure, error, made)
+            _describe_check(failure, error, scenario, made)
             lines = _blame_check(error, made, program)
         case ViolationError() if isinstance(made, LessonCluster):
             failure.invariant = error.rule.id
@@ -230,17 +230,21 @@ def describe(error: Exception, scenario: LessonScenario, lab: Lab) -> Failure:
     return failure
 
 
-def _describe_check(failure: Failure, error: RuleBrokenError, made: object) -> None:
+def _describe_check(failure: Failure, error: RuleBrokenError, scenario: LessonScenario, made: object) -> None:
     """Add the advice of a scenario's failed check, and the wrong state that has caused it."""
     failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
     failure.hint = error.hint or failure.hint
     if isinstance(made, Solo) and (cause := made.violation) and cause.invariant in CAUSES:
         failure.problem = Text(t"{said(cause)} {failure.problem}")
         failure.hint = failure.hint if error.rule else cause.invariant.hint
+        if not error.rule and cause.invariant.id != LOG_MATCHING.id:  # which says less than the scenario's rule
+            failure.rule = cause.invariant.text
     failure.unsafe = error.unsafe
     failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
     if isinstance(made, Solo) and error.unsafe and error.decided == "response":
         failure.invariant = READ_IS_FRESH.id  # so that later lessons do not deduct points for it again
+        if scenario.seed and not error.rule:  # a random run has no advice about reads
+            failure.rule, failure.hint = READ_IS_FRESH.text, READ_IS_FRESH.hint
 
 
 def _blame_check(error: RuleBrokenError, made: object, program: Any) -> Sequence[int]:

@@ -63,7 +63,12 @@ LESSON_OF = {rule: lesson for lesson, taught in RULES.items() for rule in taught
 COUNTS = (elections.COUNTS_VOTES, commits.COUNTS_REPLICAS, commits.HALF_IS_TOO_FEW)
 MATCHES = (rules.LOG_MATCHING, logs.ACKNOWLEDGES_VERIFIED, rules.COMMITS_WHAT_WAS_COMMITTED)
 # The rules about a wrong state, which explains whatever the server does wrong next
-CAUSES = (members.USES_LATEST_CONFIGURATION, logs.DELETES_CONFLICT, logs.STORES_WHAT_WAS_SENT)
+CAUSES = (
+    members.USES_LATEST_CONFIGURATION,
+    logs.DELETES_CONFLICT,
+    logs.STORES_WHAT_WAS_SENT,
+    rules.TRUNCATES_ONLY_A_CONFLICT,
+)
 
 
 class RuleCheckingServer(CheckedReads):

@@ -2,14 +2,14 @@
 
 import contextlib
 from collections.abc import Callable
-from itertools import combinations_with_replacement
+from itertools import combinations_with_replacement, permutations
 
 from raftlab.base.texts import Text
 from raftlab.learning import AppendEntries, AppendReply, Entry
 from raftlab.learning.lessons import advice
 from raftlab.learning.lessons.cluster import LessonCluster
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import COPY_S, REACTION_S, Solo, append
+from raftlab.learning.lessons.solo import COPY_S, REACTION_S, ScriptedFollower, Solo, append
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.failure import RuleBrokenError, expect, expect_progress
 from raftlab.learning.runtime.program import ProgramError
@@ -186,6 +186,22 @@ def send_snapshot(lab: Lab) -> None:
 
     server.follow("n3", terms=(1, 1))
     server.copies_log("n3", "n3's log ends just before the snapshot's last entry, and n1 does not bring it up to date.")
+
+    if isinstance(lab, Lab):  # an MIT solution's rejections have their own format
+        with advice.checking(advice.SERVES_OTHER_FOLLOWERS):
+            for absent, healthy in permutations(("n2", "n3")):
+                _replicates_during_snapshot(lab, absent, healthy)
+
+
+def _replicates_during_snapshot(lab: Lab, absent: str, healthy: str) -> None:
+    """One follower reveals that it needs a snapshot, and then crashes. The other still forms a majority with n1."""
+    terms = (1, 1, 1)
+    server = lab.server(*terms, snapshot=len(terms))
+    server.elect()
+    server.receive(absent, ScriptedFollower(()).copy(server.message(absent, AppendEntries)))
+    server.follow(healthy, terms=terms)
+    server.command()
+    server.copies_log(healthy, Text(t"{absent} needs a snapshot and is down, and n1 stops replicating to {healthy}."))
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3D -----------------------------------------------------------

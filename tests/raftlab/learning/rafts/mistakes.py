@@ -624,6 +624,13 @@ MISTAKES = (
         InLesson(2, "§5.3", is_unsafe=True),
     ),
     Mistake(
+        "deletes its uncommitted entries when it steps down",
+        '        if self.role == "leader":\n            self.restart_election_timer()\n',
+        '        if self.role == "leader":\n            self.restart_election_timer()\n'
+        "            self.truncate(self.commit_index + 1)\n",
+        InLesson(2, "only if their terms differ", is_unsafe=True, hint="Delete entries only if"),
+    ),
+    Mistake(
         "sends its vote before persisting it",
         "            self.node.save()\n            self.restart_election_timer()\n",
         "            self.restart_election_timer()\n",
@@ -940,6 +947,14 @@ MISTAKES = (
         stall("installed the snapshot.*round is 0"),
     ),
     Mistake(
+        "skips the remaining followers after sending a snapshot",
+        "for peer in self.peers:\n            self.send_entries(peer)\n",
+        "for peer in self.peers:\n            self.send_entries(peer)\n"
+        "            if self.next_index[peer] <= self.log[0].index:\n                return\n",
+        InLesson(6, "must not delay"),
+        stall("needs a snapshot and is down"),
+    ),
+    Mistake(
         "sends a snapshot only once",
         "            self.node.snapshot(peer)\n",
         "            if peer not in self.got_snapshot:\n                self.node.snapshot(peer)\n"
@@ -1099,7 +1114,7 @@ MISTAKES = (
         READ_QUORUM,
         "2 * sum(m == self.me or self.last_round.get(m, 0) >= round_ for m in self.members) >= len(self.members)",
         InPoints(7),
-        InSafetyTests(rules.READ_IS_FRESH),
+        InSafetyTests(rules.READ_IS_FRESH, "confirm with a majority"),
     ),
     Mistake(
         "puts an uncommitted configuration into log[0] at a snapshot",
