@@ -8,6 +8,7 @@ from raftlab.simulation.core.network import Conditions
 
 LONG_REORDERING = Conditions(loss=0.1, delay_s_max=0.027, straggler=2 / 3, straggler_s=2.2)
 TURNS = 100
+BACKLOG = 40  # entries; enough for several batches, so that the acknowledgment of a full one is lost
 SHORT_S = 0.013  # shorter than a round trip
 _LONG_PAUSE_SHARE = 0.1
 
@@ -79,6 +80,10 @@ def unreliable_agree(lab: Lab) -> None:
             cluster.start(cluster.leader())
         cluster.one(1)
         cluster.copied()
+
+    for _ in range(BACKLOG):
+        cluster.start(cluster.leader())
+    cluster.one(1)
     cluster.reliable()
     cluster.one(5)
 

@@ -1769,6 +1769,18 @@ MISTAKES = (
         InSafetyTests(rules.READ_IS_FRESH),
     ),
     Mistake(
+        "sends batches, and acknowledges none of a batch that it already has",
+        "        for entry in request.entries:\n",
+        "        is_new = not all(self.matches(entry.index, entry.term) for entry in request.entries)\n"
+        "        for entry in request.entries:\n",
+        InPoints(2),
+        stall("entries do not reach"),
+        more=[
+            ("True, last_new_index,", "True, last_new_index if is_new else request.prev_log_index,"),
+            ("self.log[start:]", "self.log[start : start + 8]"),
+        ],
+    ),
+    Mistake(
         "counts the replica of a removed server",
         "        if peer not in self.peers:\n            return",
         "        self.next_index.setdefault(peer, self.log[-1].index + 1)",
