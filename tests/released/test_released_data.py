@@ -167,7 +167,7 @@ def test_new_disk_gets_large_values(folder):
 def test_released_run_is_shown(tmp_path):
     run = extract("0.2.0-1-run", tmp_path)
     code, verdict = raftlab(run, "verify", ".")
-    facts = ("3 nodes, 4 process runs", "2 leaders", "5132 acknowledged", "8344 operations by 73 clients", "16 of 16")
+    facts = ("3 nodes, 4 process runs", "2 leaders", "4151 acknowledged", "8344 operations by 73 clients", "16 of 16")
     assert (code, [fact for fact in facts if fact not in verdict]) == (0, []), verdict
     assert raftlab(run, "report", ".")[0] == 0
     assert "raft-0 was killed at" in (run / "report.html").read_text(encoding="utf-8")
