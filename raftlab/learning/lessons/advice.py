@@ -86,6 +86,10 @@ SERVES_OTHER_FOLLOWERS = (
     "§5.3, §7: a follower that needs a snapshot must not delay the others.",
     "After node.snapshot(peer), continue with the next peer. Do not wait for the reply.",
 )
+COMPACTION_KEEPS_PROGRESS = (
+    "§7: a follower catches up even if the leader has compacted its log in the meantime.",
+    "Leave match_index and next_index unchanged in on_snapshot, because the followers do not have that snapshot yet.",
+)
 RESTORES_CONFIGURATION = (
     "§6: a server uses the latest configuration in its log, whether or not it is committed.",
     "At startup, search the whole log for the latest configuration, including the entries after commit_index.",

@@ -136,6 +136,7 @@ def removed_configuration(lab: Lab) -> None:
 
     for restarts, snapshot_index in product((False, True), (0, 2, 5)):
         _takes_member_back(lab, restarts, snapshot_index)
+    _falls_back_to_snapshot(lab)
 
     server = lab.server(1, term=1)
     new = Entry(2, 1, _configuration(1, 2, 3, 4))
@@ -166,6 +167,21 @@ def _takes_member_back(lab: Lab, restarts: bool, snapshot_index: int) -> None:
     elif hasattr(server.raft, "on_snapshot"):
         server.install(Entry(snapshot_index, 2, members))
     if server.raft.log[0].index == snapshot_index and server.wait(REACTION_S, lambda: server.raft.log[-1].term == 2):
+        _has_peers(server, "the entry that removed n5 was overwritten", "n2", "n3", "n4", "n5")
+
+
+def _falls_back_to_snapshot(lab: Lab) -> None:
+    """Overwrite the entry that removes n5. Only the snapshot has the previous configuration, which added n5."""
+    server = lab.server(1, term=1, servers=4)
+    if hasattr(server.raft, "on_snapshot"):
+        server.install(Entry(2, 1, _configuration(1, 2, 3, 4, 5)))
+    if not server.raft.log[0].index:
+        return  # lesson 6 is missing
+
+    server.receive("n2", AppendEntries(2, 2, 1, (Entry(3, 2, _configuration(1, 2, 3, 4)),), 2))
+    server.wait(REACTION_S)
+    server.receive("n3", append(3, (2, 1), 3))
+    if server.wait(REACTION_S, lambda: [entry.term for entry in server.raft.log[1:]] == [3]):
         _has_peers(server, "the entry that removed n5 was overwritten", "n2", "n3", "n4", "n5")
 
 

@@ -191,6 +191,8 @@ def send_snapshot(lab: Lab) -> None:
         with advice.checking(advice.SERVES_OTHER_FOLLOWERS):
             for absent, healthy in permutations(("n2", "n3")):
                 _replicates_during_snapshot(lab, absent, healthy)
+        with advice.checking(advice.COMPACTION_KEEPS_PROGRESS):
+            _compacts_while_follower_is_down(lab)
 
 
 def _replicates_during_snapshot(lab: Lab, absent: str, healthy: str) -> None:
@@ -202,6 +204,23 @@ def _replicates_during_snapshot(lab: Lab, absent: str, healthy: str) -> None:
     server.follow(healthy, terms=terms)
     server.command()
     server.copies_log(healthy, Text(t"{absent} needs a snapshot and is down, and n1 stops replicating to {healthy}."))
+
+
+def _compacts_while_follower_is_down(lab: Lab) -> None:
+    """The leader's own snapshot covers entries that n2 has never received."""
+    server = lab.server()
+    server.elect()
+    server.follow("n3")
+    server.command()
+    last = server.raft.log[-1]
+    is_committed = last.index and server.wait(COPY_S, lambda: server.raft.commit_index >= last.index)
+    if not is_committed or not hasattr(server.raft, "on_snapshot"):
+        return  # lesson 2 or Compact reports why
+
+    server.report_snapshot(Entry(last.index, last.term, server.raft.log[0].command))
+    server.follow("n2", terms=())
+    problem = "n2 was down while n1 compacted its log, and n1 does not bring it up to date."
+    server.copies_log("n2", problem, decided="")
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3D -----------------------------------------------------------

@@ -955,6 +955,17 @@ MISTAKES = (
         stall("needs a snapshot and is down"),
     ),
     Mistake(
+        "counts its own snapshot as installed on its followers",
+        KEEPS,
+        """        for peer in self.next_index:
+            self.match_index[peer] = max(self.match_index.get(peer, 0), last.index)
+            self.next_index[peer] = max(self.next_index[peer], last.index + 1)
+"""
+        + KEEPS,
+        InLesson(6, "in the meantime", hint="unchanged in on_snapshot"),
+        stall("was down while n1 compacted"),
+    ),
+    Mistake(
         "sends a snapshot only once",
         "            self.node.snapshot(peer)\n",
         "            if peer not in self.got_snapshot:\n                self.node.snapshot(peer)\n"
@@ -995,6 +1006,15 @@ MISTAKES = (
         "            del self.log[index - self.log[0].index :]\n            self.use_latest_configuration()\n",
         "            del self.log[index - self.log[0].index :]\n",
         InLesson(7, "§6"),
+    ),
+    Mistake(
+        "does not fall back to the configuration of its snapshot",
+        "self.log[0].index :]\n            self.use_latest_configuration()\n",
+        """self.log[0].index :]
+            if not self.log[0].index or any(isinstance(entry.command, Configuration) for entry in self.log[1:]):
+                self.use_latest_configuration()
+""",
+        InLesson(7, "§6", is_unsafe=True),
     ),
     Mistake(
         "accepts a change before the previous one is committed",
