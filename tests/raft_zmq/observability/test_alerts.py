@@ -128,7 +128,9 @@ def test_every_alert_follows_its_fault(pages, simulate, tmp_path):
 
     failing = cluster[cluster.followers()[0]]
     failing.state_machine.snapshot = lambda: 1 / 0
+    applied = failing.status.last_applied
     cluster.put(b"key", b"")
+    cluster.run_until(lambda: failing.status.last_applied > applied)  # otherwise, its last snapshot is current
     assert cluster.raftctl("snapshot", failing.name).exit_code
     monitor.expect("RaftSnapshotFailing")
     del failing.state_machine.snapshot

@@ -83,6 +83,8 @@ def test_run_outlives_the_course(page: Page) -> None:
     page.click("[data-tab=course]")
     page.wait_for("#course [data-choice]")
     page.evaluate("history.back()")
+    page.wait_for("#course[hidden]")  # until then, the picture can still be that of before the course
+    page.settle()
     page.wait_for(".link.cut")
     assert (page.python("digest"), page.text("#clock"), page.text("#events")) == before
 

@@ -240,7 +240,7 @@ def test_crash_that_only_a_script_causes_is_flagged_for_review(program, monkeypa
     (marks,) = marks_of([examine(program, monkeypatch, CRASHES)], [LESSONS[5]], CRASHES.scenario)
 
     assert (marks.failed, marks.not_run) == ((), (CRASHES.scenario,))
-    assert re.search(rf"{CRASHES.problem}.*raft.go:\d+.*AppendEntries .*PrevLogIndex.:1", marks.warning)
+    assert re.search(rf"{CRASHES.problem}.*raft.go:\d+.*AppendEntries .*PrevLogIndex.: 1", marks.warning)
 
 
 def test_failure_names_the_line_in_the_original_file(program, monkeypatch):
